@@ -766,6 +766,9 @@ components:
           maximum: 9007199254740991
           description: Counts the attempts to process this record, starting at 1.
           format: int64
+        term:
+          type: string
+          description: The term in which the record was written. With the partition and the offset, it names this record and no other. Omitted if it equals the id of the topic.
         form:
           type: string
           enum:
@@ -834,6 +837,9 @@ components:
           maximum: 9007199254740991
           description: Store the batch only if the latest record of this key has this offset; -1 if the key must have no value. All records of the batch must go to one partition. It needs `keyIndex`, and an ingest rejects it.
           format: int64
+        ifMatch:
+          type: string
+          description: Like `expectedKeyOffset`, with the ETag of the key’s value. Unlike an offset, it never matches another record after a recovery or a restore.
         form:
           type: string
           enum:
@@ -1045,6 +1051,7 @@ components:
         - search-too-long
         - offset-trimmed
         - topic-deleted
+        - history-lost
         - method-not-allowed
         - not-acceptable
         - request-timeout
@@ -1914,6 +1921,9 @@ components:
           maximum: 9007199254740991
           description: Store the batch only if the latest record of this key has this offset; -1 if the key must have no value. All records of the batch must go to one partition. It needs `keyIndex`, and an ingest rejects it.
           format: int64
+        ifMatch:
+          type: string
+          description: Like `expectedKeyOffset`, with the ETag of the key’s value. Unlike an offset, it never matches another record after a recovery or a restore.
       additionalProperties: false
       description: Set at most one of `value`, `text` and `base64`. A record with none of them is a tombstone. A null field counts as omitted, except for `value` when neither `text` nor `base64` is set.
     RecordsFrame:
@@ -2351,6 +2361,9 @@ components:
           maximum: 9007199254740991
           description: Counts the attempts to process this record, starting at 1.
           format: int64
+        term:
+          type: string
+          description: The term in which the record was written. With the partition and the offset, it names this record and no other. Omitted if it equals the id of the topic.
       required:
         - topic
         - partition
@@ -2675,7 +2688,7 @@ components:
           description: "Groups only: changes if the group is deleted and created again."
         topicId:
           type: string
-          description: Changes if the topic is created again, here or in another cluster, which reuses its offsets.
+          description: The `id` of the topic. It changes if the topic is created again or restored, here or in another cluster.
       required:
         - type
         - id

@@ -49,7 +49,7 @@ components:
         - 408: `request-timeout`
         - 409: `topic-config-differs`, `sequence-gap`, `topic-closed`, `topic-read-only`, `topic-not-restoring`, `not-a-replica`, `reassignment-in-progress`, `would-lose-quorum`, `operation-ended`, `upgrade-unfinished`, `key-index-required`, `key-misplaced`, `group-config-differs`, `member-fenced`, `too-many-groups`, `too-many-members`, `too-many-partitions`, `transaction-ended`, `transactions-disabled`, `delivery-lost`
         - 422: `search-too-long`, `key-required`, `invalid-config`, `idempotency-key-reused`, `not-enough-brokers`
-        - 410: `offset-trimmed`, `topic-deleted`
+        - 410: `offset-trimmed`, `topic-deleted`, `history-lost`
         - 412: `offset-mismatch`, `key-changed`, `etag-mismatch`
         - 413: `record-too-large`, `batch-too-large`
         - 415: `unsupported-media-type`
@@ -178,6 +178,7 @@ components:
         - search-too-long
         - offset-trimmed
         - topic-deleted
+        - history-lost
         - method-not-allowed
         - not-acceptable
         - request-timeout
@@ -522,6 +523,9 @@ components:
           maximum: 9007199254740991
           description: Store the batch only if the latest record of this key has this offset; -1 if the key must have no value. All records of the batch must go to one partition. It needs `keyIndex`, and an ingest rejects it.
           format: int64
+        ifMatch:
+          type: string
+          description: Like `expectedKeyOffset`, with the ETag of the key’s value. Unlike an offset, it never matches another record after a recovery or a restore.
       additionalProperties: false
       description: Set at most one of `value`, `text` and `base64`. A record with none of them is a tombstone. A null field counts as omitted, except for `value` when neither `text` nor `base64` is set.
     SeekFrame:
@@ -1008,7 +1012,7 @@ components:
           description: "Groups only: changes if the group is deleted and created again."
         topicId:
           type: string
-          description: Changes if the topic is created again, here or in another cluster, which reuses its offsets.
+          description: The `id` of the topic. It changes if the topic is created again or restored, here or in another cluster.
       required:
         - type
         - id
@@ -1155,6 +1159,9 @@ components:
           maximum: 9007199254740991
           description: Counts the attempts to process this record, starting at 1.
           format: int64
+        term:
+          type: string
+          description: The term in which the record was written. With the partition and the offset, it names this record and no other. Omitted if it equals the id of the topic.
       required:
         - topic
         - partition
@@ -1799,6 +1806,9 @@ components:
           maximum: 9007199254740991
           description: Store the batch only if the latest record of this key has this offset; -1 if the key must have no value. All records of the batch must go to one partition. It needs `keyIndex`, and an ingest rejects it.
           format: int64
+        ifMatch:
+          type: string
+          description: Like `expectedKeyOffset`, with the ETag of the key’s value. Unlike an offset, it never matches another record after a recovery or a restore.
         form:
           type: string
           enum:
@@ -1882,6 +1892,9 @@ components:
           maximum: 9007199254740991
           description: Counts the attempts to process this record, starting at 1.
           format: int64
+        term:
+          type: string
+          description: The term in which the record was written. With the partition and the offset, it names this record and no other. Omitted if it equals the id of the topic.
         form:
           type: string
           enum:
@@ -2646,6 +2659,14 @@ components:
           example: orders
         id:
           type: string
+          description: The `id` of the topic. It changes if the topic is created again or restored, here or in another cluster.
+        terms:
+          type: array
+          items:
+            $ref: "#/components/schemas/Term"
+          minItems: 1
+          maxItems: 16
+          description: Oldest first. Each recovery and restore opens a term, in which the offsets of lost records get new ones.
         partitionCount:
           type: integer
           minimum: 1
@@ -2670,10 +2691,34 @@ components:
       required:
         - name
         - id
+        - terms
         - partitionCount
         - replicationFactor
         - config
         - createdAt
+    Term:
+      type: object
+      properties:
+        id:
+          type: string
+          pattern: ^[0-9a-f]{16}$
+          example: 5f3a9c01d2e47b68
+        starts:
+          type: array
+          items:
+            type:
+              - integer
+              - "null"
+            minimum: 0
+            maximum: 281474976710656
+            description: An offset.
+            format: int64
+          maxItems: 1000
+          description: By partition, the first offset of the term. Null if the partition stays in its earlier term. A partition that is not listed begins at 0.
+      required:
+        - id
+        - starts
+      additionalProperties: false
     TopicConfig:
       type: object
       properties:
@@ -2913,7 +2958,14 @@ components:
           example: orders
         id:
           type: string
-          description: Changes if the topic is deleted and created again.
+          description: The `id` of the topic. It changes if the topic is created again or restored, here or in another cluster.
+        terms:
+          type: array
+          items:
+            $ref: "#/components/schemas/Term"
+          minItems: 1
+          maxItems: 16
+          description: Oldest first. Each recovery and restore opens a term, in which the offsets of lost records get new ones.
         partitions:
           type: array
           items:
@@ -2928,6 +2980,7 @@ components:
       required:
         - name
         - id
+        - terms
         - partitions
         - config
         - createdAt
@@ -3136,6 +3189,17 @@ components:
           format: int64
         config:
           $ref: "#/components/schemas/TopicConfigChange"
+      additionalProperties: false
+    NewTerm:
+      type: object
+      properties:
+        inherited:
+          type: array
+          items:
+            $ref: "#/components/schemas/Term"
+          minItems: 1
+          maxItems: 16
+          description: "For a topic that is being restored: the `terms` of the saved topic. Its records then keep their names. A repetition has no effect."
       additionalProperties: false
     ScheduleReceipt:
       type: object
@@ -4111,7 +4175,7 @@ components:
           format: int64
         topicId:
           type: string
-          description: Changes if the topic is created again, here or in another cluster, which reuses its offsets.
+          description: The `id` of the topic. It changes if the topic is created again or restored, here or in another cluster.
         records:
           type: array
           items:
@@ -4212,6 +4276,9 @@ components:
           maximum: 9007199254740991
           description: Grows whenever a partition of an ordered group changes hands.
           format: int64
+        term:
+          type: string
+          description: The term in which the record was written. With the partition and the offset, it names this record and no other. Omitted if it equals the id of the topic.
       required:
         - topic
         - partition
@@ -7961,9 +8028,9 @@ components:
     ETag:
       schema:
         type: string
-        description: Identifies this revision of the group, for If-Match. Consuming does not change it.
+        description: Identifies this revision of the topic, for If-Match.
       required: true
-      description: Identifies this revision of the group, for If-Match. Consuming does not change it.
+      description: Identifies this revision of the topic, for If-Match.
     Cache-Control:
       schema:
         type: string
@@ -8115,11 +8182,7 @@ paths:
           description: A matching topic already exists.
           headers:
             ETag:
-              schema:
-                type: string
-                description: Identifies this revision of the topic, for If-Match.
-              required: true
-              description: Identifies this revision of the topic, for If-Match.
+              $ref: "#/components/headers/ETag"
           content:
             application/json:
               schema:
@@ -8128,11 +8191,7 @@ paths:
           description: Created.
           headers:
             ETag:
-              schema:
-                type: string
-                description: Identifies this revision of the topic, for If-Match.
-              required: true
-              description: Identifies this revision of the topic, for If-Match.
+              $ref: "#/components/headers/ETag"
           content:
             application/json:
               schema:
@@ -8158,11 +8217,7 @@ paths:
           description: The topic.
           headers:
             ETag:
-              schema:
-                type: string
-                description: Identifies this revision of the topic, for If-Match.
-              required: true
-              description: Identifies this revision of the topic, for If-Match.
+              $ref: "#/components/headers/ETag"
           content:
             application/json:
               schema:
@@ -8214,11 +8269,7 @@ paths:
           description: Changed.
           headers:
             ETag:
-              schema:
-                type: string
-                description: Identifies this revision of the topic, for If-Match.
-              required: true
-              description: Identifies this revision of the topic, for If-Match.
+              $ref: "#/components/headers/ETag"
           content:
             application/json:
               schema:
@@ -8250,6 +8301,47 @@ paths:
       responses:
         "204":
           description: Deleted. Disk space is reclaimed in the background.
+        default:
+          $ref: "#/components/responses/Problem"
+  /v1/topics/{topic}/terms:
+    post:
+      operationId: openTerm
+      tags:
+        - topics
+      summary: Begin a new term at the present end of each partition
+      description: Use it after the topic was set back in time, before clients return. Cursors and ETags of the lost records are then refused, and new records get new names. Recoveries and `synod backup restore` do this by themselves. Needs `manage:{topic}`.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - malformed-json
+        - unknown-field
+        - invalid-field
+        - batch-too-large
+        - unsupported-media-type
+        - topic-not-restoring
+        - replica-behind
+        - no-leader
+        - no-quorum
+        - outcome-unknown
+      parameters:
+        - $ref: "#/components/parameters/topic-path"
+      requestBody:
+        required: false
+        content:
+          application/json:
+            example: {}
+            schema:
+              $ref: "#/components/schemas/NewTerm"
+      responses:
+        "200":
+          description: The topic with its terms.
+          headers:
+            ETag:
+              $ref: "#/components/headers/ETag"
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Topic"
         default:
           $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/records:
@@ -8399,6 +8491,7 @@ paths:
         - topic-deleted
         - invalid-offset
         - invalid-cursor
+        - history-lost
         - offset-trimmed
         - offset-out-of-range
         - search-too-long
@@ -9102,6 +9195,7 @@ paths:
         - partition-not-found
         - invalid-offset
         - invalid-cursor
+        - history-lost
         - offset-trimmed
         - offset-out-of-range
         - search-too-long
@@ -9117,10 +9211,10 @@ paths:
         - schema:
             type: string
             maxLength: 8200
-            description: The end position (exclusive), in any form of `from`. A complete page between two offsets has an ETag and omits the high watermark. If one end is a cursor, which contains the topic id, the page is also `immutable`.
+            description: The end position (exclusive), in any form of `from`. A complete page between two offsets has an ETag and omits the high watermark. If one end is a cursor, which names the topic’s history, the page is also `immutable`.
             example: "100"
           required: false
-          description: The end position (exclusive), in any form of `from`. A complete page between two offsets has an ETag and omits the high watermark. If one end is a cursor, which contains the topic id, the page is also `immutable`.
+          description: The end position (exclusive), in any form of `from`. A complete page between two offsets has an ETag and omits the high watermark. If one end is a cursor, which names the topic’s history, the page is also `immutable`.
           name: until
           in: query
         - $ref: "#/components/parameters/consistency-query"
@@ -9295,6 +9389,7 @@ paths:
         - topic-deleted
         - invalid-offset
         - invalid-cursor
+        - history-lost
         - offset-trimmed
         - offset-out-of-range
         - search-too-long
@@ -9625,6 +9720,7 @@ paths:
         - partition-not-found
         - invalid-offset
         - invalid-cursor
+        - history-lost
         - offset-trimmed
         - offset-out-of-range
         - search-too-long
@@ -9682,6 +9778,7 @@ paths:
         - partition-not-found
         - invalid-offset
         - invalid-cursor
+        - history-lost
         - offset-trimmed
         - offset-out-of-range
         - search-too-long
@@ -9745,6 +9842,7 @@ paths:
         - upgrade-required
         - invalid-offset
         - invalid-cursor
+        - history-lost
         - offset-trimmed
         - offset-out-of-range
         - search-too-long
@@ -10204,6 +10302,7 @@ paths:
         - invalid-cursor
         - offset-trimmed
         - offset-out-of-range
+        - history-lost
         - replica-behind
         - replica-damaged
         - topic-restoring
@@ -10286,9 +10385,15 @@ paths:
             Synod-Topic-Id:
               schema:
                 type: string
-                description: Changes if the topic is created again, here or in another cluster, which reuses its offsets.
+                description: The `id` of the topic. It changes if the topic is created again or restored, here or in another cluster.
               required: true
-              description: Changes if the topic is created again, here or in another cluster, which reuses its offsets.
+              description: The `id` of the topic. It changes if the topic is created again or restored, here or in another cluster.
+            Synod-Term:
+              schema:
+                type: string
+                description: The term in which the record was written. With the partition and the offset, it names this record and no other. Omitted if it equals the id of the topic.
+              required: false
+              description: The term in which the record was written. With the partition and the offset, it names this record and no other. Omitted if it equals the id of the topic.
             Synod-Fence:
               schema:
                 type: integer
@@ -10361,6 +10466,7 @@ paths:
         - invalid-cursor
         - offset-trimmed
         - offset-out-of-range
+        - history-lost
         - replica-behind
         - replica-damaged
         - topic-restoring
@@ -10585,7 +10691,11 @@ paths:
           description: The group.
           headers:
             ETag:
-              $ref: "#/components/headers/ETag"
+              schema:
+                type: string
+                description: Identifies this revision of the group, for If-Match. Consuming does not change it.
+              required: true
+              description: Identifies this revision of the group, for If-Match. Consuming does not change it.
           content:
             application/json:
               schema:
@@ -10615,6 +10725,7 @@ paths:
         - invalid-cursor
         - offset-trimmed
         - offset-out-of-range
+        - history-lost
         - replica-behind
         - replica-damaged
         - topic-restoring
@@ -10641,7 +10752,11 @@ paths:
           description: A matching group already exists.
           headers:
             ETag:
-              $ref: "#/components/headers/ETag"
+              schema:
+                type: string
+                description: Identifies this revision of the group, for If-Match. Consuming does not change it.
+              required: true
+              description: Identifies this revision of the group, for If-Match. Consuming does not change it.
           content:
             application/json:
               schema:
@@ -10650,7 +10765,11 @@ paths:
           description: Created.
           headers:
             ETag:
-              $ref: "#/components/headers/ETag"
+              schema:
+                type: string
+                description: Identifies this revision of the group, for If-Match. Consuming does not change it.
+              required: true
+              description: Identifies this revision of the group, for If-Match. Consuming does not change it.
           content:
             application/json:
               schema:
@@ -10696,7 +10815,11 @@ paths:
           description: Changed.
           headers:
             ETag:
-              $ref: "#/components/headers/ETag"
+              schema:
+                type: string
+                description: Identifies this revision of the group, for If-Match. Consuming does not change it.
+              required: true
+              description: Identifies this revision of the group, for If-Match. Consuming does not change it.
           content:
             application/json:
               schema:
@@ -10812,6 +10935,7 @@ paths:
         - invalid-cursor
         - offset-trimmed
         - offset-out-of-range
+        - history-lost
         - replica-behind
         - replica-damaged
         - partition-not-found
@@ -10834,7 +10958,11 @@ paths:
           description: The old and new positions.
           headers:
             ETag:
-              $ref: "#/components/headers/ETag"
+              schema:
+                type: string
+                description: Identifies this revision of the group, for If-Match. Consuming does not change it.
+              required: true
+              description: Identifies this revision of the group, for If-Match. Consuming does not change it.
           content:
             application/json:
               schema:
@@ -11075,6 +11203,7 @@ paths:
         - invalid-cursor
         - offset-trimmed
         - offset-out-of-range
+        - history-lost
         - replica-behind
         - replica-damaged
         - topic-restoring
@@ -11133,6 +11262,7 @@ paths:
         - invalid-cursor
         - offset-trimmed
         - offset-out-of-range
+        - history-lost
         - replica-behind
         - replica-damaged
         - topic-restoring

@@ -11,7 +11,7 @@ export type StoreId = Brand<string, 'StoreId'>
 export type GroupId = Brand<number, 'GroupId'>
 /** Index in a group's Paxos log, from 1. Holds one RecordBatch or one control entry. */
 export type Slot = Brand<number, 'Slot'>
-/** A topic that is deleted and created again gets a new id. */
+/** 16 random hex digits. A topic that is created again, or restored, gets a new id. */
 export type TopicId = Brand<string, 'TopicId'>
 
 export const BROKERS_PER_CLUSTER_MAX = 1_000

@@ -1,5 +1,6 @@
 import type { LevelRange } from './feature-level.ts'
-import { PROCESS_ID_STEP, type BrokerId, type GroupId, type ReplicaId, type TopicId } from './ids.ts'
+import { PROCESS_ID_STEP, type BrokerId, type GroupId, type ReplicaId } from './ids.ts'
+import type { History } from './terms.ts'
 import type { TopicConfig } from './topic-settings.ts'
 
 export const PARTITIONS_PER_TOPIC_MAX = 1_000
@@ -56,8 +57,7 @@ export interface PlacementChange {
   readonly phase: 'learning' | 'switching'
 }
 
-export interface Topic {
-  readonly id: TopicId
+export interface Topic extends History {
   readonly name: string
   readonly config: TopicConfig
   readonly partitions: readonly PartitionPlacement[]

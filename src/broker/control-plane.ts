@@ -84,6 +84,7 @@ export class ControlPlane {
       case 'store-recovered':
         return this.#auditRecovery(event.operation)
       case 'access-changed':
+      case 'term-opened':
       case 'webhooks-changed':
       case 'cluster-formed':
         return

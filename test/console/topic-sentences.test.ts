@@ -12,7 +12,7 @@ const configOf = (change: Partial<TopicConfig>) => ({ ...DEFAULT_TOPIC_CONFIG, .
 
 function topicOf(states: readonly Partial<typeof LED>[], change: Partial<TopicConfig> = {}) {
   const partitions = states.map((state, partition) => ({ partition, replicas: ['1'], ...state }))
-  return { name: 'a', id: 't1', createdAt: '', config: configOf(change), partitions }
+  return { name: 'a', id: 't1', terms: [], createdAt: '', config: configOf(change), partitions }
 }
 
 test('a setting is shown in its largest exact unit', () => {

@@ -92,6 +92,7 @@ const (
 	ErrorCodeGroupConfigDiffers     ErrorCode = "group-config-differs"
 	ErrorCodeGroupNotFound          ErrorCode = "group-not-found"
 	ErrorCodeHeadersTooLarge        ErrorCode = "headers-too-large"
+	ErrorCodeHistoryLost            ErrorCode = "history-lost"
 	ErrorCodeIdempotencyKeyReused   ErrorCode = "idempotency-key-reused"
 	ErrorCodeInternal               ErrorCode = "internal"
 	ErrorCodeInvalidConfig          ErrorCode = "invalid-config"
@@ -187,6 +188,8 @@ func (e ErrorCode) Valid() bool {
 	case ErrorCodeGroupNotFound:
 		return true
 	case ErrorCodeHeadersTooLarge:
+		return true
+	case ErrorCodeHistoryLost:
 		return true
 	case ErrorCodeIdempotencyKeyReused:
 		return true
@@ -2568,7 +2571,7 @@ type Fetched struct {
 	Lost    *[]string      `json:"lost,omitempty"`
 	Records []LeasedRecord `json:"records"`
 
-	// TopicId Changes if the topic is created again, here or in another cluster, which reuses its offsets.
+	// TopicId The `id` of the topic. It changes if the topic is created again or restored, here or in another cluster.
 	TopicId string `json:"topicId"`
 
 	// Why The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back.
@@ -3509,6 +3512,9 @@ type LeasedRecord struct {
 	// Source Identifies the group and partition, to deduplicate outputs. Only a seek changes it.
 	Source string `json:"source"`
 
+	// Term The term in which the record was written. With the partition and the offset, it names this record and no other. Omitted if it equals the id of the topic.
+	Term *string `json:"term,omitempty"`
+
 	// Text The value, if it is text.
 	Text *string `json:"text,omitempty"`
 
@@ -3568,6 +3574,12 @@ type LinesReceipt struct {
 
 	// Stored The number of records.
 	Stored int `json:"stored"`
+}
+
+// NewTerm defines model for NewTerm.
+type NewTerm struct {
+	// Inherited For a topic that is being restored: the `terms` of the saved topic. Its records then keep their names. A repetition has no effect.
+	Inherited *[]Term `json:"inherited,omitempty"`
 }
 
 // Offsets defines model for Offsets.
@@ -4020,6 +4032,9 @@ type RecordInput struct {
 
 	// HeadersBase64 More headers, with values of any bytes in base64.
 	HeadersBase64 *map[string]string `json:"headersBase64,omitempty"`
+
+	// IfMatch Like `expectedKeyOffset`, with the ETag of the key’s value. Unlike an offset, it never matches another record after a recovery or a restore.
+	IfMatch *string `json:"ifMatch,omitempty"`
 
 	// Key Records with the same key stay in one partition, in order.
 	Key *string `json:"key,omitempty"`
@@ -4528,6 +4543,14 @@ type TablePage struct {
 	Records       []Record `json:"records"`
 }
 
+// Term defines model for Term.
+type Term struct {
+	Id string `json:"id"`
+
+	// Starts By partition, the first offset of the term. Null if the partition stays in its earlier term. A partition that is not listed begins at 0.
+	Starts []*int64 `json:"starts"`
+}
+
 // Ticket defines model for Ticket.
 type Ticket struct {
 	// ExpiresAt The ticket must be used before this time.
@@ -4571,12 +4594,15 @@ type Topic struct {
 	// CreatedAt When the topic was created.
 	CreatedAt time.Time `json:"createdAt"`
 
-	// Id Changes if the topic is deleted and created again.
+	// Id The `id` of the topic. It changes if the topic is created again or restored, here or in another cluster.
 	Id string `json:"id"`
 
 	// Name The name of a topic.
 	Name       string      `json:"name"`
 	Partitions []Partition `json:"partitions"`
+
+	// Terms Oldest first. Each recovery and restore opens a term, in which the offsets of lost records get new ones.
+	Terms []Term `json:"terms"`
 }
 
 // TopicChange defines model for TopicChange.
@@ -4798,7 +4824,9 @@ type TopicSummary struct {
 
 	// CreatedAt When the topic was created.
 	CreatedAt time.Time `json:"createdAt"`
-	Id        string    `json:"id"`
+
+	// Id The `id` of the topic. It changes if the topic is created again or restored, here or in another cluster.
+	Id string `json:"id"`
 
 	// Name The name of a topic.
 	Name string `json:"name"`
@@ -4811,6 +4839,9 @@ type TopicSummary struct {
 
 	// Stats Only with `stats=true`. The sums are omitted if no replica of some partition responds.
 	Stats *TopicStats `json:"stats,omitempty"`
+
+	// Terms Oldest first. Each recovery and restore opens a term, in which the offsets of lost records get new ones.
+	Terms []Term `json:"terms"`
 }
 
 // TopicTotals Only with `stats=true`. Covers the topics of all pages.
@@ -5945,7 +5976,7 @@ type ReadPageParams struct {
 	// From The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended).
 	From *FromQuery `form:"from,omitempty" json:"from,omitempty"`
 
-	// Until The end position (exclusive), in any form of `from`. A complete page between two offsets has an ETag and omits the high watermark. If one end is a cursor, which contains the topic id, the page is also `immutable`.
+	// Until The end position (exclusive), in any form of `from`. A complete page between two offsets has an ETag and omits the high watermark. If one end is a cursor, which names the topic’s history, the page is also `immutable`.
 	Until *string `form:"until,omitempty" json:"until,omitempty"`
 
 	// Consistency How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position.
@@ -6290,6 +6321,9 @@ type MoveScheduleJSONRequestBody = ScheduleMove
 
 // PutScheduleJSONRequestBody defines body for PutSchedule for application/json ContentType.
 type PutScheduleJSONRequestBody = ScheduleInput
+
+// OpenTermJSONRequestBody defines body for OpenTerm for application/json ContentType.
+type OpenTermJSONRequestBody = NewTerm
 
 // PutWebhookJSONRequestBody defines body for PutWebhook for application/json ContentType.
 type PutWebhookJSONRequestBody = WebhookSpec
@@ -7536,6 +7570,24 @@ type ClientInterface interface {
 	//
 	// Corresponds with GET /v1/topics/{topic}/stream (the `StreamTopic` operationId).
 	StreamTopic(ctx context.Context, topic TopicPath, params *StreamTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// OpenTermWithBody Begin a new term at the present end of each partition
+	//
+	// Use it after the topic was set back in time, before clients return. Cursors and ETags of the lost records are then refused, and new records get new names. Recoveries and `synod backup restore` do this by themselves. Needs `manage:{topic}`.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/topics/{topic}/terms (the `OpenTerm` operationId).
+	OpenTermWithBody(ctx context.Context, topic TopicPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// OpenTerm Begin a new term at the present end of each partition
+	//
+	// Use it after the topic was set back in time, before clients return. Cursors and ETags of the lost records are then refused, and new records get new names. Recoveries and `synod backup restore` do this by themselves. Needs `manage:{topic}`.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/topics/{topic}/terms (the `OpenTerm` operationId).
+	OpenTerm(ctx context.Context, topic TopicPath, body OpenTermJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListTopicWebhooks List the webhooks of a topic
 	//
@@ -9795,6 +9847,44 @@ func (c *Client) RunSchedule(ctx context.Context, topic TopicPath, schedule Sche
 // Corresponds with GET /v1/topics/{topic}/stream (the `StreamTopic` operationId).
 func (c *Client) StreamTopic(ctx context.Context, topic TopicPath, params *StreamTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewStreamTopicRequest(c.Server, topic, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// OpenTermWithBody Begin a new term at the present end of each partition
+//
+// Use it after the topic was set back in time, before clients return. Cursors and ETags of the lost records are then refused, and new records get new names. Recoveries and `synod backup restore` do this by themselves. Needs `manage:{topic}`.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/topics/{topic}/terms (the `OpenTerm` operationId).
+func (c *Client) OpenTermWithBody(ctx context.Context, topic TopicPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewOpenTermRequestWithBody(c.Server, topic, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// OpenTerm Begin a new term at the present end of each partition
+//
+// Use it after the topic was set back in time, before clients return. Cursors and ETags of the lost records are then refused, and new records get new names. Recoveries and `synod backup restore` do this by themselves. Needs `manage:{topic}`.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/topics/{topic}/terms (the `OpenTerm` operationId).
+func (c *Client) OpenTerm(ctx context.Context, topic TopicPath, body OpenTermJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewOpenTermRequest(c.Server, topic, body)
 	if err != nil {
 		return nil, err
 	}
@@ -16762,6 +16852,53 @@ func NewStreamTopicRequest(server string, topic TopicPath, params *StreamTopicPa
 	return req, nil
 }
 
+// NewOpenTermRequest calls the generic OpenTerm builder with application/json body
+func NewOpenTermRequest(server string, topic TopicPath, body OpenTermJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewOpenTermRequestWithBody(server, topic, "application/json", bodyReader)
+}
+
+// NewOpenTermRequestWithBody constructs an http.Request for the OpenTerm method, with any body, and a specified content type
+func NewOpenTermRequestWithBody(server string, topic TopicPath, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/topics/%s/terms", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
 // NewListTopicWebhooksRequest constructs an http.Request for the ListTopicWebhooks method
 func NewListTopicWebhooksRequest(server string, topic TopicPath, params *ListTopicWebhooksParams) (*http.Request, error) {
 	var err error
@@ -18476,6 +18613,24 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with GET /v1/topics/{topic}/stream (the `StreamTopic` operationId).
 	StreamTopicWithResponse(ctx context.Context, topic TopicPath, params *StreamTopicParams, reqEditors ...RequestEditorFn) (*StreamTopicResponse, error)
+
+	// OpenTermWithBodyWithResponse Begin a new term at the present end of each partition
+	//
+	// Use it after the topic was set back in time, before clients return. Cursors and ETags of the lost records are then refused, and new records get new names. Recoveries and `synod backup restore` do this by themselves. Needs `manage:{topic}`.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/topics/{topic}/terms (the `OpenTerm` operationId).
+	OpenTermWithBodyWithResponse(ctx context.Context, topic TopicPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*OpenTermResponse, error)
+
+	// OpenTermWithResponse Begin a new term at the present end of each partition
+	//
+	// Use it after the topic was set back in time, before clients return. Cursors and ETags of the lost records are then refused, and new records get new names. Recoveries and `synod backup restore` do this by themselves. Needs `manage:{topic}`.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/topics/{topic}/terms (the `OpenTerm` operationId).
+	OpenTermWithResponse(ctx context.Context, topic TopicPath, body OpenTermJSONRequestBody, reqEditors ...RequestEditorFn) (*OpenTermResponse, error)
 
 	// ListTopicWebhooksWithResponse List the webhooks of a topic
 	//
@@ -21752,6 +21907,7 @@ type FetchNextResponse200Headers struct {
 	SynodLeaseMs        int64
 	SynodLost           *string
 	SynodSource         string
+	SynodTerm           *string
 	SynodTopicId        string
 }
 
@@ -23597,6 +23753,61 @@ func (r StreamTopicResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r StreamTopicResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// OpenTermResponse200Headers the declared response headers of an HTTP 200 response for OpenTerm
+type OpenTermResponse200Headers struct {
+	ETag string
+}
+
+type OpenTermResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Topic
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *OpenTermResponse200Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r OpenTermResponse) GetJSON200() *Topic {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r OpenTermResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r OpenTermResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r OpenTermResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r OpenTermResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r OpenTermResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -26005,6 +26216,36 @@ func (c *ClientWithResponses) StreamTopicWithResponse(ctx context.Context, topic
 		return nil, err
 	}
 	return ParseStreamTopicResponse(rsp)
+}
+
+// OpenTermWithBodyWithResponse Begin a new term at the present end of each partition
+//
+// Use it after the topic was set back in time, before clients return. Cursors and ETags of the lost records are then refused, and new records get new names. Recoveries and `synod backup restore` do this by themselves. Needs `manage:{topic}`.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/topics/{topic}/terms (the `OpenTerm` operationId).
+func (c *ClientWithResponses) OpenTermWithBodyWithResponse(ctx context.Context, topic TopicPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*OpenTermResponse, error) {
+	rsp, err := c.OpenTermWithBody(ctx, topic, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseOpenTermResponse(rsp)
+}
+
+// OpenTermWithResponse Begin a new term at the present end of each partition
+//
+// Use it after the topic was set back in time, before clients return. Cursors and ETags of the lost records are then refused, and new records get new names. Recoveries and `synod backup restore` do this by themselves. Needs `manage:{topic}`.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/topics/{topic}/terms (the `OpenTerm` operationId).
+func (c *ClientWithResponses) OpenTermWithResponse(ctx context.Context, topic TopicPath, body OpenTermJSONRequestBody, reqEditors ...RequestEditorFn) (*OpenTermResponse, error) {
+	rsp, err := c.OpenTerm(ctx, topic, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseOpenTermResponse(rsp)
 }
 
 // ListTopicWebhooksWithResponse List the webhooks of a topic
@@ -28795,6 +29036,13 @@ func ParseFetchNextResponse(rsp *http.Response) (*FetchNextResponse, error) {
 			}
 			headers.SynodSource = value
 		}
+		if values := rsp.Header.Values("Synod-Term"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Term", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.SynodTerm = &value
+		}
 		if values := rsp.Header.Values("Synod-Topic-Id"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Topic-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
@@ -30473,6 +30721,52 @@ func ParseStreamTopicResponse(rsp *http.Response) (*StreamTopicResponse, error) 
 			headers.Location = value
 		}
 		response.Headers307 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseOpenTermResponse parses an HTTP response from a OpenTermWithResponse call
+func ParseOpenTermResponse(rsp *http.Response) (*OpenTermResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &OpenTermResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Topic
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers OpenTermResponse200Headers
+		if values := rsp.Header.Values("ETag"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.ETag = value
+		}
+		response.Headers200 = &headers
 	}
 
 	return response, nil

@@ -52,6 +52,11 @@ export const EXAMPLES: Readonly<Partial<Record<ErrorCode, Example>>> = {
     { logStart: 1_200 },
   ],
   'topic-deleted': ['', `${RECORDS}?cursor=…`, 'The cursor belongs to a different topic.'],
+  'history-lost': [
+    '',
+    `${RECORDS}?cursor=…`,
+    "Partition 0 of 'orders' has lost its records from offset 17 on.",
+  ],
   'method-not-allowed': [
     '-X DELETE',
     BATCHES,
@@ -108,7 +113,7 @@ export const EXAMPLES: Readonly<Partial<Record<ErrorCode, Example>>> = {
     'The next offset is 42.',
     { highWatermark: 42 },
   ],
-  'etag-mismatch': [`-X DELETE -H 'If-Match: "t1-3"'`, ORDERS, "Topic 'orders' has changed."],
+  'etag-mismatch': [`-X DELETE -H 'If-Match: "5f3a9c01d2e47b68-3"'`, ORDERS, "Topic 'orders' has changed."],
   'offset-out-of-range': [
     '',
     `${PAGE}?from=5000`,

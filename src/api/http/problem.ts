@@ -50,6 +50,7 @@ export const HTTP_STATUS: Readonly<Record<ErrorCode, number>> = {
   'transaction-ended': 409,
   'offset-trimmed': 410,
   'topic-deleted': 410,
+  'history-lost': 410,
   'offset-mismatch': 412,
   'etag-mismatch': 412,
   'key-changed': 412,

@@ -8,6 +8,7 @@ import {
   type TopicQuery,
   type TopicSpec,
 } from '../../base/topic.ts'
+import type { Term } from '../../base/terms.ts'
 import { patternsOf } from '../../services/access/grants.ts'
 import { authorOf } from '../../services/access/principal.ts'
 import { permits } from '../../services/access/requirements.ts'
@@ -154,7 +155,30 @@ export function findPartition(topic: Topic, partition: number): number {
   })
 }
 
-/** Identifies a topic to workers, which store it. A new cluster would reuse the plain id, for example after a developer's reset. */
-export function topicIdentity({ ports }: Caller, topic: { readonly id: string }): string {
-  return `${ports.cluster.clusterId.slice(0, 8)}-${topic.id}`
+/**
+ * Opens a term at the ends of the partitions. With `inherited`, that is the topic's own first term, which then follows those of a
+ * backup. Errors: those of `findTopic`, `Log.resolve` and `Topics.inheritTerms`.
+ */
+export async function beginTerm(caller: Caller, name: string, inherited?: readonly Term[]): Promise<Topic> {
+  const { ports, meter, principal } = caller
+  rejectInternalTopic(name)
+  const found = await findTopic(caller, name, { linearizable: true })
+  meter.payPartitions(found.partitions.length)
+  const ends: number[] = []
+  for (const { partition } of found.partitions)
+    ends.push(
+      await ports.log.resolve(
+        found,
+        partition,
+        { kind: 'end' },
+        { consistency: 'linearizable' },
+        meter.holder,
+      ),
+    )
+  const by = authorOf(principal)
+  const topic = await (inherited === undefined
+    ? ports.topics.openTerm(found, ends, by)
+    : ports.topics.inheritTerms(found, inherited, ends, by))
+  await ports.topics.propagate()
+  return topic
 }

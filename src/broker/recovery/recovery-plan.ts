@@ -10,6 +10,7 @@ import {
   type StoreId,
 } from '../../base/ids.ts'
 import { majority } from '../../base/majority.ts'
+import { AUDIT_TOPIC, isInternalTopic, type Topic } from '../../base/topic.ts'
 import type { RecoveredCopy } from '../../services/metadata/port/operation.ts'
 
 /**
@@ -89,6 +90,28 @@ export function planRecovery(metadata: Metadata, survey: Survivors): RecoveryPla
   const own = rescueOf(CONTROLLER_GROUP)
   const lostBrokers = [...new Set(lost.values())].sort((a, b) => a - b)
   return { lostBrokers, lostStores: [...lost.keys()], metadata: own, partitions }
+}
+
+/** A topic that needs a new term. */
+export interface CutTopic {
+  readonly topic: Topic
+  /** By partition, the offset at which it goes on, or null if it has lost nothing. */
+  readonly ends: readonly (number | null)[]
+}
+
+/**
+ * The topics with these recovered partitions, as far as clients can read them. Recovered metadata may lack partitions that were added
+ * to any topic, and that can be added again, so then all topics need a term.
+ */
+export function cutTopics(
+  metadata: Metadata,
+  ends: ReadonlyMap<GroupId, number>,
+  isMetadataCut: boolean,
+): CutTopic[] {
+  return [...metadata.topics()]
+    .filter(({ name }) => !isInternalTopic(name) || name === AUDIT_TOPIC)
+    .filter(({ partitions }) => isMetadataCut || partitions.some(({ group }) => ends.has(group)))
+    .map((topic) => ({ topic, ends: topic.partitions.map(({ group }) => ends.get(group) ?? null) }))
 }
 
 function continuation(

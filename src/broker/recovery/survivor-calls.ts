@@ -24,15 +24,16 @@ export interface TakeOver {
   readonly configuration: number
 }
 
-/** What an unsafe recovery asks of each surviving broker. All calls are idempotent, and none needs a controller. */
+/** What an unsafe recovery asks of each surviving broker. All calls are idempotent, and only `learn` needs a controller. */
 export class SurvivorCalls {
   readonly #node: Node
   readonly #report
   readonly #giveUp
   readonly #chooseTails
   readonly #takeOver
+  readonly #learn
 
-  constructor(node: Node) {
+  constructor(node: Node, catchUp: () => Promise<void>) {
     this.#node = node
     const define = <Request, Reply>(name: string, run: (request: Request) => Reply | Promise<Reply>) => {
       const { calls } = node.router
@@ -44,6 +45,7 @@ export class SurvivorCalls {
     this.#report = define('copies', (groups: readonly GroupId[]) => this.#reportHere(groups))
     this.#giveUp = define('give-up', (stores: readonly StoreId[]) => node.voteEligibility.giveUp(stores))
     this.#chooseTails = define('choose-tails', (groups: readonly GroupId[]) => this.#chooseTailsHere(groups))
+    this.#learn = define<null, void>('learn-terms', catchUp)
     this.#takeOver = define('take-over', (orders: readonly TakeOver[]) => this.#takeOverHere(orders))
   }
 
@@ -62,6 +64,11 @@ export class SurvivorCalls {
   /** Counts the broker's whole logs of at most `GROUPS_MAX` partitions as chosen. Resolves with the next offset of each. */
   chooseTails(broker: BrokerId, groups: readonly GroupId[]): Promise<number[]> {
     return this.#chooseTails(broker, groups)
+  }
+
+  /** Resolves when the broker has applied all changes of the metadata from before the call. */
+  learn(broker: BrokerId): Promise<void> {
+    return this.#learn(broker, null)
   }
 
   /** Resolves when the broker is durably the only voter of these groups. */

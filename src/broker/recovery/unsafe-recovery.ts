@@ -2,23 +2,31 @@ import { sh } from '../../base/codec/shell-word.ts'
 import { SHARD_TOPIC_NAME } from '../../services/groups/coordinator/shard.ts'
 import type { RewindGroups } from '../../services/groups/service.ts'
 import type { ControllerCalls } from '../../services/metadata/controller-calls.ts'
+import type { TopicDirectory } from '../../services/metadata/topics.ts'
 import { RECOVERED_GROUPS_MAX } from '../../services/metadata/machine/commands/replacement-commands.ts'
-import { isLeaderless, SynodError } from '../../base/errors.ts'
+import { hasCode, isLeaderless, SynodError } from '../../base/errors.ts'
 import type { Metadata } from '../../services/metadata/machine/metadata.ts'
 import type { BrokerConfig } from '../config/config.ts'
 import { sleep } from '../../base/time/clock.ts'
 import { PeerLost, PeerUnreachable } from '../../replication/transport/transport.ts'
-import type { GroupPosition } from '../../services/groups/port/status.ts'
 import { CONTROLLER_GROUP, type BrokerId, type GroupId, type ReplicaId } from '../../base/ids.ts'
 import type { Recovery, RecoveryRequest } from '../../services/metadata/port/operation.ts'
 import type { Node, RunningService } from '../../replication/node.ts'
-import { planRecovery, type Copy, type RecoveryPlan, type Rescue } from './recovery-plan.ts'
+import {
+  cutTopics,
+  planRecovery,
+  type Copy,
+  type CutTopic,
+  type RecoveryPlan,
+  type Rescue,
+} from './recovery-plan.ts'
 import { peerAddresses, respondingBrokers, type AskHello } from './roll-call.ts'
 import { GROUPS_MAX, inParts, SurvivorCalls } from './survivor-calls.ts'
 
 /** How long one step is retried. Survivors may be starting, or electing leaders. */
 const STEP_MS = 20_000
 const RETRY_MS = 100
+const TOPICS_AT_ONCE = 20
 const ROLL_CALL_PAUSE_MS = 500
 
 interface Given {
@@ -28,6 +36,7 @@ interface Given {
 
 interface Uses {
   readonly controller: ControllerCalls
+  readonly directory: TopicDirectory
   readonly rewindGroups: RewindGroups
 }
 
@@ -53,7 +62,7 @@ class UnsafeRecovery {
 
   constructor(parts: Parts) {
     this.#parts = parts
-    this.#survivors = new SurvivorCalls(parts.node)
+    this.#survivors = new SurvivorCalls(parts.node, () => parts.controller.catchUp())
   }
 
   /** Errors: 'would-lose-quorum' if it is not needed or not safe; 'overloaded', 'replica-damaged', 'no-quorum'. */
@@ -168,7 +177,7 @@ class UnsafeRecovery {
     const { partitions } = (await this.#plan(responding)).plan
     const plan = { ...first, metadata: own, partitions }
     const described = this.#describe(plan, undefined)
-    const operation = await this.#recoverPartitions(plan, by)
+    const operation = await this.#recoverPartitions(plan, survivors, by)
     const damaged = described.partitions.filter(({ copy }) => copy === 'damaged')
     if (damaged.length > 0) throw damagedCopy(damaged.map(({ topic, partition }) => `${topic}/${partition}`))
     // A broker that runs on a new store gets its votes back by itself.
@@ -178,8 +187,8 @@ class UnsafeRecovery {
   }
 
   /** Returns the id of the operation. */
-  async #recoverPartitions(plan: RecoveryPlan, by: string): Promise<string> {
-    const { node, controller } = this.#parts
+  async #recoverPartitions(plan: RecoveryPlan, survivors: readonly ReplicaId[], by: string): Promise<string> {
+    const { node, controller, rewindGroups } = this.#parts
     const { metadata, self, time } = node
     for (const { id, subject } of metadata.runningOperations())
       if (subject.kind === 'unsafe-recover')
@@ -202,8 +211,10 @@ class UnsafeRecovery {
     const isShard = ({ group }: Rescue) => metadata.partition(group)?.topic.name === SHARD_TOPIC_NAME
     const logs = rescues.filter((rescue) => !isShard(rescue))
     await recover(rescues.filter(isShard))
-    for (const part of byBroker(logs).flatMap((own) => inParts(own, GROUPS_MAX)))
-      await this.#retry(() => this.#rewindConsumers(part))
+    // All this must precede the take-over, after which producers reuse the lost offsets.
+    const cuts = cutTopics(metadata, await this.#chooseTails(logs), plan.metadata !== undefined)
+    await this.#openTerms(cuts, survivors)
+    for (const part of inParts(rewindsOf(cuts), TOPICS_AT_ONCE)) await this.#retry(() => rewindGroups(part))
     await recover(logs)
     await record(self, [], true)
     return metadata.operationStartedBy(shared.requestId)!.id
@@ -218,21 +229,25 @@ class UnsafeRecovery {
     )
   }
 
-  /** Must precede the take-over, after which producers reuse the lost offsets. All `rescues` are on one broker. */
-  async #rewindConsumers(rescues: readonly Rescue[]): Promise<void> {
-    const { node, rewindGroups } = this.#parts
-    const offsets = await this.#survivors.chooseTails(
-      rescues[0]!.broker,
-      rescues.map(({ group }) => group),
-    )
-    const ends = new Map<string, GroupPosition[]>()
-    for (const [at, { group }] of rescues.entries()) {
-      const found = node.metadata.partition(group)
-      if (found === undefined) continue
-      const end = { partition: found.placement.partition, nextOffset: offsets[at]! }
-      ends.set(found.topic.id, [...(ends.get(found.topic.id) ?? []), end])
+  /** Returns the offset at which each partition will go on. */
+  async #chooseTails(rescues: readonly Rescue[]): Promise<Map<GroupId, number>> {
+    const ends = new Map<GroupId, number>()
+    for (const part of byBroker(rescues).flatMap((own) => inParts(own, GROUPS_MAX))) {
+      const groups = part.map(({ group }) => group)
+      const offsets = await this.#retry(() => this.#survivors.chooseTails(part[0]!.broker, groups))
+      for (const [at, group] of groups.entries()) ends.set(group, offsets[at]!)
     }
-    await rewindGroups([...ends].map(([topicId, each]) => ({ topicId, ends: each })))
+    return ends
+  }
+
+  /** A broker that did not know a term would give its records the names of lost ones, so this waits for all survivors. */
+  async #openTerms(cuts: readonly CutTopic[], survivors: readonly ReplicaId[]): Promise<void> {
+    const open = ({ topic, ends }: CutTopic) =>
+      this.#retry(() => this.#parts.directory.openTerm(topic, ends)).catch((error: unknown) => {
+        if (!hasCode(error, 'topic-not-found')) throw error
+      })
+    for (const part of inParts(cuts, TOPICS_AT_ONCE)) await Promise.all(part.map(open))
+    await Promise.all(survivors.map(({ broker }) => this.#retry(() => this.#survivors.learn(broker))))
   }
 
   /** Rebuilds the broker's replicas of the healthy partitions elsewhere, and keeps new partitions off it. */
@@ -317,6 +332,15 @@ function noteOf({ lostBrokers, metadata, partitions }: RecoveryPlan, by: string)
   const what = `${metadata === undefined ? '' : 'the metadata and '}${partitions.length} partitions`
   const lost = lostBrokers.slice(0, 50).join(', ')
   return `${by.slice(0, 200)} recovered ${what} without broker ${lost}. Data that only those brokers had is lost.`
+}
+
+function rewindsOf(cuts: readonly CutTopic[]) {
+  return cuts.flatMap(({ topic, ends: all }) => {
+    const ends = all.flatMap((nextOffset, partition) =>
+      nextOffset === null ? [] : { partition, nextOffset },
+    )
+    return ends.length === 0 ? [] : { topicId: topic.id, ends }
+  })
 }
 
 function byBroker(rescues: readonly Rescue[]): Rescue[][] {

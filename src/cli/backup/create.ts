@@ -147,12 +147,20 @@ async function saveTopics(
     if (partition !== undefined) saved.get(topic.id)![path.partition] = partition
   })
   // Requests name a topic, so they also succeed if it was deleted and created again.
-  const remaining = new Set((await listTopics(cluster)).map(({ id }) => id))
-  return live.flatMap(({ name, id, config, replicationFactor: factor }, index) => {
+  const remaining = new Map((await listTopics(cluster)).map((topic) => [topic.id, topic.terms.at(-1)!.id]))
+  return live.flatMap(({ name, id, terms, config, replicationFactor: factor }, index) => {
     const replicationFactor = factor === defaultFactor ? undefined : factor
     if (remaining.has(id) && failures.has(id)) throw failures.get(id)
+    if (remaining.has(id) && remaining.get(id) !== terms.at(-1)!.id)
+      throw new CommandError(
+        EXIT.tryAgain,
+        `${name} was recovered during the backup, which may mix its lost and new records.`,
+        {
+          hint: 'Take the backup again.',
+        },
+      )
     if (remaining.has(id))
-      return { name, id, config, replicationFactor, partitions: saved.get(id)!, ...lists[index]! }
+      return { name, id, terms, config, replicationFactor, partitions: saved.get(id)!, ...lists[index]! }
     reporter.warn(`${name} was deleted meanwhile, so it is not in this backup.`)
     return []
   })

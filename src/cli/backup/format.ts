@@ -36,7 +36,7 @@ export interface SavedPartition {
 
 export type ListName = 'groups' | 'schedules' | 'webhooks'
 
-export interface SavedTopic extends Pick<Schemas['TopicSummary'], 'name' | 'id' | 'config'> {
+export interface SavedTopic extends Pick<Schemas['TopicSummary'], 'name' | 'id' | 'terms' | 'config'> {
   /** Undefined if the topic had the cluster's default. */
   readonly replicationFactor: number | undefined
   readonly partitions: readonly SavedPartition[]

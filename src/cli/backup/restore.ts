@@ -31,6 +31,8 @@ export async function restoreTopics(job: BackupJob, plan: RestorePlan): Promise<
   const unfinished = plan.topics.filter(({ state }) => state !== 'finished')
   const storedCounts = await restoreRecords(job, unfinished, plan.until)
   const restored = await sideBySide(unfinished, BLOCKS_AT_ONCE, async (topic) => {
+    const body = { inherited: topic.saved.terms }
+    await api.POST(`${TOPIC}/terms`, { params: { path: { topic: topic.name } }, body })
     const listCounts = await restoreLists(job, topic, plan)
     await warnOfExpiry(job, topic)
     const [whole, recordCount] = [whenRestored(topic), storedCounts.get(topic.name)!]

@@ -57,8 +57,15 @@ function invalid({ topic, name }: GroupRef, token: string): SynodError {
 
 /**
  * Names the input of a worker's outputs (`Assignment.source`). Output topics store it as a producer id, so the format
- * must never change.
+ * must never change. It has the topic's id, because the numbers repeat in another cluster, and an output topic may outlive this one.
  */
-export function outputSource(shard: GroupId, group: number, partition: number, seekFence: number): string {
-  return `_group.${shard}.${group}.${partition}.${seekFence}`
+export function outputSource(
+  topicId: string,
+  shard: GroupId,
+  group: number,
+  partition: number,
+  seekFence: number,
+): string {
+  // In decimal, the largest numbers would exceed the 64 bytes of a producer id.
+  return `_group.${topicId}.${shard}.${group.toString(36)}.${partition}.${seekFence.toString(36)}`
 }

@@ -3,6 +3,7 @@ import type { FetchRequest, LeasedRecord } from './port/groups.ts'
 import type { Holder } from '../../base/pools/holder.ts'
 import type { GroupId } from '../../base/ids.ts'
 import type { Topic } from '../../base/topic.ts'
+import { otherTermAt } from '../../base/terms.ts'
 import { recordsBetween } from '../log/records/committed-batch.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import type { FetchReply } from './coordinator/fetch-protocol.ts'
@@ -64,7 +65,7 @@ export async function readLease(
     return end
   }
   for (const [index, [partition, first, count]] of lease.runs.entries()) {
-    const source = outputSource(shard, group.id, partition, lease.seekFences[index]!)
+    const source = outputSource(topic.id, shard, group.id, partition, lease.seekFences[index]!)
     const end = first + count
     let offset = first
     try {
@@ -82,7 +83,8 @@ export async function readLease(
           isFull ||= !appendToRuns(content.read, partition, offset, GROUP_LIMITS.runsPerDelivery)
           if (isFull) break
           const attempt = lease.attempts[runStart + offset++ - first]!
-          records.push({ partition, batch, record, attempt, source, fence })
+          const term = otherTermAt(topic, partition, record.offset)
+          records.push({ partition, batch, record, attempt, source, fence, term })
         }
         content.hasRoom = reserve?.(bytes - bytesBefore) ?? true
         isFull ||= bytes > bytesMax || !content.hasRoom

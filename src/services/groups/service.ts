@@ -77,6 +77,7 @@ export function groupsService(node: Node<Metadata>, { config, requireWritable }:
       for (const { topicSync } of coordinators.all()) topicSync.wake()
     })
     metadataGroup.events.on('change', (event) => {
+      if (event.kind === 'term-opened') ends.forgetEnds(event.topic.id)
       const isAboutTopic = 'topic' in event && event.kind !== 'placement-changed'
       if (isAboutTopic && metadata.topic(shardTopic.name) !== undefined) followTopics.start(0)
     })
@@ -100,7 +101,7 @@ function groupRewinder(shards: ShardRouter): RewindGroups {
     'rewind',
     'idempotent',
     async ({ leadership, topicSync }, all: RecoverCommand['topics']) => {
-      // If the metadata has lost a topic, a new topic will get its id.
+      // The metadata may have lost a topic that has groups here.
       topicSync.wake()
       // A new leader may not have applied the creation of a group yet.
       await leadership.flush()

@@ -60,6 +60,11 @@ export class OwnWritesLog {
     known.stableEnd = Math.max(known.stableEnd, end)
   }
 
+  /** Otherwise reads would wait for acknowledged records that are lost. */
+  forget(group: GroupId): void {
+    this.#acknowledged.delete(group)
+  }
+
   async trim(topic: Topic, partition: number, beforeOffset: number): Promise<number> {
     const logStart = await this.#log.trim(topic, partition, beforeOffset)
     const known = this.#known(groupOf(topic, partition))

@@ -1,5 +1,6 @@
 import { crc32 } from 'node:zlib'
 import { rejectInternalTopic } from '../../base/errors.ts'
+import type { GroupId } from '../../base/ids.ts'
 import type { Traffic } from '../../base/observability/traffic.ts'
 import { AUDIT_TOPIC, SCHEDULES_TOPIC, type Topic } from '../../base/topic.ts'
 import { partitionName, type Placements } from '../../replication/hosting/group-kind.ts'
@@ -90,13 +91,20 @@ export function logService(node: Node<Placements>, { config, paceReads, fullDisk
     return {
       ports: { log: port, copies, latest: latestValues(keys, ownWrites, traffic) },
       ready: () => void indexer.removeOrphans(),
-      provides: { log, trim },
+      provides: { log, trim, forgetOffsets: forgetting(ownWrites, selected, batches) },
       stop() {
         selected.stop()
         indexer.stop()
       },
       pools: () => [batches.loads.places, scanner.queue.places],
     } satisfies RunningService
+  }
+}
+
+/** When a partition opens a term, what this broker remembers of its offsets may be about lost records. */
+function forgetting(...memories: readonly { forget(group: GroupId): void }[]) {
+  return (group: GroupId) => {
+    for (const memory of memories) memory.forget(group)
   }
 }
 

@@ -1,3 +1,4 @@
+import type { GroupId } from '../../base/ids.ts'
 import type { Node, RunningService } from '../../replication/node.ts'
 import { GroupAdmin } from '../../replication/routing/group-admin.ts'
 import { Inspector } from '../../replication/routing/inspect.ts'
@@ -30,11 +31,15 @@ interface Uses {
   readonly metadataGroup: MetadataGroup
   readonly log: PartitionLog
   readonly trim: Topics['trim']
+  readonly forgetOffsets: (group: GroupId) => void
 }
 
 /** Changes topics, brokers and placements through the controller, and does its work while this broker is the controller. */
 export function metadataService(node: Node<Metadata>, { config, requireWritable }: Given) {
-  return ({ metadataGroup, log, trim }: Uses) => {
+  return ({ metadataGroup, log, trim, forgetOffsets }: Uses) => {
+    metadataGroup.events.on('change', (event) => {
+      if (event.kind === 'term-opened') for (const group of event.groups) forgetOffsets(group)
+    })
     const ownController = new Controller({ ...node, group: metadataGroup })
     const controller = new ControllerCalls(metadataGroup, ownController, node.router, node.newId)
     const directory = new TopicDirectory(metadataGroup, controller, requireWritable)

@@ -11,9 +11,11 @@ import {
 } from '../../base/topic.ts'
 import type { TopicConfig } from '../../base/topic-settings.ts'
 import { rejectInternalTopic, requireLevel, SynodError } from '../../base/errors.ts'
+import type { Term } from '../../base/terms.ts'
 import { committedBut, type ControllerCalls } from './controller-calls.ts'
 import type { CommandRequest } from './machine/commands.ts'
 import type { MetadataGroup } from './machine/metadata-group.ts'
+import { historyId } from './machine/commands/term-commands.ts'
 
 /**
  * Reads topics from this broker's metadata and sends changes to the controller. A change resolves only after this
@@ -32,7 +34,12 @@ export class TopicDirectory {
     this.#requireWritable = requireWritable
     group.events.on('change', (event) => {
       if (event.kind === 'topic-deleted') this.#changeCount++
-      if (event.kind !== 'partitions-created' && event.kind !== 'topic-altered') return
+      if (
+        event.kind !== 'partitions-created' &&
+        event.kind !== 'topic-altered' &&
+        event.kind !== 'term-opened'
+      )
+        return
       this.#changeCount++
       for (const listener of this.#watchers.get(event.topic.name) ?? []) listener(event.topic)
     })
@@ -131,6 +138,22 @@ export class TopicDirectory {
   ): Promise<Topic> {
     rejectInternalTopic(name)
     const { topicId } = await this.#calls.change(this.#alteration(name, change, ifRevision, by))
+    return this.#mustFind(name, topicId)
+  }
+
+  async openTerm({ name, id: topicId }: Topic, starts: Term['starts'], by?: Author): Promise<Topic> {
+    const term = { id: historyId(this.#calls.newRequestId()), starts }
+    await this.#calls.change({ kind: 'openTerm', name, topicId, term, by })
+    return this.#mustFind(name, topicId)
+  }
+
+  async inheritTerms(
+    { name, id: topicId }: Topic,
+    inherited: readonly Term[],
+    ends: readonly number[],
+    by: Author,
+  ): Promise<Topic> {
+    await this.#calls.change({ kind: 'inheritTerms', name, topicId, inherited, ends, by })
     return this.#mustFind(name, topicId)
   }
 

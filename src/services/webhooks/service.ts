@@ -54,8 +54,8 @@ export function webhooksService(node: Node<Metadata>, { config, requireWritable,
       room: new RequestRoom(config.memory.webhookBytesMax),
       usage: new UsageTable(clock),
       workerName: `broker-${node.self.broker}`,
-      eventOf: (topic, { partition, record, attempt }) => ({
-        id: `${metadata.clusterId.slice(0, 8)}-${topic.id}-${partition}-${record.offset}`,
+      eventOf: (topic, { partition, record, attempt, term }) => ({
+        id: `${term ?? topic.id}-${partition}-${record.offset}`,
         type: 'synod.record',
         headers: { ...requestHeadersOf(valueHeaders(partition, record)), 'Record-Attempt': attempt },
         // The value is a view, which would keep its whole batch in memory.

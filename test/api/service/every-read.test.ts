@@ -32,7 +32,7 @@ async function putKeyed({ log, topic }: Scene): Promise<void> {
 
 function cursorAt(id: Scene['topic']['id'], offset: number): string {
   const positions = new Map([[0, offset]])
-  return `cursor:${encodeCursor({ topicId: id, isWholeTopic: true, positions, firstPartition: 0 })}`
+  return `cursor:${encodeCursor({ term: id, isWholeTopic: true, positions, firstPartition: 0 })}`
 }
 
 /** Each case gets a new topic of one partition, and a key that may read it. */

@@ -28,7 +28,7 @@ test('the leader rejects a call if the sender maps the group to another topic', 
     const other = { topic: { ...topic, ...difference }, placement: topic.partitions[0]! }
     t.mock.method(cluster.broker(follower).node.metadata, 'partition', () => other)
     const error = await cluster.refused(cluster.append(follower, other.topic, 'a'), 'internal')
-    assert.match(error.message, /group 1 belongs to topic 'orders' \(t1\) there/)
+    assert.match(error.message, /group 1 belongs to topic 'orders' \([\da-f]{16}\) there/)
     await cluster.refused(
       cluster.read(follower, other.topic, { freshness: { consistency: 'leader' } }),
       'internal',

@@ -1,8 +1,9 @@
 import fc from 'fast-check'
 import { SUPPORTED_LEVELS } from '../../../src/base/feature-level.ts'
-import { brokerId, groupId, slot, storeId, type BrokerId } from '../../../src/base/ids.ts'
+import { brokerId, groupId, slot, storeId, topicId, type BrokerId } from '../../../src/base/ids.ts'
 import type { BrokerInfo, Member, PartitionPlacement } from '../../../src/base/topic.ts'
 import { DEFAULT_TOPIC_CONFIG, type TopicConfig } from '../../../src/base/topic-settings.ts'
+import { TERMS_MAX } from '../../../src/base/terms.ts'
 import { ENTRY_KIND, type Entry } from '../../../src/consensus/paxos/state.ts'
 import {
   encodeCommand,
@@ -50,6 +51,8 @@ export interface TopicMaking {
   readonly config?: Partial<TopicConfig>
   readonly asked?: CommandOf<'createTopic'>['asked']
   readonly requestId?: string
+  /** Default: t1, t2 and t3 for the topics a, b and c, and otherwise the name. */
+  readonly id?: string
 }
 
 export function createTopic(making: TopicMaking): CommandOf<'createTopic'> {
@@ -59,10 +62,12 @@ export function createTopic(making: TopicMaking): CommandOf<'createTopic'> {
     config = {},
     asked = { config },
     requestId = `create ${name}`,
+    id = /^[abc]$/.test(name) ? `t${'abc'.indexOf(name) + 1}` : name.slice(-32),
   } = making
   return {
     kind: 'createTopic',
     name,
+    id: topicId(id),
     requestId,
     createdAtMs: 1_000,
     partitions: partitions.map((replicas) => replicas as readonly BrokerId[]),
@@ -93,6 +98,9 @@ const change = fc.record(
   { maxLagMs: fc.constantFrom(200, 500), minInSync: fc.constantFrom(1, 2, null), closed: fc.boolean() },
   { requiredKeys: [] },
 )
+
+const starts = fc.array(fc.constantFrom(null, 0, 7, Number.MAX_SAFE_INTEGER), { maxLength: 4 })
+const term = fc.record({ id: fc.nat(999).map((number) => String(number).padStart(16, '0')), starts })
 
 const operation = fc.constantFrom('op1', 'op2', 'op3', 'op4', 'op5', 'op6')
 const group = fc.integer({ min: 1, max: 4 }).map(groupId)
@@ -174,8 +182,14 @@ export const commandArbitrary: fc.Arbitrary<MetadataCommand> = fc.oneof(
   weighted(
     5,
     fc
-      .record({ name, requestId, partitions, config: change })
-      .map((made) => createTopic({ ...made, partitions: made.partitions.map((each) => [...each]) })),
+      .record({ name, requestId, partitions, config: change, origin: fc.constantFrom(null, 'a backup') })
+      .map(({ origin, ...made }) =>
+        createTopic({
+          ...made,
+          config: { ...made.config, origin },
+          partitions: made.partitions.map((each) => [...each]),
+        }),
+      ),
   ),
   weighted(
     5,
@@ -188,6 +202,14 @@ export const commandArbitrary: fc.Arbitrary<MetadataCommand> = fc.oneof(
       addPartitions: optional(fc.record({ after: fc.integer({ min: 1, max: 3 }), replicas: partitions })),
     }) satisfies fc.Arbitrary<CommandOf<'alterTopic'>>,
   ),
+  weighted(2, fc.record({ kind: fc.constant('openTerm'), name, topicId: fc.constantFrom('t1', 't2'), term })),
+  fc.record({
+    kind: fc.constant('inheritTerms'),
+    name,
+    topicId: fc.constantFrom('t1', 't2'),
+    inherited: fc.array(term, { minLength: 1, maxLength: TERMS_MAX, size: 'max' }),
+    ends: starts,
+  }),
   weighted(12, operationArbitrary),
   weighted(3, fc.record({ kind: fc.constant('replaceStore'), broker: someBroker, store: otherStore })),
   weighted(

@@ -56,6 +56,26 @@ export interface paths {
         patch: operations["alterTopic"];
         trace?: never;
     };
+    "/v1/topics/{topic}/terms": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Begin a new term at the present end of each partition
+         * @description Use it after the topic was set back in time, before clients return. Cursors and ETags of the lost records are then refused, and new records get new names. Recoveries and `synod backup restore` do this by themselves. Needs `manage:{topic}`.
+         */
+        post: operations["openTerm"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/topics/{topic}/records": {
         parameters: {
             query?: never;
@@ -1845,7 +1865,7 @@ export interface components {
          * @description The machine-readable error code.
          * @enum {string}
          */
-        ErrorCode: "malformed-request" | "malformed-json" | "unknown-field" | "invalid-field" | "unknown-parameter" | "invalid-parameter" | "invalid-offset" | "invalid-cursor" | "invalid-copy" | "unauthenticated" | "token-expired" | "forbidden" | "origin-not-allowed" | "producer-fenced" | "topic-not-found" | "partition-not-found" | "not-found" | "record-removed" | "search-too-long" | "offset-trimmed" | "topic-deleted" | "method-not-allowed" | "not-acceptable" | "request-timeout" | "unsupported-media-type" | "upgrade-required" | "headers-too-large" | "topic-config-differs" | "sequence-gap" | "key-required" | "topic-closed" | "topic-read-only" | "topic-restoring" | "topic-not-restoring" | "not-a-replica" | "reassignment-in-progress" | "would-lose-quorum" | "operation-ended" | "upgrade-unfinished" | "offset-mismatch" | "key-changed" | "key-not-found" | "key-index-required" | "key-misplaced" | "key-index-behind" | "etag-mismatch" | "offset-out-of-range" | "record-too-large" | "batch-too-large" | "invalid-config" | "idempotency-key-reused" | "not-enough-brokers" | "topic-full" | "disk-full" | "no-leader" | "no-quorum" | "not-enough-in-sync" | "overloaded" | "issuer-unavailable" | "rate-limited" | "draining" | "internal" | "outcome-unknown" | "replica-behind" | "replica-damaged" | "partial-append" | "group-not-found" | "group-config-differs" | "member-fenced" | "too-many-groups" | "too-many-members" | "too-many-partitions" | "transaction-ended" | "transactions-disabled" | "transaction-busy" | "too-many-transactions" | "schedule-not-found" | "too-many-schedules" | "clocks-disagree" | "delivery-lost" | "invalid-delivery";
+        ErrorCode: "malformed-request" | "malformed-json" | "unknown-field" | "invalid-field" | "unknown-parameter" | "invalid-parameter" | "invalid-offset" | "invalid-cursor" | "invalid-copy" | "unauthenticated" | "token-expired" | "forbidden" | "origin-not-allowed" | "producer-fenced" | "topic-not-found" | "partition-not-found" | "not-found" | "record-removed" | "search-too-long" | "offset-trimmed" | "topic-deleted" | "history-lost" | "method-not-allowed" | "not-acceptable" | "request-timeout" | "unsupported-media-type" | "upgrade-required" | "headers-too-large" | "topic-config-differs" | "sequence-gap" | "key-required" | "topic-closed" | "topic-read-only" | "topic-restoring" | "topic-not-restoring" | "not-a-replica" | "reassignment-in-progress" | "would-lose-quorum" | "operation-ended" | "upgrade-unfinished" | "offset-mismatch" | "key-changed" | "key-not-found" | "key-index-required" | "key-misplaced" | "key-index-behind" | "etag-mismatch" | "offset-out-of-range" | "record-too-large" | "batch-too-large" | "invalid-config" | "idempotency-key-reused" | "not-enough-brokers" | "topic-full" | "disk-full" | "no-leader" | "no-quorum" | "not-enough-in-sync" | "overloaded" | "issuer-unavailable" | "rate-limited" | "draining" | "internal" | "outcome-unknown" | "replica-behind" | "replica-damaged" | "partial-append" | "group-not-found" | "group-config-differs" | "member-fenced" | "too-many-groups" | "too-many-members" | "too-many-partitions" | "transaction-ended" | "transactions-disabled" | "transaction-busy" | "too-many-transactions" | "schedule-not-found" | "too-many-schedules" | "clocks-disagree" | "delivery-lost" | "invalid-delivery";
         /** @description Starts a subscription. The response is `subscribed` or `error`. */
         SubscribeFrame: {
             /** @enum {string} */
@@ -2019,6 +2039,8 @@ export interface components {
              * @description Store the batch only if the latest record of this key has this offset; -1 if the key must have no value. All records of the batch must go to one partition. It needs `keyIndex`, and an ingest rejects it.
              */
             expectedKeyOffset?: number;
+            /** @description Like `expectedKeyOffset`, with the ETag of the key’s value. Unlike an offset, it never matches another record after a recovery or a restore. */
+            ifMatch?: string;
         };
         /** @description Moves a subscription to another position. It starts a new epoch and keeps its remaining credit. */
         SeekFrame: {
@@ -2293,7 +2315,7 @@ export interface components {
             timeoutMs?: number;
             /** @description Groups only: changes if the group is deleted and created again. */
             groupId?: string;
-            /** @description Changes if the topic is created again, here or in another cluster, which reuses its offsets. */
+            /** @description The `id` of the topic. It changes if the topic is created again or restored, here or in another cluster. */
             topicId?: string;
         };
         SessionPosition: {
@@ -2399,6 +2421,8 @@ export interface components {
              * @description Counts the attempts to process this record, starting at 1.
              */
             attempt?: number;
+            /** @description The term in which the record was written. With the partition and the offset, it names this record and no other. Omitted if it equals the id of the topic. */
+            term?: string;
         };
         /** @description All records are durable on a majority. The receipts are in record order. */
         ProducedFrame: {
@@ -2768,6 +2792,8 @@ export interface components {
              * @description Store the batch only if the latest record of this key has this offset; -1 if the key must have no value. All records of the batch must go to one partition. It needs `keyIndex`, and an ingest rejects it.
              */
             expectedKeyOffset?: number;
+            /** @description Like `expectedKeyOffset`, with the ETag of the key’s value. Unlike an offset, it never matches another record after a recovery or a restore. */
+            ifMatch?: string;
             /**
              * @description The kind of the value. Default: bytes.
              * @enum {string}
@@ -2834,6 +2860,8 @@ export interface components {
              * @description Counts the attempts to process this record, starting at 1.
              */
             attempt?: number;
+            /** @description The term in which the record was written. With the partition and the offset, it names this record and no other. Omitted if it equals the id of the topic. */
+            term?: string;
             /**
              * @description The kind of the value. Default: bytes.
              * @enum {string}
@@ -3324,7 +3352,10 @@ export interface components {
              * @example orders
              */
             name: string;
+            /** @description The `id` of the topic. It changes if the topic is created again or restored, here or in another cluster. */
             id: string;
+            /** @description Oldest first. Each recovery and restore opens a term, in which the offsets of lost records get new ones. */
+            terms: components["schemas"]["Term"][];
             /**
              * Format: int64
              * @description The number of partitions.
@@ -3343,6 +3374,12 @@ export interface components {
              */
             createdAt: string;
             stats?: components["schemas"]["TopicStats"];
+        };
+        Term: {
+            /** @example 5f3a9c01d2e47b68 */
+            id: string;
+            /** @description By partition, the first offset of the term. Null if the partition stays in its earlier term. A partition that is not listed begins at 0. */
+            starts: (number | null)[];
         };
         TopicConfig: {
             /**
@@ -3494,8 +3531,10 @@ export interface components {
              * @example orders
              */
             name: string;
-            /** @description Changes if the topic is deleted and created again. */
+            /** @description The `id` of the topic. It changes if the topic is created again or restored, here or in another cluster. */
             id: string;
+            /** @description Oldest first. Each recovery and restore opens a term, in which the offsets of lost records get new ones. */
+            terms: components["schemas"]["Term"][];
             partitions: components["schemas"]["Partition"][];
             config: components["schemas"]["TopicConfig"];
             /**
@@ -3648,6 +3687,10 @@ export interface components {
              */
             partitions?: number;
             config?: components["schemas"]["TopicConfigChange"];
+        };
+        NewTerm: {
+            /** @description For a topic that is being restored: the `terms` of the saved topic. Its records then keep their names. A repetition has no effect. */
+            inherited?: components["schemas"]["Term"][];
         };
         ScheduleReceipt: {
             /**
@@ -4310,7 +4353,7 @@ export interface components {
              * @description The time that is left to settle the records or to extend their lease.
              */
             leaseMs: number;
-            /** @description Changes if the topic is created again, here or in another cluster, which reuses its offsets. */
+            /** @description The `id` of the topic. It changes if the topic is created again or restored, here or in another cluster. */
             topicId: string;
             records: components["schemas"]["LeasedRecord"][];
             /**
@@ -4385,6 +4428,8 @@ export interface components {
              * @description Grows whenever a partition of an ordered group changes hands.
              */
             fence?: number;
+            /** @description The term in which the record was written. With the partition and the offset, it names this record and no other. Omitted if it equals the id of the topic. */
+            term?: string;
         };
         Settled: {
             /**
@@ -6327,7 +6372,7 @@ export interface components {
          *     - 408: `request-timeout`
          *     - 409: `topic-config-differs`, `sequence-gap`, `topic-closed`, `topic-read-only`, `topic-not-restoring`, `not-a-replica`, `reassignment-in-progress`, `would-lose-quorum`, `operation-ended`, `upgrade-unfinished`, `key-index-required`, `key-misplaced`, `group-config-differs`, `member-fenced`, `too-many-groups`, `too-many-members`, `too-many-partitions`, `transaction-ended`, `transactions-disabled`, `delivery-lost`
          *     - 422: `search-too-long`, `key-required`, `invalid-config`, `idempotency-key-reused`, `not-enough-brokers`
-         *     - 410: `offset-trimmed`, `topic-deleted`
+         *     - 410: `offset-trimmed`, `topic-deleted`, `history-lost`
          *     - 412: `offset-mismatch`, `key-changed`, `etag-mismatch`
          *     - 413: `record-too-large`, `batch-too-large`
          *     - 415: `unsupported-media-type`
@@ -6463,7 +6508,7 @@ export interface components {
         "Synod-Leader": string;
         /** @description The Paxos slot that holds the records. Omitted for duplicates, and for several partitions. */
         "Record-Slot": string;
-        /** @description Identifies this revision of the group, for If-Match. Consuming does not change it. */
+        /** @description Identifies this revision of the topic, for If-Match. */
         ETag: string;
         "Cache-Control": string;
         "Record-Offset": string;
@@ -6540,8 +6585,7 @@ export interface operations {
             /** @description The topic. */
             200: {
                 headers: {
-                    /** @description Identifies this revision of the topic, for If-Match. */
-                    ETag: string;
+                    ETag: components["headers"]["ETag"];
                     [name: string]: unknown;
                 };
                 content: {
@@ -6578,8 +6622,7 @@ export interface operations {
             /** @description A matching topic already exists. */
             200: {
                 headers: {
-                    /** @description Identifies this revision of the topic, for If-Match. */
-                    ETag: string;
+                    ETag: components["headers"]["ETag"];
                     [name: string]: unknown;
                 };
                 content: {
@@ -6589,8 +6632,7 @@ export interface operations {
             /** @description Created. */
             201: {
                 headers: {
-                    /** @description Identifies this revision of the topic, for If-Match. */
-                    ETag: string;
+                    ETag: components["headers"]["ETag"];
                     [name: string]: unknown;
                 };
                 content: {
@@ -6654,8 +6696,37 @@ export interface operations {
             /** @description Changed. */
             200: {
                 headers: {
-                    /** @description Identifies this revision of the topic, for If-Match. */
-                    ETag: string;
+                    ETag: components["headers"]["ETag"];
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Topic"];
+                };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    openTerm: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The name of a topic. */
+                topic: components["parameters"]["topic-path"];
+            };
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                /** @example {} */
+                "application/json": components["schemas"]["NewTerm"];
+            };
+        };
+        responses: {
+            /** @description The topic with its terms. */
+            200: {
+                headers: {
+                    ETag: components["headers"]["ETag"];
                     [name: string]: unknown;
                 };
                 content: {
@@ -7308,7 +7379,7 @@ export interface operations {
             query?: {
                 /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
                 from?: components["parameters"]["from-query"];
-                /** @description The end position (exclusive), in any form of `from`. A complete page between two offsets has an ETag and omits the high watermark. If one end is a cursor, which contains the topic id, the page is also `immutable`. */
+                /** @description The end position (exclusive), in any form of `from`. A complete page between two offsets has an ETag and omits the high watermark. If one end is a cursor, which names the topic’s history, the page is also `immutable`. */
                 until?: string;
                 /** @description How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. */
                 consistency?: components["parameters"]["consistency-query"];
@@ -8211,8 +8282,10 @@ export interface operations {
                     "Synod-Attempt": number;
                     /** @description Identifies the group and partition, to deduplicate outputs. Only a seek changes it. */
                     "Synod-Source": string;
-                    /** @description Changes if the topic is created again, here or in another cluster, which reuses its offsets. */
+                    /** @description The `id` of the topic. It changes if the topic is created again or restored, here or in another cluster. */
                     "Synod-Topic-Id": string;
+                    /** @description The term in which the record was written. With the partition and the offset, it names this record and no other. Omitted if it equals the id of the topic. */
+                    "Synod-Term"?: string;
                     /** @description Grows whenever a partition of an ordered group changes hands. */
                     "Synod-Fence"?: number;
                     "Record-Offset": components["headers"]["Record-Offset"];
@@ -8422,7 +8495,8 @@ export interface operations {
             /** @description The group. */
             200: {
                 headers: {
-                    ETag: components["headers"]["ETag"];
+                    /** @description Identifies this revision of the group, for If-Match. Consuming does not change it. */
+                    ETag: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -8462,7 +8536,8 @@ export interface operations {
             /** @description A matching group already exists. */
             200: {
                 headers: {
-                    ETag: components["headers"]["ETag"];
+                    /** @description Identifies this revision of the group, for If-Match. Consuming does not change it. */
+                    ETag: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -8472,7 +8547,8 @@ export interface operations {
             /** @description Created. */
             201: {
                 headers: {
-                    ETag: components["headers"]["ETag"];
+                    /** @description Identifies this revision of the group, for If-Match. Consuming does not change it. */
+                    ETag: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -8540,7 +8616,8 @@ export interface operations {
             /** @description Changed. */
             200: {
                 headers: {
-                    ETag: components["headers"]["ETag"];
+                    /** @description Identifies this revision of the group, for If-Match. Consuming does not change it. */
+                    ETag: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -8632,7 +8709,8 @@ export interface operations {
             /** @description The old and new positions. */
             200: {
                 headers: {
-                    ETag: components["headers"]["ETag"];
+                    /** @description Identifies this revision of the group, for If-Match. Consuming does not change it. */
+                    ETag: string;
                     [name: string]: unknown;
                 };
                 content: {

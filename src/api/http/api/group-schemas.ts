@@ -75,7 +75,16 @@ export const releaseDelaySchema = count(`How long released records wait. Default
 
 export const topicIdSchema = z
   .string()
-  .describe('Changes if the topic is created again, here or in another cluster, which reuses its offsets.')
+  .describe(
+    'The `id` of the topic. It changes if the topic is created again or restored, here or in another cluster.',
+  )
+
+export const termSchema = z
+  .string()
+  .describe(
+    'The term in which the record was written. With the partition and the offset, it names this record and no other. ' +
+      'Omitted if it equals the id of the topic.',
+  )
 
 export const positionShape = {
   partition: partitionNumber,
@@ -118,6 +127,7 @@ export const POSITION_CODES = [
   'invalid-cursor',
   'offset-trimmed',
   'offset-out-of-range',
+  'history-lost',
   'replica-behind',
   'replica-damaged',
 ] as const

@@ -34,6 +34,7 @@ export const PARTITION_MISSING = [...TOPIC_MISSING, 'partition-not-found'] as co
 export const READ_CODES = [
   'invalid-offset',
   'invalid-cursor',
+  'history-lost',
   'offset-trimmed',
   'offset-out-of-range',
   'search-too-long',

@@ -168,6 +168,12 @@ export const recordInputSchema = z
         'of the batch must go to one partition. It needs `keyIndex`, and an ingest rejects it.',
       { min: -1 },
     ).optional(),
+    ifMatch: z
+      .string()
+      .optional()
+      .describe(
+        'Like `expectedKeyOffset`, with the ETag of the key’s value. Unlike an offset, it never matches another record after a recovery or a restore.',
+      ),
   })
   .openapi('RecordInput', {
     description:

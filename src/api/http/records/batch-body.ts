@@ -22,8 +22,9 @@ import type { TopicDraft } from '../../service/transact.ts'
 import { isJson, parseEnvelope, withoutBom, type Envelope, type Sliced } from './json-slices.ts'
 import { isJsonType, parseBase64, parseKey } from './record-draft.ts'
 import { parseTimestamp } from './timestamp.ts'
+import { keyConditionOf } from './key-etag.ts'
 
-const RECORD_FIELDS = [
+const PLAIN_FIELDS = [
   'key',
   'keyBase64',
   'value',
@@ -34,8 +35,8 @@ const RECORD_FIELDS = [
   'headersBase64',
   'partition',
   'timestamp',
-  'expectedKeyOffset',
 ] as const
+const RECORD_FIELDS = [...PLAIN_FIELDS, 'expectedKeyOffset', 'ifMatch'] as const
 const VALUE_FIELDS = ['value', 'text', 'base64'] as const
 const HEADER_FIELDS = ['headers', 'headersBase64'] as const
 const PARTITION_MAX = 99_999
@@ -90,7 +91,7 @@ export function parseTransaction(bytes: Buffer): { records: TopicDraft[]; settle
     const placed = placedDraft(fields, pointer, sourceOf)
     if (placed.expected === undefined) return { ...placed, topic }
     throw invalid(
-      `${pointer}/expectedKeyOffset`,
+      `${pointer}/${conditionField(fields)}`,
       'A transaction has no conditions.',
       'Send the record in a batch.',
     )
@@ -135,7 +136,11 @@ export function parseRecord(source: Buffer): PlacedDraft {
   if (Array.isArray(record)) throw lineIsArray()
   const placed = placedDraft(record, '', sourceOf)
   if (placed.expected === undefined) return placed
-  throw invalid('/expectedKeyOffset', 'An ingest has no conditions.', 'Send the record in a batch.')
+  throw invalid(
+    `/${conditionField(record as JsonObject)}`,
+    'An ingest has no conditions.',
+    'Send the record in a batch.',
+  )
 }
 
 /**
@@ -150,7 +155,7 @@ export function parseRecordWith(bytes: Buffer, names: readonly string[]) {
   })
   if (!isObject(body))
     throw invalid('', 'The body is not an object.', 'Put your own data inside {"value":…}.')
-  checkFields(body, [...names, ...RECORD_FIELDS.filter((name) => name !== 'expectedKeyOffset')], '')
+  checkFields(body, [...names, ...PLAIN_FIELDS], '')
   const fields = Object.entries(body).filter(([name]) => isFieldGiven(body, name))
   const record = fields.filter(([name]) => !names.includes(name))
   return {
@@ -185,15 +190,29 @@ function placedDraft(record: unknown, pointer: string, sourceOf: Sliced['sourceO
   return {
     draft: inFormOfType(draft, pointer),
     partition: partitionOf(record['partition'] ?? undefined, `${pointer}/partition`),
-    expected: expectedOf(record['expectedKeyOffset'] ?? undefined, key, pointer),
+    expected: expectedOf(record, key, pointer),
   }
 }
 
-function expectedOf(value: unknown, key: RecordDraft['key'], pointer: string): number | undefined {
-  if (value === undefined) return undefined
-  const makeError = invalidAt(pointer, 'expectedKeyOffset')
+function conditionField(record: JsonObject): string {
+  return isFieldGiven(record, 'ifMatch') ? 'ifMatch' : 'expectedKeyOffset'
+}
+
+function expectedOf(record: JsonObject, key: RecordDraft['key'], pointer: string): PlacedDraft['expected'] {
+  const value = record['expectedKeyOffset'] ?? undefined
+  const etag = optionalText(record, 'ifMatch', pointer)
+  if (value === undefined && etag === undefined) return undefined
+  const makeError = invalidAt(pointer, conditionField(record))
   if (key === undefined) throw makeError('The record has a condition on its key, but no key.', 'Add `key`.')
-  if (typeof value === 'number' && Number.isSafeInteger(value) && value >= NO_VALUE) return value
+  if (etag !== undefined) {
+    if (value !== undefined)
+      throw makeError('The record has `ifMatch` and `expectedKeyOffset`.', 'Send one of the two.')
+    const condition = keyConditionOf(etag)
+    if (condition !== undefined) return condition
+    throw makeError('`ifMatch` is not one strong ETag.', 'Send the ETag as you got it, with its quotes.')
+  }
+  if (typeof value === 'number' && Number.isSafeInteger(value) && value >= NO_VALUE)
+    return { expected: value }
   throw makeError(
     `${JSON.stringify(value).slice(0, 40)} is not an offset.`,
     'Give the offset of the key’s latest record, or -1 for a key without a value.',

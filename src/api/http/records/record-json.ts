@@ -149,3 +149,8 @@ function objectMember(name: string, members: readonly string[]): string {
 export function withMembers(json: string, members: object): string {
   return `${json.slice(0, -1)},${JSON.stringify(members).slice(1)}`
 }
+
+/** The member `term` of a record that a group delivers. */
+export function termMember(term: string | undefined): string {
+  return term === undefined ? '' : `,"term":"${term}"`
+}

@@ -1,21 +1,19 @@
 import { z } from '@hono/zod-openapi'
 
 import { hasCode, SynodError } from '../../../base/errors.ts'
-import type { Topic } from '../../../base/topic.ts'
 import { NO_VALUE } from '../../../services/log/port/keys.ts'
-import type { KeyCondition } from '../../../services/log/port/log.ts'
 import type { RecordDraft, TextOrBytes } from '../../../services/log/port/record.ts'
-import type { Caller } from '../../service/caller.ts'
 import { planValue, readLatestValue } from '../../service/keys/latest-values.ts'
 import { readTablePage } from '../../service/keys/table.ts'
+import type { PlacedDraft } from '../../service/produce/plan.ts'
 import { checkKey, KEY_BYTES_MAX } from '../../service/produce/record-limits.ts'
 import { ProduceRequest } from '../../service/produce/write.ts'
 import { CURSOR_TEXT_MAX } from '../../service/read/cursor.ts'
+import { withLatestTerms } from '../../service/read/history.ts'
 import { PAGE_BYTES, PAGE_RECORDS } from '../../service/read/page.ts'
-import { topicIdentity } from '../../service/topics.ts'
 import { appendOptionsOf, idempotencyHeaders } from '../api/append-options.ts'
 import { ALREADY_SENT, endpoint, produceEndpoint, type Endpoint } from '../api/endpoint.ts'
-import { etagOf, requiredTag } from '../api/etag.ts'
+import { keyConditionOf, keyEtag } from '../records/key-etag.ts'
 import { consistency, freshnessOf, readAfter, redirect, topicParams } from '../api/parameters.ts'
 import {
   jsonResponse,
@@ -155,6 +153,7 @@ export const LATEST_VALUE_ENDPOINTS: readonly Endpoint[] = [
         ...KEY_INDEX_CODES,
         'key-not-found',
         'offset-out-of-range',
+        'replica-behind',
         'no-leader',
         'no-quorum',
       ],
@@ -168,7 +167,7 @@ export const LATEST_VALUE_ENDPOINTS: readonly Endpoint[] = [
         key,
         freshnessOf(query, headers),
       )
-      const ETag = keyEtag(exchange, topic, record.offset)
+      const ETag = keyEtag(topic, partition, record.offset)
       if (sentNotModified(exchange, headers['if-none-match'], { ETag })) {
         // The broker has loaded the value all the same.
         exchange.meter.pay('readBytesPerSecond', record.value.length)
@@ -261,19 +260,19 @@ async function writeKey(
   try {
     const draft = withContext({ ...parse(), key: keyOf(params, query) }, contextOf(request.incoming))
     const options = appendOptionsOf(request, headers, query.acks)
-    const plan = await planValue(request, params.topic, draft, options, (topic) =>
-      expectedOf(request, topic, headers),
-    )
+    const plan = await planValue(request, params.topic, draft, options, expectedOf(headers))
     const { topic } = plan
     const elsewhere = redirectionOf(request, query, plan)
     if (elsewhere !== undefined) return elsewhere
     const outcomes = await write.append(plan)
     const outcome = outcomes[0]!
-    if (outcome.receipt === undefined) throw withEtag(request, topic, outcome.error)
+    // The write may have waited for its leader during a recovery.
+    const etagAt = (offset: number) =>
+      keyEtag(withLatestTerms(request, topic), plan.parts[0]!.partition, offset)
+    if (outcome.receipt === undefined) throw withEtag(outcome.error, etagAt)
     const response = receipts(request, plan, outcomes, resultsJson(request, plan, outcomes)[0]!)
     const { baseOffset } = outcome.receipt
-    if (baseOffset !== undefined && draft.form !== 'tombstone')
-      response.headers['ETag'] = keyEtag(request, topic, baseOffset)
+    if (baseOffset !== undefined && draft.form !== 'tombstone') response.headers['ETag'] = etagAt(baseOffset)
     return response
   } finally {
     write.end()
@@ -291,33 +290,24 @@ function keyOf(
   return key
 }
 
-function keyEtag(caller: Caller, topic: Topic, offset: number): string {
-  return etagOf({ id: topicIdentity(caller, topic), revision: offset })
-}
-
-function expectedOf(
-  caller: Caller,
-  topic: Topic,
-  { 'if-match': match, 'if-none-match': noneMatch }: WriteInput['headers'],
-): KeyCondition['expected'] | undefined {
-  if (match === undefined) return noneMatch === undefined ? undefined : NO_VALUE
+function expectedOf({
+  'if-match': match,
+  'if-none-match': noneMatch,
+}: WriteInput['headers']): PlacedDraft['expected'] {
+  if (match === undefined) return noneMatch === undefined ? undefined : { expected: NO_VALUE }
   if (noneMatch !== undefined)
     throw invalid('The request has If-Match and If-None-Match.', 'Send one of the two.')
-  const tag = requiredTag(match)
-  if (tag === undefined) return 'any'
-  if (tag === '')
-    throw invalid(
-      `If-Match ${match.slice(0, 80)} is not one strong ETag.`,
-      'Send the ETag as you got it, with its quotes.',
-    )
-  const [, id, offset] = /^(.+)-(\d{1,15})$/.exec(tag) ?? []
-  // The ETag of another topic matches no record. The leader still answers, because it knows the current one.
-  return id === topicIdentity(caller, topic) ? Number(offset) : Number.MAX_SAFE_INTEGER
+  const condition = keyConditionOf(match)
+  if (condition !== undefined) return condition
+  throw invalid(
+    `If-Match ${match.slice(0, 80)} is not one strong ETag.`,
+    'Send the ETag as you got it, with its quotes.',
+  )
 }
 
-function withEtag(caller: Caller, topic: Topic, error: unknown): unknown {
+function withEtag(error: unknown, etagAt: (offset: number) => string): unknown {
   if (!hasCode(error, 'key-changed') || error.facts['keyOffset'] === NO_VALUE) return error
-  const etag = keyEtag(caller, topic, error.facts['keyOffset'] as number)
+  const etag = etagAt(error.facts['keyOffset'] as number)
   return new SynodError(error.code, error.message, { facts: { ...error.facts, etag } })
 }
 

@@ -3,6 +3,7 @@ import { z } from '@hono/zod-openapi'
 
 import { SynodError } from '../../../base/errors.ts'
 import type { Topic } from '../../../base/topic.ts'
+import { termAt } from '../../../base/terms.ts'
 import { ANONYMOUS } from '../../../services/access/principal.ts'
 import { readNewestPage } from '../../service/read/newest-page.ts'
 import {
@@ -114,7 +115,7 @@ export const RECORD_PAGE_ENDPOINTS: readonly Endpoint[] = [
             .openapi({
               description:
                 'The end position (exclusive), in any form of `from`. A complete page between two offsets has an ' +
-                'ETag and omits the high watermark. If one end is a cursor, which contains the topic id, the page is also ' +
+                'ETag and omits the high watermark. If one end is a cursor, which names the topic’s history, the page is also ' +
                 '`immutable`.',
               example: '100',
             }),
@@ -317,11 +318,11 @@ function sendPage(
 }
 
 /**
- * Allows caching a range of committed records: without revalidation if the URL has a cursor, which contains the topic id, because
+ * Allows caching a range of committed records: without revalidation if the URL has a cursor, which names a term, because
  * a name alone can be reused by a new topic.
  */
 function cachingOf(
-  { ports, principal }: Exchange,
+  { principal }: Exchange,
   topic: Topic,
   {
     partition,
@@ -329,14 +330,14 @@ function cachingOf(
     nextOffset,
     count,
   }: Pick<PartitionPage<string>, 'partition' | 'fromOffset' | 'nextOffset'> & { readonly count: number },
-  namesTopicId: boolean,
+  namesTerm: boolean,
 ): OutgoingHttpHeaders {
-  const freshness = namesTopicId ? `max-age=${CACHED_S}, immutable` : 'no-cache'
+  const freshness = namesTerm ? `max-age=${CACHED_S}, immutable` : 'no-cache'
   // A range can only lose records, so their number tells its versions apart.
   const gaps = count === nextOffset - fromOffset ? '' : `-${count}`
   return {
-    // Topic ids repeat in a new cluster, which often has the address of the old one.
-    ETag: `"${FORMAT_VERSION}-${ports.cluster.clusterId}-${topic.id}-${partition}-${fromOffset}-${nextOffset}${gaps}"`,
+    // The term of the last record stands for all records before it too.
+    ETag: `"${FORMAT_VERSION}-${termAt(topic, partition, nextOffset - 1)}-${partition}-${fromOffset}-${nextOffset}${gaps}"`,
     // Records that need credentials are not stored, because a browser would keep them on its disk after a logout.
     'Cache-Control': principal.id === ANONYMOUS ? freshness : 'no-store',
     // Cross-origin responses have additional headers.

@@ -214,7 +214,9 @@ function resetDetail(reset: ReadReset): string {
     case 'topic-deleted':
       return 'The topic was deleted and created again. Its former records are gone.'
     case 'offset-out-of-range':
-      return 'The topic ends before the cursor, as after a restore from a backup.'
+      return 'The topic ends before the cursor.'
+    case 'history-lost':
+      return 'A recovery or a restore has taken back records that this stream had sent. Other records get their offsets.'
   }
 }
 

@@ -41,7 +41,7 @@ import type { ApiRequest, Exchange } from '../server/context.ts'
 import { reserveUntilSent, sendJson } from '../server/response.ts'
 import { replayedHeaders } from './produce.ts'
 
-const { expectedKeyOffset: _, ...recordShape } = recordInputSchema.shape
+const { expectedKeyOffset: _, ifMatch: _etag, ...recordShape } = recordInputSchema.shape
 const scheduleParams = topicParams.extend({ schedule: scheduleNameSchema })
 
 const recurringShape = {

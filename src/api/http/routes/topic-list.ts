@@ -4,6 +4,7 @@ import { replicationFactorOf, TOPIC_NAME, type Topic } from '../../../base/topic
 import type { TopicStats } from '../../../services/insight/port/statistics.ts'
 import { visibleTopics } from '../../service/topics.ts'
 import { endpoint } from '../api/endpoint.ts'
+import { topicIdSchema } from '../api/group-schemas.ts'
 import { decodePageToken, LIST_LIMIT, listQuery, pageTokenAfter } from '../api/paging.ts'
 import { booleanParameter } from '../api/parameters.ts'
 import { jsonResponse } from '../api/responses.ts'
@@ -18,7 +19,7 @@ import {
 } from '../api/schemas.ts'
 import { timeText } from '../records/timestamp.ts'
 import type { RequestContext } from '../server/context.ts'
-import { topicConfigSchema } from './topics.ts'
+import { termsJson, termsSchema, topicConfigSchema } from './topics.ts'
 
 /** The value by which each order sorts, largest first. Topics with equal values are sorted by name. */
 const ORDERS = {
@@ -84,7 +85,8 @@ const topicTotalsSchema = z
 
 const topicSummarySchema = z.object({
   name: topicNameSchema,
-  id: z.string(),
+  id: topicIdSchema,
+  terms: termsSchema,
   partitionCount: count('The number of partitions.', { min: 1 }),
   replicationFactor: count('Replicas per partition.', { min: 1 }),
   config: topicConfigSchema,
@@ -190,6 +192,7 @@ function topicSummaryJson(topic: Topic): z.infer<typeof topicSummarySchema> {
   return {
     name: topic.name,
     id: topic.id,
+    terms: termsJson(topic),
     partitionCount: topic.partitions.length,
     replicationFactor: Math.max(1, ...topic.partitions.map(replicationFactorOf)),
     config: topic.config,

@@ -2,9 +2,11 @@ import { z } from '@hono/zod-openapi'
 
 import { topicSettings } from '../../../base/topic-settings.ts'
 import type { Topic } from '../../../base/topic.ts'
+import { TERM_ID, TERMS_MAX, termsOf } from '../../../base/terms.ts'
 import { authorOf } from '../../../services/access/principal.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import { conditionalHeaders, etagOf, requiredRevision, requiredTag } from '../api/etag.ts'
+import { topicIdSchema } from '../api/group-schemas.ts'
 import { linearizable, topicParams } from '../api/parameters.ts'
 import { INVALID_BODY, json, jsonResponse, TOPIC_MISSING, UNREACHABLE } from '../api/responses.ts'
 import {
@@ -17,7 +19,7 @@ import {
   topicNameSchema,
 } from '../api/schemas.ts'
 import { timeText } from '../records/timestamp.ts'
-import { findTopic } from '../../service/topics.ts'
+import { beginTerm, findTopic } from '../../service/topics.ts'
 import type { RequestContext } from '../server/context.ts'
 
 const configShape = settingsShape(topicSettings)
@@ -75,15 +77,46 @@ const partitionSchema = z
   })
   .openapi('Partition')
 
+export const termsSchema = z
+  .array(
+    z
+      .strictObject({
+        id: z.string().regex(TERM_ID).openapi({ example: '5f3a9c01d2e47b68' }),
+        starts: z
+          .array(count('An offset.', { max: 2 ** 48 }).nullable())
+          .max(1_000)
+          .describe(
+            'By partition, the first offset of the term. Null if the partition stays in its earlier term. A partition that is not listed begins at 0.',
+          ),
+      })
+      .openapi('Term'),
+  )
+  .min(1)
+  .max(TERMS_MAX)
+  .describe(
+    'Oldest first. Each recovery and restore opens a term, in which the offsets of lost records get new ones.',
+  )
+
 const topicSchema = z
   .object({
     name: topicNameSchema,
-    id: z.string().describe('Changes if the topic is deleted and created again.'),
+    id: topicIdSchema,
+    terms: termsSchema,
     partitions: z.array(partitionSchema),
     config: topicConfigSchema,
     createdAt: time('When the topic was created.'),
   })
   .openapi('Topic')
+
+const newTermSchema = z
+  .strictObject({
+    inherited: termsSchema
+      .optional()
+      .describe(
+        'For a topic that is being restored: the `terms` of the saved topic. Its records then keep their names. A repetition has no effect.',
+      ),
+  })
+  .openapi('NewTerm')
 
 const { etagHeaders, ifMatch } = conditionalHeaders('topic')
 const TOPIC_SPEC = { partitions: 3, config: { retentionMs: 86_400_000 } }
@@ -210,6 +243,27 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
       return c.body(null, 204)
     },
   }),
+  endpoint({
+    route: {
+      method: 'post',
+      path: '/v1/topics/{topic}/terms',
+      operationId: 'openTerm',
+      tags: ['topics'],
+      access: 'manage',
+      summary: 'Begin a new term at the present end of each partition',
+      description:
+        'Use it after the topic was set back in time, before clients return. Cursors and ETags of the lost records are then ' +
+        'refused, and new records get new names. Recoveries and `synod backup restore` do this by themselves.',
+      request: { params: topicParams, body: { content: json(newTermSchema, {}), required: false } },
+      responses: { 200: jsonResponse('The topic with its terms.', topicSchema, etagHeaders) },
+      problems: [...TOPIC_MISSING, ...INVALID_BODY, 'topic-not-restoring', 'replica-behind', ...UNREACHABLE],
+    },
+    handle: async (c) => {
+      const topic = await beginTerm(c.env, c.req.valid('param').topic, c.req.valid('json').inherited)
+      c.header('ETag', etagOf(topic))
+      return c.json(await describe(c.env, topic), 200)
+    },
+  }),
 ]
 
 async function describe({ ports }: RequestContext, topic: Topic): Promise<z.infer<typeof topicSchema>> {
@@ -225,7 +279,11 @@ async function describe({ ports }: RequestContext, topic: Topic): Promise<z.infe
     problem: state.problem,
   }))
   const { name, id, config, createdAtMs } = topic
-  return { name, id, partitions, config, createdAt: timeText(createdAtMs) }
+  return { name, id, terms: termsJson(topic), partitions, config, createdAt: timeText(createdAtMs) }
+}
+
+export function termsJson(topic: Topic): z.infer<typeof termsSchema> {
+  return termsOf(topic).map(({ id, starts }) => ({ id, starts: [...starts] }))
 }
 
 /** The revision that If-Match requires, if any. Errors: 'topic-not-found', 'etag-mismatch'. */

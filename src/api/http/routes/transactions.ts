@@ -21,7 +21,7 @@ import { receiptJson } from '../records/receipts.ts'
 import { commonHeaders } from '../server/response.ts'
 import { replayedHeaders } from './produce.ts'
 
-const { expectedKeyOffset: _, ...recordShape } = recordInputSchema.shape
+const { expectedKeyOffset: _, ifMatch: _etag, ...recordShape } = recordInputSchema.shape
 
 const recordSchema = z
   .strictObject({ topic: topicNameSchema, ...recordShape })

@@ -19,6 +19,8 @@ const EXPOSED = [
   'Synod-Lease-Ms',
   'Synod-Source',
   'Synod-Fence',
+  'Synod-Topic-Id',
+  'Synod-Term',
   'Synod-Lost',
   'Synod-Why',
   'ETag',

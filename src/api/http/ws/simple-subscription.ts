@@ -139,7 +139,10 @@ function topicSource(caller: Caller, start: ReadStart, style: FrameStyle): OpenS
 /** Automatic acks, no credit, and no frames except records. */
 function groupSource(caller: Caller, target: GroupTarget, style: FrameStyle): OpenSource {
   const encode: GroupOutput['encode'] = (records, { source, fence }) => {
-    const framed = records.map(({ attempt, ...rest }) => ({ ...rest, members: { attempt, source, fence } }))
+    const framed = records.map(({ attempt, term, ...rest }) => ({
+      ...rest,
+      members: { attempt, source, fence, term },
+    }))
     return [uncachedFrames(target.group.topic.name, framed, style)]
   }
   return (connection, fail) => {

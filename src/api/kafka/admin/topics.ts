@@ -59,7 +59,7 @@ async function create(asked: AskedTopic, admin: AdminRequest, call: KafkaCall) {
     replicationFactor: topic === undefined ? replicationFactor : replicationFactorOf(topic.partitions[0]!),
   }
   return {
-    topicId: topic && kafkaTopicId(caller, topic),
+    topicId: topic && kafkaTopicId(topic),
     numPartitions: layout.partitions,
     replicationFactor: shape.replicationFactor,
     configs: topicConfigEntries(shape),
@@ -180,7 +180,7 @@ function doomedTopics({ topics, topicNames }: Request<'DeleteTopics'>): DoomedTo
 async function remove({ name, topicId }: DoomedTopic, admin: AdminRequest, { caller }: KafkaCall) {
   if ((name === null) === (topicId === NO_UUID))
     throw new KafkaError('INVALID_REQUEST', 'Name a topic either by its name or by its id.')
-  if (name !== null) return { topicId: kafkaTopicId(caller, await admin.deleteTopic(name)) }
+  if (name !== null) return { topicId: kafkaTopicId(await admin.deleteTopic(name)) }
   await admin.catchUp()
   const topic = topicOfKafkaId(caller, topicId)
   // Ids can be guessed, and a denial would reveal the name.

@@ -35,7 +35,7 @@ function partitionsOf({ caller }: KafkaCall, nodes: KafkaNodes, topic: Topic) {
 function headOf({ caller }: KafkaCall, topic: Topic, withOperations: boolean) {
   return {
     name: topic.name,
-    topicId: kafkaTopicId(caller, topic),
+    topicId: kafkaTopicId(topic),
     isInternal: isInternalTopic(topic.name),
     topicAuthorizedOperations: withOperations
       ? authorizedOperations(caller, 'topic', { topic: topic.name })

@@ -74,7 +74,7 @@ const consumerGroupHeartbeat = kafkaApi('ConsumerGroupHeartbeat', {
     // Clients ignore an unchanged assignment. Sending it every time makes up for any response that was lost.
     const topicPartitions = state.topics
       .filter((topic) => owned.has(topic.id))
-      .map((topic) => ({ topicId: kafkaTopicId(caller, topic), partitions: owned.get(topic.id) }))
+      .map((topic) => ({ topicId: kafkaTopicId(topic), partitions: owned.get(topic.id) }))
     return {
       memberId,
       memberEpoch: state.epoch,
@@ -96,7 +96,7 @@ function explainRegex(error: unknown): never {
 function describedAssignment({ caller }: KafkaCall, all: readonly NamedPartitions[]) {
   const topicPartitions = all.flatMap(({ topic: topicName, partitions }) => {
     const topic = caller.ports.topics.known(topicName)
-    return topic === undefined ? [] : [{ topicId: kafkaTopicId(caller, topic), topicName, partitions }]
+    return topic === undefined ? [] : [{ topicId: kafkaTopicId(topic), topicName, partitions }]
   })
   return { topicPartitions }
 }

@@ -48,7 +48,7 @@ async function allOffsets({ caller }: KafkaCall, groupId: string, requireStable:
     const topic = await caller.ports.topics.find(stored.topic)
     const partitions = [...partitionsOf(stored, requireStable).values()]
     if (topic !== undefined && partitions.length > 0)
-      topics.push({ name: topic.name, topicId: kafkaTopicId(caller, topic), partitions })
+      topics.push({ name: topic.name, topicId: kafkaTopicId(topic), partitions })
   }
   return { groupId, errorCode: 0, topics }
 }

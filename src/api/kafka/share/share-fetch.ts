@@ -123,7 +123,7 @@ async function fetchRecords(
   const waitMs = Math.max(0, request.maxWaitMs)
   const limits = { recordsMax: request.maxRecords, bytesMax: request.maxBytes, waitMs, signal }
   for (const outcome of await session.worker.fetch(sources, limits)) {
-    const topicId = kafkaTopicId(caller, outcome.topic)
+    const topicId = kafkaTopicId(outcome.topic)
     if ('error' in outcome) fail(topicId, outcome.partitions, outcome.error)
     else
       for (const partition of new Set(outcome.fetched.records.map((leased) => leased.partition))) {

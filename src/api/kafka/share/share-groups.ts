@@ -43,7 +43,7 @@ const shareGroupHeartbeat = kafkaApi('ShareGroupHeartbeat', {
       await beatAsConsumer(caller, groupId, { protocol: 'share', member: memberId, epoch, changes }),
     )
     const topicPartitions = state.topics.map((topic) => ({
-      topicId: kafkaTopicId(caller, topic),
+      topicId: kafkaTopicId(topic),
       partitions: [...topic.partitions.keys()],
     }))
     return {
@@ -85,7 +85,7 @@ async function describeOffsets(
     const failure = isDenial(topic) ? call.failure(topic, { scope: 'topic' }) : undefined
     return {
       topicName,
-      topicId: topic instanceof Error ? undefined : kafkaTopicId(caller, topic),
+      topicId: topic instanceof Error ? undefined : kafkaTopicId(topic),
       partitions: partitions.map((partitionIndex) => {
         const { start = -1, lag = -1 } = byTopic.get(topicName)?.[partitionIndex] ?? {}
         return { partitionIndex, startOffset: start, lag, ...failure }
@@ -130,7 +130,7 @@ async function changeQueues<Asked extends { readonly topicName: string }>(
       if (topic instanceof Error) return call.failure(topic, { scope: 'topic' })
       caller.meter.pay('requestsPerSecond', 1)
       await change(topic, asked)
-      return { topicId: kafkaTopicId(caller, topic) }
+      return { topicId: kafkaTopicId(topic) }
     },
   )
 }

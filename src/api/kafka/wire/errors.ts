@@ -93,6 +93,7 @@ const BY_CODE: Record<ErrorCode, KafkaErrorName | keyof (typeof BY_SCOPE)[ErrorS
   'offset-out-of-range': 'OFFSET_OUT_OF_RANGE',
   'topic-not-found': 'UNKNOWN_TOPIC_OR_PARTITION',
   'partition-not-found': 'UNKNOWN_TOPIC_OR_PARTITION',
+  'history-lost': 'OFFSET_OUT_OF_RANGE',
   'topic-deleted': 'UNKNOWN_TOPIC_OR_PARTITION',
   'not-found': 'RESOURCE_NOT_FOUND',
   'record-removed': 'RESOURCE_NOT_FOUND',

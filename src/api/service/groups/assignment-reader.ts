@@ -1,8 +1,10 @@
 import { SynodError } from '../../../base/errors.ts'
 import type { Topic } from '../../../base/topic.ts'
+import { otherTermAt } from '../../../base/terms.ts'
 import type { Assignment } from '../../../services/groups/port/groups.ts'
 import { creditBytesOf, recordsAllowed } from '../read/credit.ts'
 import { firstRecords, recordsOf, type Chunk } from '../read/chunk.ts'
+import { withLatestTerms } from '../read/history.ts'
 import { READER_SCHEDULER } from '../read/scheduler.ts'
 import { TopicSubscription } from '../read/subscription.ts'
 import type { GroupTarget } from './lookup.ts'
@@ -91,12 +93,14 @@ export class AssignmentReader<Position extends AssignedPosition> {
   async #follow(owned: ReadonlyMap<number, Position>): Promise<void> {
     const worker = this.#worker
     const positions = new Map([...owned].map(([partition, { sentOffset }]) => [partition, sentOffset]))
-    const start = { topic: this.#topic, isWholeTopic: false, positions, selection: this.#selection }
+    const topic = withLatestTerms(worker.caller, this.#topic)
+    const start = { topic, isWholeTopic: false, positions, selection: this.#selection }
     const subscription = new TopicSubscription(worker.caller, start, {
       bytesMax: CHUNK_BYTES_MAX,
       // A member works on its partitions in parallel, so the backlog of one must not fill its buffer.
       turnRecords: () => (owned.size === 1 ? Infinity : this.#turnRecords),
       givesUp: true,
+      isAssigned: true,
       onRevoked: worker.fail,
     })
     this.#subscription = subscription
@@ -104,7 +108,7 @@ export class AssignmentReader<Position extends AssignedPosition> {
       while (worker.isOpen) {
         const chunk = await subscription.next()
         if (chunk === undefined) return
-        await this.#send(chunk, owned)
+        await this.#send(chunk, owned, subscription.topic)
         subscription.advance(chunk.partition, chunk.fromOffset, chunk.nextOffset)
       }
     } catch (error) {
@@ -118,7 +122,7 @@ export class AssignmentReader<Position extends AssignedPosition> {
     }
   }
 
-  async #send(chunk: Chunk, positions: ReadonlyMap<number, Position>): Promise<void> {
+  async #send(chunk: Chunk, positions: ReadonlyMap<number, Position>, topic: Topic): Promise<void> {
     const worker = this.#worker
     const position = positions.get(chunk.partition)!
     const { partition, source, fence, nextOffset, attempt } = position.assignment
@@ -135,7 +139,12 @@ export class AssignmentReader<Position extends AssignedPosition> {
       const next = recordsOf(upTo(Math.min(allowance.records, this.#listener.recordsMax())))
       const records = next
         .slice(0, recordsAllowed(allowance, next.map(creditBytesOf), true))
-        .map((record) => ({ partition, record, attempt: record.offset === nextOffset ? attempt : 1 }))
+        .map((record) => ({
+          partition,
+          record,
+          attempt: record.offset === nextOffset ? attempt : 1,
+          term: otherTermAt(topic, partition, record.offset),
+        }))
       for (const { record } of records) {
         this.#moveTo(position, record.offset)
         position.sentOffset++

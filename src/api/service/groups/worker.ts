@@ -20,7 +20,7 @@ const UNACKED_RECORDS_MAX = 1_000
 const PENDING_ACKS_MAX = 2_000
 
 /** A record as a group subscription sends it. */
-export type GroupRecord = Pick<LeasedRecord, 'partition' | 'record' | 'attempt'>
+export type GroupRecord = Pick<LeasedRecord, 'partition' | 'record' | 'attempt' | 'term'>
 
 /** The terms on which a client holds records: a `fence` in ordered mode, or else a `delivery` and its time. */
 export interface RecordLease {

@@ -12,6 +12,7 @@ import {
   type AppendPlan,
   type PlacedDraft,
 } from '../produce/plan.ts'
+import { requireSameTerm } from '../read/history.ts'
 import type { FreshnessOf } from '../read/start.ts'
 import { checkName, findTopic, topicNotFound } from '../topics.ts'
 
@@ -39,7 +40,7 @@ export async function planValue(
   name: string,
   draft: RecordDraft,
   options: AppendOptions,
-  expectedIn: (topic: Topic) => PlacedDraft['expected'],
+  expected: PlacedDraft['expected'],
 ): Promise<AppendPlan> {
   let topic: Topic
   try {
@@ -52,7 +53,7 @@ export async function planValue(
       refusal,
     }
   }
-  return planAppend(caller, topic, { draft, partition: undefined, expected: expectedIn(topic) }, options)
+  return planAppend(caller, topic, { draft, partition: undefined, expected }, options)
 }
 
 /** Errors: 'key-not-found', and those of `Caller.authorize`, `findIndexedTopic` and `LatestValues.get`. */
@@ -75,6 +76,7 @@ export async function readLatestValue(
     holder,
   })
   caller.authorizeAgain(need)
+  requireSameTerm(caller, topic)
   if (batch !== undefined) return { topic, partition, record: batch.records[0]! }
   const name = typeof key === 'string' ? key : Buffer.from(key).toString('base64url')
   throw new SynodError(

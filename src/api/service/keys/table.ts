@@ -1,8 +1,9 @@
-import { SynodError } from '../../../base/errors.ts'
+import { hasCode, SynodError } from '../../../base/errors.ts'
 import type { Topic } from '../../../base/topic.ts'
 import { SCAN_LIMITS, type Selection } from '../../../services/log/port/selection.ts'
 import type { Caller } from '../caller.ts'
-import { decodeCursor, encodeCursor } from '../read/cursor.ts'
+import { decodeCursor } from '../read/cursor.ts'
+import { cursorAt, requireHistory, requireSameTerm } from '../read/history.ts'
 import { allowedSelection, readNeed } from '../read/key-readers.ts'
 import { PageItems, type PageRequest } from '../read/page.ts'
 import { encodingTurn, PARTITION_BYTES } from '../read/scheduler.ts'
@@ -35,7 +36,7 @@ interface TablePosition {
 
 /**
  * Reads a page of the latest values. All pages show the topic as it was at the first one, so following from the cursor misses no
- * change. Errors: 'invalid-cursor', 'topic-deleted', and those of `allowedSelection`, `findIndexedTopic` and `LatestValues.scan`.
+ * change. Errors: 'invalid-cursor', and those of `requireHistory`, `allowedSelection`, `findIndexedTopic` and `LatestValues.scan`.
  */
 export async function readTablePage<Item extends string | Uint8Array>(
   caller: Caller,
@@ -78,7 +79,8 @@ export async function readTablePage<Item extends string | Uint8Array>(
       part.batch?.records.find((record) => !page.add(encode(partition, record)))?.offset ?? part.nextOffset
   }
   caller.authorizeAgain(readNeed(topicName, selection))
-  const cursor = encodeCursor({ topicId: topic.id, isWholeTopic: true, positions: ends, firstPartition: 0 })
+  requireSameTerm(caller, topic)
+  const cursor = cursorAt(topic, { isWholeTopic: true, positions: ends, firstPartition: 0 })
   const nextPageToken = partition < ends.size ? `${partition}.${offset}.${cursor}` : undefined
   return { items: page.items, nextPageToken, cursor }
 }
@@ -93,12 +95,13 @@ function positionOf(token: string, topic: Topic): TablePosition {
   const [, partition, offset, text] = /^(\d{1,3})\.(\d{1,15})\.(.+)$/.exec(token) ?? []
   const cursor = text === undefined ? undefined : decodeCursor(text)
   const hint = 'Start again without a page token.'
-  if (cursor !== undefined && cursor.topicId !== topic.id)
-    throw new SynodError(
-      'topic-deleted',
-      `The page token belongs to another topic than the present '${topic.name}'.`,
-      { hint },
-    )
+  try {
+    if (cursor !== undefined) requireHistory(topic, cursor)
+  } catch (error) {
+    // The rest of such a table does not exist, so the reader cannot go on anywhere.
+    if (!hasCode(error, 'history-lost') && !hasCode(error, 'topic-deleted')) throw error
+    throw new SynodError(error.code, error.message, { hint })
+  }
   if (cursor?.isWholeTopic !== true || cursor.positions.size !== topic.partitions.length)
     throw new SynodError('invalid-cursor', `'${token.slice(0, 80)}' is not a page token of this table.`, {
       hint,

@@ -31,7 +31,7 @@ export interface PlacedDraft {
   readonly draft: RecordDraft
   readonly partition: number | undefined
   /** The condition on its key. */
-  readonly expected?: KeyCondition['expected'] | undefined
+  readonly expected?: Omit<KeyCondition, 'key'> | undefined
 }
 
 /** The records of a request that go to one partition. They are stored atomically. */
@@ -120,7 +120,7 @@ function planParts(
   if (conditions !== undefined && parts.size > 1)
     throw new SynodError(
       'invalid-parameter',
-      `A batch with expectedKeyOffset is stored atomically in one partition, but the records go to ${parts.size}.`,
+      `A batch with conditions is stored atomically in one partition, but the records go to ${parts.size}.`,
       { hint: 'Send one request per key.' },
     )
   if (conditions !== undefined) for (const part of parts.values()) part.conditions = conditions
@@ -138,11 +138,11 @@ function planParts(
 function conditionsOf(topic: Topic, records: readonly PlacedDraft[]): KeyCondition[] {
   if (!hasKeyIndex(topic.config)) throw keyIndexRequired(topic)
   const conditions = records.flatMap(({ draft, expected }) =>
-    expected === undefined ? [] : { key: draft.key!, expected },
+    expected === undefined ? [] : { key: draft.key!, ...expected },
   )
   if (conditions.length <= CONDITIONS_PER_BATCH_MAX) return conditions
   throw new SynodError('batch-too-large', `The batch has ${conditions.length} conditions.`, {
-    hint: `Send at most ${CONDITIONS_PER_BATCH_MAX}. Only the first record of a key needs expectedKeyOffset.`,
+    hint: `Send at most ${CONDITIONS_PER_BATCH_MAX}. Only the first record of a key needs one.`,
   })
 }
 

@@ -3,12 +3,11 @@ import { crc32 } from 'node:zlib'
 
 import { SynodError } from '../../../base/errors.ts'
 import { invariant } from '../../../base/invariant.ts'
-import { topicId, type TopicId } from '../../../base/ids.ts'
 
 /** A reader's position in a topic. */
 export interface Cursor {
-  /** A recreated topic has a new id, and its offsets refer to different records. */
-  readonly topicId: TopicId
+  /** The id of a term that has the records before the positions. In another history, these offsets have other records. */
+  readonly term: string
   /** If true, partitions that are added later are read too, from their first record. */
   readonly isWholeTopic: boolean
   /** The next offset of each partition. */
@@ -28,13 +27,13 @@ const BASE64URL = /^[A-Za-z0-9_-]+$/
 
 /**
  * Layout, in base64url so that it needs no escaping in a URL:
- * - version, flags, length of the topic id (1 byte each), topic id
+ * - version, flags, length of the term's id (1 byte each), that id
  * - partition count, first partition (2 bytes each)
  * - length of the partition bitmap (1 byte), bitmap (empty for a whole topic)
  * - smallest offset (7 bytes), width of a delta (1 byte), each partition's delta to the smallest offset
  * - crc32 of all the above
  */
-export function encodeCursor({ topicId, isWholeTopic, positions, firstPartition }: Cursor): string {
+export function encodeCursor({ term, isWholeTopic, positions, firstPartition }: Cursor): string {
   const partitions = [...positions.keys()].sort((left, right) => left - right)
   const last = partitions.at(-1)
   invariant(last !== undefined && last < PARTITIONS_MAX, 'A cursor has 1 to PARTITIONS_MAX positions.')
@@ -45,8 +44,8 @@ export function encodeCursor({ topicId, isWholeTopic, positions, firstPartition 
   const offsets = partitions.map((partition) => positions.get(partition) ?? 0)
   const least = offsets.reduce((one, other) => Math.min(one, other))
   const width = widthOf(offsets.reduce((one, other) => Math.max(one, other)) - least)
-  const id = Buffer.from(topicId)
-  invariant(id.length <= 0xff, 'The id of a topic is short.')
+  const id = Buffer.from(term)
+  invariant(id.length <= 0xff, 'The id of a term is short.')
   const bitmap = isWholeTopic ? Buffer.alloc(0) : bitmapOf(partitions, last)
   const head = Buffer.from([VERSION, isWholeTopic ? WHOLE : 0, id.length])
   const numbers = Buffer.alloc(4 + 1 + bitmap.length + 7 + 1 + width * offsets.length)
@@ -106,7 +105,7 @@ function decode(bytes: Buffer): Cursor | undefined {
     if (partition >= PARTITIONS_MAX || !Number.isSafeInteger(offset)) return undefined
     positions.set(partition, offset)
   }
-  return { topicId: topicId(content.toString('utf8', 3, idEnd)), isWholeTopic, positions, firstPartition }
+  return { term: content.toString('utf8', 3, idEnd), isWholeTopic, positions, firstPartition }
 }
 
 /** The number of bytes that the value needs: up to 7, one more than Buffer's integer methods support. */

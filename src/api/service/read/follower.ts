@@ -10,9 +10,11 @@ import type { Topic } from '../../../base/topic.ts'
 import { invariant } from '../../../base/invariant.ts'
 import { isTransient, SynodError } from '../../../base/errors.ts'
 import { firstRecords, type Chunk } from './chunk.ts'
+import { lostHistory } from './history.ts'
 import { PARTITION_BYTES, READER_SCHEDULER } from './scheduler.ts'
 import { readerPlaces, retryDelayMs } from '../log-reads.ts'
 import type { Timer, Timers } from '../../../base/time/clock.ts'
+import { latestTerm } from '../../../base/terms.ts'
 
 /** How long a read waits at the end of a partition. An idle reader costs only this pending read. */
 const WAIT_MS = 20_000
@@ -41,8 +43,12 @@ export interface FollowOptions {
   readonly timers: Timers
   /** Fail if no partition is readable for this long. If undefined, retry forever. */
   readonly retryForMs?: number | undefined
-  /** Reports new partitions. If undefined, only the initial partitions are read. */
-  readonly topics: Pick<Topics, 'watch'> | undefined
+  /** Reports new partitions and terms. */
+  readonly topics: Pick<Topics, 'watch'>
+  /** Without `ends`, partitions that are added later are read too. */
+  readonly isWholeTopic: boolean
+  /** A group has chosen the positions, and moves them back if records are lost. Any other reader fails with 'history-lost'. */
+  readonly isAssigned?: boolean | undefined
 }
 
 /** A reader's cursor in one partition. */
@@ -71,11 +77,11 @@ export class TopicFollower {
   readonly #abort = new AbortController()
   readonly #retryTimers = new Set<Timer>()
   readonly #highWatermarks = new Map<number, number>()
+  readonly #cursors: ReadCursor[] = []
   readonly #failing = new Set<ReadCursor>()
   /** When all open cursors began failing while the consumer was waiting. */
   #unreadableSinceMs: number | undefined
   #topic: Topic
-  #cursorCount: number
   #placeCount: number
   #openCount = 0
   #catchUpReads = 0
@@ -85,11 +91,12 @@ export class TopicFollower {
   #behind: ReadCursor[] = []
   #atTail: ReadCursor[] = []
   #ready: Ready[] = []
-  #failure: { readonly error: unknown; readonly partition: number } | undefined
+  #failure: { readonly error: unknown; readonly partition?: number } | undefined
   /** The chunk that the consumer has now. */
   #taken: Chunk | undefined
   #places: Claim | undefined
   #isStopped = false
+  #hasLostHistory = false
   #wake: (() => void) | undefined
 
   /** `starts`: the next offset of each partition that is read. */
@@ -99,7 +106,6 @@ export class TopicFollower {
     this.#log = log
     this.#topic = topic
     this.#options = options
-    this.#cursorCount = starts.size
     this.#placeCount = readerPlaces(starts.size, options.selection)
     // Every pending read listens to this signal, so many listeners do not indicate a leak.
     setMaxListeners(0, this.#abort.signal)
@@ -130,6 +136,7 @@ export class TopicFollower {
     this.#taken = undefined
     for (;;) {
       if (this.#isStopped) return undefined
+      this.#unwatch ??= this.#options.topics.watch(this.#topic.name, (topic) => this.#follow(topic))
       if (this.#places?.amount !== this.#placeCount) this.#takePlaces()
       const chunk = (this.#taken = this.#take())
       if (chunk !== undefined) return chunk
@@ -139,7 +146,6 @@ export class TopicFollower {
         throw error
       }
       if (this.#openCount === 0) return undefined
-      this.#unwatch ??= this.#options.topics?.watch(this.#topic.name, (topic) => this.#grow(topic))
       this.#startReads()
       await new Promise<void>((resolve) => (this.#wake = resolve))
     }
@@ -180,9 +186,11 @@ export class TopicFollower {
 
   #open(partition: number, nextOffset: number): void {
     const endOffset = this.#options.ends?.get(partition) ?? Number.POSITIVE_INFINITY
+    const cursor = { partition, endOffset, nextOffset, failures: 0 }
+    this.#cursors.push(cursor)
     if (nextOffset >= endOffset) return
     this.#openCount++
-    this.#behind.push({ partition, endOffset, nextOffset, failures: 0 })
+    this.#behind.push(cursor)
   }
 
   #take(): Chunk | undefined {
@@ -206,7 +214,7 @@ export class TopicFollower {
    */
   #startReads(): void {
     for (const cursor of this.#atTail.splice(0)) void this.#read(cursor, true)
-    const isAlone = this.#cursorCount === 1 && this.#options.selection === undefined
+    const isAlone = this.#cursors.length === 1 && this.#options.selection === undefined
     while (this.#behind.length > 0 && this.#catchUpReads < CATCH_UP_READS_MAX) {
       const cursor = this.#behind.shift()
       if (cursor === undefined) break
@@ -227,8 +235,9 @@ export class TopicFollower {
       const debt = selection && meter?.payOff('readBytesPerSecond', () => !this.#isStopped)
       if (debt !== undefined) await debt
       if (this.#isStopped) return
+      const topic = this.#topic
       const result = await this.#log.read({
-        topic: this.#topic,
+        topic,
         partition: cursor.partition,
         fromOffset: cursor.nextOffset,
         recordsMax: Math.min(RECORDS_MAX, turnRecords),
@@ -238,7 +247,10 @@ export class TopicFollower {
         isFollowing: this.#options.ends === undefined,
         ...(selection && { selection, scanBytesMax: SCAN_BYTES_MAX }),
       })
-      if (!this.#isStopped) this.#keep(cursor, result, { waits, startedAtMs, turnRecords })
+      if (this.#isStopped || this.#hasLostHistory) return
+      // A read that began in an earlier term may have passed over lost records.
+      if (latestTerm(topic) !== latestTerm(this.#topic)) this.#behind.push(cursor)
+      else this.#keep(cursor, result, { waits, startedAtMs, turnRecords })
     } catch (error) {
       if (!this.#isStopped) this.#onError(cursor, error)
     } finally {
@@ -307,15 +319,39 @@ export class TopicFollower {
     this.#retryTimers.add(timer)
   }
 
-  /** A new partition starts empty, so reading it from offset 0 skips nothing, however late it is discovered. */
-  #grow(topic: Topic): void {
-    if (this.#isStopped || topic.id !== this.#topic.id) return
-    if (topic.partitions.length <= this.#cursorCount) return
-    for (const { partition } of topic.partitions.slice(this.#cursorCount)) this.#open(partition, 0)
-    this.#cursorCount = topic.partitions.length
-    this.#placeCount = readerPlaces(this.#cursorCount, this.#options.selection)
-    this.#topic = topic
+  #follow(topic: Topic): void {
+    if (this.#isStopped || this.#hasLostHistory || topic.id !== this.#topic.id) return
+    if (latestTerm(topic) !== latestTerm(this.#topic)) this.#enterTerm(topic)
+    if (!this.#hasLostHistory) {
+      this.#topic = topic
+      this.#grow()
+    }
     this.#wakeUp()
+  }
+
+  /** A broker learns of a term before any record is written in it, so all that was read until now is from the earlier terms. */
+  #enterTerm(topic: Topic): void {
+    for (const { cursor, chunk } of this.#ready.splice(0)) {
+      this.#drop(chunk)
+      this.#behind.push(cursor)
+    }
+    this.#readyBytes = 0
+    const { isAssigned, isWholeTopic, ends } = this.#options
+    if (isAssigned === true) return
+    const positions = new Map(this.#cursors.map(({ partition, nextOffset }) => [partition, nextOffset]))
+    const reached = { term: latestTerm(this.#topic), isWholeTopic, positions, firstPartition: 0 }
+    const error = lostHistory(topic, reached, ends)
+    if (error === undefined) return
+    this.#hasLostHistory = true
+    this.#failure = { error }
+  }
+
+  /** A new partition starts empty, so reading it from offset 0 skips nothing, however late it is discovered. */
+  #grow(): void {
+    const { isWholeTopic, ends, selection } = this.#options
+    if (!isWholeTopic || ends !== undefined) return
+    for (const { partition } of this.#topic.partitions.slice(this.#cursors.length)) this.#open(partition, 0)
+    this.#placeCount = readerPlaces(this.#cursors.length, selection)
   }
 
   #wakeUp(): void {

@@ -4,7 +4,7 @@ import type { ReadResult } from '../../../services/log/port/log.ts'
 import type { StoredRecord } from '../../../services/log/port/record.ts'
 import type { Caller } from '../caller.ts'
 import { readerPlaces } from '../log-reads.ts'
-import { encodeCursor } from './cursor.ts'
+import { cursorAt, requireSameTerm } from './history.ts'
 import { readNeed } from './key-readers.ts'
 import { PageScan } from './page-scan.ts'
 import {
@@ -121,6 +121,7 @@ export async function readNewestPage<Item extends Encoded>(
     for (const claim of claims) claim.release()
   }
   caller.authorizeAgain(need)
+  requireSameTerm(caller, topic)
   const positions = new Map(lanes.map((lane) => [lane.partition, lane.position]))
   const unread = lanes.find((lane) => lane.latest === undefined)
   const firstPartition = isWholeTopic ? (unread?.partition ?? 0) : 0
@@ -128,7 +129,7 @@ export async function readNewestPage<Item extends Encoded>(
   return {
     items: page.items,
     upToDate: lanes.every((lane) => lane.waiting.length === 0 && !lane.isDry),
-    cursor: encodeCursor({ topicId: topic.id, isWholeTopic, positions, firstPartition }),
+    cursor: cursorAt(topic, { isWholeTopic, positions, firstPartition }),
     scanned: selection && scan.records,
     partition,
     fromOffset,

@@ -8,7 +8,7 @@ import { matcherOf } from '../../../services/log/port/selection.ts'
 import { ClientGone, type Caller, type Need } from '../caller.ts'
 import { ONE_BATCH, readerPlaces } from '../log-reads.ts'
 import type { ConnectionAccount } from '../resources/connection-account.ts'
-import { encodeCursor } from './cursor.ts'
+import { cursorAt, requireSameTerm } from './history.ts'
 import { isKeyReader, readNeed } from './key-readers.ts'
 import { PositionSearch } from './position-search.ts'
 import { encodingTurn } from './scheduler.ts'
@@ -124,6 +124,7 @@ export async function readRecord(
       freshness: { consistency: 'leader' },
     })
   caller.authorizeAgain(need)
+  requireSameTerm(caller, topic)
   const [batch] = result.batches
   const record = batch?.records[batch.indexAt(offset)]
   const isSelected =
@@ -196,6 +197,7 @@ export async function readPartitionPage<Item extends Encoded>(
   const page = new PageItems<Item>(request)
   const nextOffset = await fillFrom(caller, page, request, { partition, fromOffset, untilOffset, result })
   caller.authorizeAgain(need)
+  requireSameTerm(caller, topic)
   const isComplete = page.room.recordsMax === 0 || (nextOffset === untilOffset && nextOffset > fromOffset)
   const isFixed = start.kind === 'offset' && end?.isFixed === true
   const isImmutable = isComplete && isFixed && selection === undefined && !isCompacted(topic.config)
@@ -203,7 +205,7 @@ export async function readPartitionPage<Item extends Encoded>(
   return {
     items: page.items,
     upToDate: nextOffset >= (isImmutable ? untilOffset : Math.min(untilOffset, knownEnd(result))),
-    cursor: encodeCursor({ topicId: topic.id, isWholeTopic: false, positions, firstPartition: 0 }),
+    cursor: cursorAt(topic, { isWholeTopic: false, positions, firstPartition: 0 }),
     scanned: result.scanned?.records,
     partition,
     fromOffset,

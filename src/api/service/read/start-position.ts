@@ -1,14 +1,14 @@
 import { SynodError } from '../../../base/errors.ts'
 import { invariant } from '../../../base/invariant.ts'
-import type { Topic } from '../../../base/topic.ts'
 import type { StartPosition } from '../../../services/log/port/log.ts'
 import { decodeCursor, invalidCursor, type Cursor } from './cursor.ts'
+import { requireHistory } from './history.ts'
 
 /** Where reading starts, for each partition that is read. */
 export type StartPlan = ReadonlyMap<number, StartPosition>
 
 export interface FromContext {
-  readonly topic: Pick<Topic, 'id' | 'name'>
+  readonly topic: Parameters<typeof requireHistory>[0]
   /** The partitions that are read, not necessarily all of the topic. */
   readonly partitions: readonly number[]
   /** The default for `from`. Pages begin at the earliest record, streams at the latest. */
@@ -26,7 +26,7 @@ const TIME = /^(\d{4})-(\d{2})-(\d{2})[Tt](\d{2}):(\d{2}):(\d{2})(?:\.(\d{1,9}))
 
 /**
  * Parses the `from` parameter strictly, because a guessed position would silently skip or repeat records.
- * Errors: 'invalid-offset', 'invalid-cursor', and 'topic-deleted' for a cursor of another topic.
+ * Errors: 'invalid-offset', 'invalid-cursor', and those of `requireHistory`.
  */
 export function parseFrom(text: string | undefined, context: FromContext): StartPlan {
   invariant(context.partitions.length > 0, 'A topic has at least one partition.')
@@ -95,12 +95,7 @@ function parsePositions(word: string, context: FromContext): StartPlan {
  * missing partition is an error: no position would be safe.
  */
 function cursorPositions(cursor: Cursor, { topic, partitions }: FromContext): StartPlan {
-  if (cursor.topicId !== topic.id)
-    throw new SynodError(
-      'topic-deleted',
-      `The cursor does not belong to the current topic '${topic.name}'.`,
-      { hint: 'Its topic was deleted, or has another name. Read this one with from=earliest.' },
-    )
+  requireHistory(topic, cursor)
   return new Map(
     partitions.map((partition) => {
       const offset = cursor.positions.get(partition)

@@ -1,6 +1,7 @@
 import { SynodError } from '../../../base/errors.ts'
 import { invariant } from '../../../base/invariant.ts'
 import type { Topic } from '../../../base/topic.ts'
+import { survivingEnd } from '../../../base/terms.ts'
 import type { Freshness, Log } from '../../../services/log/port/log.ts'
 import type { Selection } from '../../../services/log/port/selection.ts'
 import type { Caller } from '../caller.ts'
@@ -10,7 +11,7 @@ import type { Cursor } from './cursor.ts'
 import { allowedSelection, readNeed } from './key-readers.ts'
 import { PositionSearch } from './position-search.ts'
 import { PARTITION_BYTES, READER_SCHEDULER } from './scheduler.ts'
-import { cursorIn, isCursor, parseFrom, type StartPlan } from './start-position.ts'
+import { cursorIn, fromCursor, isCursor, parseFrom, type StartPlan } from './start-position.ts'
 
 /** As long as a write waits for a leader. After that, the client gets an error and can try another broker. */
 const RETRY_FOR_MS = 1_500
@@ -46,7 +47,7 @@ export interface ReadTarget {
 /** Why a reader does not continue where it stopped. `lost` counts the records that it missed. */
 export type ReadReset =
   | { readonly reason: 'offset-trimmed'; readonly lost: number }
-  | { readonly reason: 'topic-deleted' | 'offset-out-of-range' }
+  | { readonly reason: 'topic-deleted' | 'offset-out-of-range' | 'history-lost' }
 
 /** Where a subscription begins. */
 export interface ReadStart extends Pick<ReadTarget, 'topic' | 'isWholeTopic' | 'selection'> {
@@ -61,10 +62,11 @@ export async function findTarget(caller: Caller, request: TargetRequest): Promis
   const selection = allowedSelection(caller, topicName, request.selection)
   let topic = await findTopic(caller, topicName)
   const cursor = cursorIn(from)
-  // A cursor from another broker may refer to a topic id or to partitions that this broker has not learned yet.
+  // A cursor from another broker may refer to a term or to partitions that this broker has not learned yet.
   const isNewer =
     cursor !== undefined &&
-    (cursor.topicId !== topic.id || Math.max(...cursor.positions.keys()) >= topic.partitions.length)
+    (survivingEnd(topic, cursor.term, 0) === undefined ||
+      Math.max(...cursor.positions.keys()) >= topic.partitions.length)
   if (isNewer) topic = await findTopic(caller, topicName, { linearizable: true })
   const named = request.partitions?.map((partition) => findPartition(topic, partition))
   const plan = parseFrom(from, { topic, partitions: named ?? [...topic.partitions.keys()], fallback })
@@ -126,7 +128,7 @@ export async function resumeStart(
 
 /**
  * For a client that cannot choose another cursor, such as an EventSource. If its cursor belongs to a different log, it starts again
- * at the earliest record. Errors: those of `findTarget` and `resumeStart`.
+ * at the earliest record, or where the surviving records end. Errors: those of `findTarget` and `resumeStart`.
  */
 export async function resumeOrRestart(
   caller: Caller,
@@ -136,9 +138,12 @@ export async function resumeOrRestart(
   try {
     return await resumeStart(caller, await findTarget(caller, request), freshnessOf)
   } catch (error) {
-    const reason = error instanceof SynodError && isCursor(request.from) ? error.code : undefined
-    if (reason !== 'topic-deleted' && reason !== 'offset-out-of-range') throw error
-    const start = await resumeOrRestart(caller, { ...request, from: 'earliest' }, freshnessOf)
+    if (!(error instanceof SynodError) || !isCursor(request.from)) throw error
+    const reason = error.code
+    if (reason !== 'topic-deleted' && reason !== 'offset-out-of-range' && reason !== 'history-lost')
+      throw error
+    const from = reason === 'history-lost' ? fromCursor(error.facts['cursor'] as string) : 'earliest'
+    const start = await resumeOrRestart(caller, { ...request, from }, freshnessOf)
     return { ...start, reset: { reason } }
   }
 }

@@ -3,14 +3,14 @@ import type { Topic } from '../../../base/topic.ts'
 import type { Selection } from '../../../services/log/port/selection.ts'
 import type { Caller } from '../caller.ts'
 import { offsetAfterTrim, UNREADABLE_MS_MAX } from '../log-reads.ts'
-import { encodeCursor } from './cursor.ts'
 import type { Chunk } from './chunk.ts'
 import { TopicFollower, type FollowOptions } from './follower.ts'
+import { cursorAt } from './history.ts'
 import { readNeed } from './key-readers.ts'
 import type { StartPlan } from './start-position.ts'
 import { resolveStart, type FreshnessOf, type ReadStart, type ReadTarget } from './start.ts'
 
-export interface SubscriptionOptions extends Pick<FollowOptions, 'bytesMax' | 'turnRecords'> {
+export interface SubscriptionOptions extends Pick<FollowOptions, 'bytesMax' | 'turnRecords' | 'isAssigned'> {
   /** The offset at which each partition stops. Without it, the subscription follows forever. */
   readonly ends?: ReadonlyMap<number, number> | undefined
   /** Fail if no partition is readable for `UNREADABLE_MS_MAX`, for clients that would then try another broker. */
@@ -68,7 +68,7 @@ export class TopicSubscription {
 
   get cursor(): string {
     const { topic, positions } = this
-    return encodeCursor({ topicId: topic.id, isWholeTopic: this.#isWholeTopic, positions, firstPartition: 0 })
+    return cursorAt(topic, { isWholeTopic: this.#isWholeTopic, positions, firstPartition: 0 })
   }
 
   /** The high watermark of each partition at its last read. */
@@ -110,7 +110,7 @@ export class TopicSubscription {
 
   #follow(topic: Topic, positions: ReadonlyMap<number, number> = this.#positions): TopicFollower {
     const { log, account, meter, ports, options } = this.#caller
-    const { bytesMax, turnRecords, ends, givesUp } = this.#options
+    const { bytesMax, turnRecords, ends, givesUp, isAssigned } = this.#options
     return new TopicFollower(log, topic, positions, {
       account,
       ends,
@@ -120,7 +120,9 @@ export class TopicSubscription {
       meter,
       timers: options.timers,
       retryForMs: givesUp ? UNREADABLE_MS_MAX : undefined,
-      topics: this.#isWholeTopic && ends === undefined ? ports.topics : undefined,
+      topics: ports.topics,
+      isWholeTopic: this.#isWholeTopic,
+      isAssigned,
     })
   }
 }

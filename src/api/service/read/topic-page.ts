@@ -5,7 +5,7 @@ import type { ReadResult } from '../../../services/log/port/log.ts'
 import type { Selection } from '../../../services/log/port/selection.ts'
 import type { Caller } from '../caller.ts'
 import { ONE_BATCH, readerPlaces } from '../log-reads.ts'
-import { encodeCursor } from './cursor.ts'
+import { cursorAt, requireSameTerm } from './history.ts'
 import { readNeed } from './key-readers.ts'
 import { PageScan } from './page-scan.ts'
 import {
@@ -46,14 +46,14 @@ export async function readTopicPage<Item extends Encoded>(
       round = await readRounds(caller, round, request, page)
     }
     caller.authorizeAgain(need)
+    requireSameTerm(caller, topic)
   } finally {
     places.release()
   }
   return {
     items: page.items,
     upToDate: round.isUpToDate === true,
-    cursor: encodeCursor({
-      topicId: topic.id,
+    cursor: cursorAt(topic, {
       isWholeTopic: true,
       positions: round.positions,
       firstPartition: round.firstPartition,

@@ -48,6 +48,11 @@ export class LogEnds {
     await Promise.all(positions.map(checkOne))
   }
 
+  /** The topic has opened a term, so its logs may end earlier than they did. */
+  forgetEnds(topicId: string): void {
+    this.#byTopic.get(topicId)?.forgetEnds()
+  }
+
   forgetDeleted(): void {
     for (const id of this.#byTopic.keys())
       if (this.#parts.topics.byId(id) === undefined) this.#byTopic.delete(id)

@@ -96,6 +96,16 @@ export class TopicRanges {
     this.#watches.clear()
   }
 
+  /** Drops what the replicas have reported. */
+  forgetEnds(): void {
+    this.#reported.length = 0
+    this.#refreshedAtMs = -Infinity
+    // These requests wait for a log to pass its former end.
+    for (const abort of this.#watches.keys()) abort.abort(null)
+    this.#watches.clear()
+    this.#notify()
+  }
+
   get #placements(): Placements {
     return this.#topic()?.partitions ?? []
   }

@@ -83,7 +83,8 @@ export class Members {
           shards.call(joined, this.#calls.commit, { key: groupKey(joined), member, commit }),
         leave: (id) => shards.call(joined, this.#calls.leave, id),
         drain: (id) => shards.call(joined, this.#calls.drain, id),
-        sourceOf: ({ partition, seekFence }) => outputSource(shard.group, joined.id, partition, seekFence),
+        sourceOf: ({ partition, seekFence }) =>
+          outputSource(ref.topic.id, shard.group, joined.id, partition, seekFence),
         onEnded: () => this.#members.delete(local),
       },
       listener,

@@ -192,6 +192,8 @@ export interface LeasedRecord {
   readonly source: Assignment['source']
   /** Ordered mode only. */
   readonly fence: number | undefined
+  /** The id of the term that wrote the record. Undefined if that is the topic's id. */
+  readonly term?: string | undefined
 }
 
 export interface Failure {

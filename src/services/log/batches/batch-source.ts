@@ -109,6 +109,11 @@ export class BatchSource {
     return fetching
   }
 
+  /** Drops the partition's pages that came from other brokers. */
+  forget(group: GroupId): void {
+    this.#shared.pages.clear(group)
+  }
+
   #cached(group: GroupId, offset: number): CommittedBatch | undefined {
     const { replicas, pages } = this.#shared
     return replicas.get(group)?.cached(offset) ?? pages.find(group, offset)

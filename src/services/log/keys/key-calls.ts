@@ -1,11 +1,13 @@
 import { z } from 'zod'
 import type { Holder } from '../../../base/pools/holder.ts'
 import type { Timers } from '../../../base/time/clock.ts'
+import { survivingEnd } from '../../../base/terms.ts'
+import type { Placements } from '../../../replication/hosting/group-kind.ts'
 import type { Registry } from '../../../replication/hosting/registry.ts'
 import type { CallTable } from '../../../replication/routing/call-table.ts'
 import { jsonCodec, type Codec } from '../../../replication/routing/call.ts'
 import type { TableBounds, TablePart } from '../port/keys.ts'
-import type { AppendReceipt, Freshness } from '../port/log.ts'
+import type { AppendReceipt, Freshness, KeyCondition } from '../port/log.ts'
 import type { CommittedBatch } from '../port/record.ts'
 import { diskFull, freshEnough, mapDamage } from '../record-calls.ts'
 import { batchBody, committedBatch, sparseBatch } from '../records/committed-batch.ts'
@@ -25,16 +27,28 @@ export interface KeyReadCall {
 const APPEND_OPTIONS = z.tuple([
   z.enum(['majority', 'all']),
   z.number(),
-  z.array(z.tuple([z.base64(), z.union([z.int(), z.literal('any')])])),
+  z.array(z.tuple([z.base64(), z.union([z.int(), z.literal('any')]), z.string().nullable()])),
 ])
 const APPEND_IF: Codec<ConditionalAppend> = {
   encode: ({ acks, timeoutMs, conditions, batch }) => [
-    [acks, timeoutMs, conditions.map(({ key, expected }) => [Buffer.from(key).toString('base64'), expected])],
+    [
+      acks,
+      timeoutMs,
+      conditions.map(({ key, expected, term }) => [
+        Buffer.from(key).toString('base64'),
+        expected,
+        term ?? null,
+      ]),
+    ],
     batch,
   ],
   decode(options, batch) {
     const [acks, timeoutMs, pairs] = APPEND_OPTIONS.parse(options)
-    const conditions = pairs.map(([key, expected]) => ({ key: Buffer.from(key, 'base64'), expected }))
+    const conditions = pairs.map(([key, expected, term]) => ({
+      key: Buffer.from(key, 'base64'),
+      expected,
+      term: term ?? undefined,
+    }))
     checkBatch(batch)
     return { batch, acks, timeoutMs, conditions }
   },
@@ -55,7 +69,11 @@ function batchReply<Reply extends { readonly batch: CommittedBatch | undefined }
 /** The calls that a replica with a key index serves. */
 export function defineKeyCalls(
   calls: CallTable,
-  { registry, clock }: { readonly registry: Registry; readonly clock: Timers },
+  {
+    registry,
+    clock,
+    metadata,
+  }: { readonly registry: Registry; readonly clock: Timers; readonly metadata: Placements },
   disk: { readonly refusesWrites: boolean },
 ) {
   const what = 'The records of a key cannot be read'
@@ -70,7 +88,8 @@ export function defineKeyCalls(
         const index = indexOf(registry.leading(group, Partition))
         if (disk.refusesWrites) throw diskFull()
         const own = { batch: Buffer.from(request.batch), timeoutMs: Math.min(request.timeoutMs, timeoutMs) }
-        return mapDamage(appendIf(index, { ...request, ...own }, clock), what)
+        const conditions = request.conditions.map((each) => inPresentTerm(each, metadata.partition(group)))
+        return mapDamage(appendIf(index, { ...request, ...own, conditions }, clock), what)
       },
     }),
     latest: calls.define({
@@ -107,6 +126,17 @@ export function defineKeyCalls(
         mapDamage(hasStrays(indexOf(await freshEnough(registry, group, 0, request))), what),
     }),
   }
+}
+
+/**
+ * A condition on a lost record, or on one of another topic, expects an offset that no record has. The leader decides this, because
+ * the request may have waited for it during a recovery. It still looks the key up, to report the present record or a duplicate.
+ */
+function inPresentTerm(condition: KeyCondition, placed: ReturnType<Placements['partition']>): KeyCondition {
+  const { key, expected, term } = condition
+  if (term === undefined || expected === 'any') return condition
+  const end = placed && survivingEnd(placed.topic, term, placed.placement.partition)
+  return expected < (end ?? 0) ? condition : { key, expected: Number.MAX_SAFE_INTEGER }
 }
 
 function indexOf({ keys }: Partition): KeyIndex {

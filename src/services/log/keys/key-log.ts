@@ -42,7 +42,7 @@ export class KeyLog {
   readonly #surveys = new WeakMap<Topic['config'], Survey>()
 
   constructor(
-    node: Pick<Node, 'registry' | 'router' | 'clock'>,
+    node: Pick<Node, 'registry' | 'router' | 'clock' | 'metadata'>,
     log: PartitionLog,
     disk: { readonly refusesWrites: boolean },
   ) {

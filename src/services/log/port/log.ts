@@ -78,6 +78,8 @@ export interface KeyCondition {
   readonly key: TextOrBytes
   /** The offset of the key's latest record, `NO_VALUE`, or `any` value. */
   readonly expected: number | 'any'
+  /** The term in which that record was read. The condition fails if the record has been lost since. */
+  readonly term?: string | undefined
 }
 
 export interface AppendReceipt {

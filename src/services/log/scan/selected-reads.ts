@@ -56,6 +56,14 @@ export class SelectedReads {
     return watch
   }
 
+  /** Ends the partition's watch, which would rule out offsets that get new records. Its readers try again. */
+  forget(group: GroupId): void {
+    const error = new SynodError('replica-behind', 'The partition has begun a new term.', {
+      retryAfterMs: 100,
+    })
+    this.#watches.get(group)?.stop(error)
+  }
+
   stop(): void {
     this.#stopError ??= new SynodError('draining', 'The broker is shutting down.')
     for (const watch of this.#watches.values()) watch.stop(this.#stopError)

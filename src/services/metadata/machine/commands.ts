@@ -13,6 +13,7 @@ import { KEY_COMMANDS } from './commands/key-commands.ts'
 import { MOVE_COMMANDS } from './commands/move-commands.ts'
 import { OPERATION_COMMANDS } from './commands/operation-commands.ts'
 import { REPLACEMENT_COMMANDS } from './commands/replacement-commands.ts'
+import { TERM_COMMANDS } from './commands/term-commands.ts'
 import { TOPIC_COMMANDS } from './commands/topic-commands.ts'
 import { WEBHOOK_COMMANDS } from './commands/webhook-commands.ts'
 import { rejectWith, type CommandProblem, type MetadataApplied } from './outcomes.ts'
@@ -25,6 +26,7 @@ const ACCESS_COMMANDS = [...KEY_COMMANDS, ...ISSUER_COMMANDS]
 export const COMMANDS = [
   ...CLUSTER_COMMANDS,
   ...TOPIC_COMMANDS,
+  ...TERM_COMMANDS,
   ...OPERATION_COMMANDS,
   ...MOVE_COMMANDS,
   ...REPLACEMENT_COMMANDS,

@@ -19,7 +19,13 @@ import {
 } from '../../../replication/replica/state-machine.ts'
 import type { BrokerLoad } from '../placement/placement.ts'
 import { applyCommand, commandProblem, type MetadataCommand } from './commands.ts'
-import { IGNORED, type CommandProblem, type MetadataApplied, type MetadataEvent } from './outcomes.ts'
+import {
+  termEvents,
+  IGNORED,
+  type CommandProblem,
+  type MetadataApplied,
+  type MetadataEvent,
+} from './outcomes.ts'
 import { presentStore } from './store-replacement.ts'
 import type { AccessTable } from './tables/access-table.ts'
 import type { FormerRequest } from './tables/request-history.ts'
@@ -218,8 +224,9 @@ function* resetEvents(before: Tables, after: Tables): Generator<MetadataEvent> {
   if (!isDeepStrictEqual(credentialsOf(before), credentialsOf(after))) yield { kind: 'access-changed' }
   if (before.webhooks.size + after.webhooks.size > 0) yield { kind: 'webhooks-changed' }
   for (const topic of before.topics.all()) {
-    if (after.topics.get(topic.name)?.topic.id !== topic.id)
-      yield { kind: 'topic-deleted', topic, groups: topic.partitions.map(({ group }) => group) }
+    const now = after.topics.get(topic.name)?.topic
+    if (now?.id === topic.id) yield* termEvents(topic, now)
+    else yield { kind: 'topic-deleted', topic, groups: topic.partitions.map(({ group }) => group) }
   }
   // This event also creates, moves and retires the topic's replicas.
   for (const topic of after.topics.all()) yield { kind: 'topic-altered', topic }

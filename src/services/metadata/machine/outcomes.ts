@@ -4,6 +4,7 @@ import type { GroupId, TopicId } from '../../../base/ids.ts'
 import type { Operation } from '../port/operation.ts'
 import type { Member, PartitionPlacement, Topic } from '../../../base/topic.ts'
 import type { ErrorCode, ErrorFacts } from '../../../base/errors.ts'
+import { hasNewTerm, latestTerm } from '../../../base/terms.ts'
 
 /** Why a command was rejected. The controller throws it as a `SynodError`. */
 export interface CommandProblem {
@@ -53,6 +54,8 @@ export type MetadataEvent =
   /** Replicas became learners or voters, or are no longer needed. */
   | { readonly kind: 'placement-changed'; readonly topic: Topic; readonly placement: PartitionPlacement }
   | { readonly kind: 'topic-altered'; readonly topic: Topic }
+  /** The offsets of these partitions may get other records, so whatever remembers their ends must forget them. */
+  | { readonly kind: 'term-opened'; readonly topic: Topic; readonly groups: readonly GroupId[] }
   | { readonly kind: 'topic-deleted'; readonly topic: Topic; readonly groups: readonly GroupId[] }
 
 export interface MetadataApplied {
@@ -66,6 +69,13 @@ export function doneWith(result: CommandResult, events: readonly MetadataEvent[]
 
 export function rejectWith(problem: CommandProblem): MetadataApplied {
   return { outcome: { kind: 'rejected', problem }, events: [] }
+}
+
+/** The event for the terms that a topic has got between these two states, if any. */
+export function termEvents(before: Topic, topic: Topic): MetadataEvent[] {
+  if (latestTerm(before) === latestTerm(topic) && before.terms?.length === topic.terms?.length) return []
+  const cut = topic.partitions.filter(({ partition }) => hasNewTerm(before, topic, partition))
+  return [{ kind: 'term-opened', topic, groups: cut.map(({ group }) => group) }]
 }
 
 export const IGNORED: MetadataApplied = { outcome: { kind: 'ignored' }, events: [] }

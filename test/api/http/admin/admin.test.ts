@@ -12,7 +12,9 @@ const { Request, Response } = globalThis
 test('PUT creates a topic and is idempotent', async (t) => {
   const { api } = await openCluster(t)
   const spec = { partitions: 3, config: { closed: false, retentionMs: null } }
-  const { body } = await api.put('/v1/topics/orders').send(spec).expect(201).expect('ETag', '"t1-1"')
+  const { body, headers } = await api.put('/v1/topics/orders').send(spec).expect(201)
+  assert.match(body.id, /^[\da-f]{16}$/)
+  assert.deepEqual([headers['etag'], body.terms], [`"${body.id}-1"`, [{ id: body.id, starts: [] }]])
   assert.equal(body.partitions.length, 3)
   for (const [index, { partition, replicas }] of body.partitions.entries())
     assert.deepEqual([partition, replicas.toSorted()], [index, ['1', '2', '3']])
@@ -81,14 +83,14 @@ test('GET shows a topic, and suggests a similar name for a missing one', async (
 
 test('PATCH changes the given fields and honours If-Match', async (t) => {
   const { api, ports } = await openGateway(t)
-  await ports.topics.add('t', 2, { minInSync: 1 })
+  const { id } = await ports.topics.add('t', 2, { minInSync: 1 })
   const patch = (change: object) =>
     api.patch('/v1/topics/t').type('application/merge-patch+json').send(change)
   const { body } = await patch({ partitions: 4, config: { minInSync: null, closed: true } })
-    .set('If-Match', '"t1-1"')
-    .expect('ETag', '"t1-2"')
+    .set('If-Match', `"${id}-1"`)
+    .expect('ETag', `"${id}-2"`)
   assert.deepEqual([body.partitions.length, body.config.minInSync, body.config.closed], [4, null, true])
-  for (const etag of ['"t1-1"', 'W/"t1-2"'])
+  for (const etag of [`"${id}-1"`, `W/"${id}-2"`])
     await patch({}).set('If-Match', etag).expect(problem('etag-mismatch'))
   await patch({}).set('If-Match', '*').expect(200)
   await patch({ partitions: 3 }).expect(problem('invalid-config'))
@@ -99,8 +101,9 @@ test('PATCH changes the given fields and honours If-Match', async (t) => {
 
 test('DELETE removes a topic and honours If-Match', async (t) => {
   const { api } = await openWithTopic(t)
-  await api.delete('/v1/topics/t').set('If-Match', '"t1-9"').expect(problem('etag-mismatch'))
-  await api.delete('/v1/topics/t').set('If-Match', '"t1-1"').expect(204)
+  const { id } = (await api.get('/v1/topics/t')).body
+  await api.delete('/v1/topics/t').set('If-Match', `"${id}-9"`).expect(problem('etag-mismatch'))
+  await api.delete('/v1/topics/t').set('If-Match', `"${id}-1"`).expect(204)
   await api.delete('/v1/topics/t').expect(problem('topic-not-found'))
 })
 

@@ -19,7 +19,7 @@ test('HTTP workers', async (t) => {
         .expect('Synod-Attempt', '1')
         .expect('Synod-Lease-Ms', /^\d{5}$/)
         .expect('Synod-Source', /./)
-        .expect('Synod-Topic-Id', /^\w{8}-t\d+$/)
+        .expect('Synod-Topic-Id', /^[\da-f]{16}$/)
         .expect('Record-Key', 'a%20b')
         .expect('Record-Header-trace', 'x')
         .expect('Content-Security-Policy', /sandbox/)

@@ -133,7 +133,7 @@ test('an id beyond the end of a restored topic is a reset', async (t) => {
   const { url, ports, topic } = await openWithTopic(t)
   await ports.log.put(topic, 0, [{ value: 'a' }])
   const id = encodeCursor({
-    topicId: topic.id,
+    term: topic.id,
     isWholeTopic: true,
     positions: new Map([[0, 9]]),
     firstPartition: 0,

@@ -37,7 +37,7 @@ async function open(t: TestContext, partitions = 1, options: Partial<GatewayOpti
     log: ports.log,
     pools: http.service.pools,
     admission: http.service.admission,
-    topic: { ...created, kafkaId: kafkaTopicId({ ports }, created) },
+    topic: { ...created, kafkaId: kafkaTopicId(created) },
     connect: () => WireClient.connect(port),
     /** Sets what anonymous callers may do. */
     async allow(change: Parameters<typeof ports.access.alterKey>[1]) {

@@ -53,7 +53,7 @@ export async function startKafkaCluster(t: Scope, size = 1, flags: BrokerFlags =
       await eventually(() =>
         assert.ok(brokers.every((broker) => broker.ports.topics.known(name)?.id === topic.id)),
       )
-      return { ...topic, kafkaId: kafkaTopicId({ ports }, topic) }
+      return { ...topic, kafkaId: kafkaTopicId(topic) }
     },
   }
 }

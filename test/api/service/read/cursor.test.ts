@@ -5,9 +5,8 @@ import fc from 'fast-check'
 
 import { SynodError } from '../../../../src/base/errors.ts'
 import { CURSOR_TEXT_MAX, decodeCursor, encodeCursor } from '../../../../src/api/service/read/cursor.ts'
-import { topicId } from '../../../../src/base/ids.ts'
 
-const id = topicId('t7')
+const id = '5f3a9c01d2e47b68'
 
 function isInvalid(error: unknown): boolean {
   return error instanceof SynodError && error.code === 'invalid-cursor'
@@ -21,7 +20,7 @@ test('a cursor comes back as it was made, whatever its offsets', () => {
       fc.nat(999),
       (positions, firstPartition) => {
         const cursor = {
-          topicId: id,
+          term: id,
           isWholeTopic: false,
           firstPartition,
           positions: new Map(positions.toSorted(byPartition)),
@@ -33,7 +32,7 @@ test('a cursor comes back as it was made, whatever its offsets', () => {
   fc.assert(
     fc.property(fc.array(offset, { minLength: 1, maxLength: 50 }), (offsets) => {
       const cursor = {
-        topicId: id,
+        term: id,
         isWholeTopic: true,
         firstPartition: 0,
         positions: new Map(offsets.entries()),
@@ -50,7 +49,7 @@ function byPartition([left]: readonly [number, number], [right]: readonly [numbe
 test('a cursor over 1,000 partitions is URL-safe and fits 8 KiB', () => {
   const positions = new Map(Array.from({ length: 1_000 }, (_, partition) => [partition, partition * 2 ** 38]))
   const text = encodeCursor({
-    topicId: topicId('t16777215'),
+    term: 'f'.repeat(16),
     isWholeTopic: true,
     positions,
     firstPartition: 999,
@@ -65,7 +64,7 @@ test('a cursor that was cut, changed or made up is rejected', () => {
     [0, 17],
     [3, 1_000_000],
   ])
-  const text = encodeCursor({ topicId: id, isWholeTopic: false, positions, firstPartition: 0 })
+  const text = encodeCursor({ term: id, isWholeTopic: false, positions, firstPartition: 0 })
   for (let at = 0; at < text.length; at++) {
     assert.throws(() => decodeCursor(text.slice(0, at)), isInvalid, `cut at ${at}`)
     const other = text[at] === 'A' ? 'B' : 'A'
@@ -81,13 +80,13 @@ test('a cursor that was cut, changed or made up is rejected', () => {
 })
 
 test('malformed bytes are rejected even with a correct checksum', () => {
-  const long = topicId('t'.repeat(200))
+  const long = 't'.repeat(200)
   const positions = new Map([
     [0, 17],
     [3, 1_000_000],
   ])
   const made = Buffer.from(
-    encodeCursor({ topicId: long, isWholeTopic: false, positions, firstPartition: 0 }),
+    encodeCursor({ term: long, isWholeTopic: false, positions, firstPartition: 0 }),
     'base64url',
   )
   const changed = (change: (content: Buffer) => void): string => {

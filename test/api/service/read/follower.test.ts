@@ -18,7 +18,8 @@ const defaults: FollowOptions = {
   ends: undefined,
   bytesMax: 4_096,
   timers: SYSTEM_CLOCK,
-  topics: undefined,
+  topics: { watch: () => () => {} },
+  isWholeTopic: false,
 }
 
 async function withTopic(t: TestContext, partitions = 1) {
@@ -294,7 +295,7 @@ test('does not spin when reads come back empty without having waited', async (t)
 test('notices partitions that are added and reads them from their first record', async (t) => {
   const timers = new VirtualTimers()
   const { ports, topic } = await withTopic(t, 1)
-  const follower = follow(ports, topic, { 0: 0 }, { timers, topics: ports.topics })
+  const follower = follow(ports, topic, { 0: 0 }, { timers, topics: ports.topics, isWholeTopic: true })
   const first = follower.next()
   await eventually(() => assert.equal(ports.log.waitingCount, 1))
   const grown = await ports.topics.change('t', {}, 2)

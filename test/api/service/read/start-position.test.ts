@@ -5,9 +5,10 @@ import { SynodError } from '../../../../src/base/errors.ts'
 import { encodeCursor } from '../../../../src/api/service/read/cursor.ts'
 import { parseFrom } from '../../../../src/api/service/read/start-position.ts'
 import { topicId } from '../../../../src/base/ids.ts'
+import { DEFAULT_TOPIC_CONFIG } from '../../../../src/base/topic-settings.ts'
 import { errorOf } from '../../../support/errors.ts'
 
-const topic = { id: topicId('t7'), name: 'orders' }
+const topic = { id: topicId('t7'), name: 'orders', config: DEFAULT_TOPIC_CONFIG }
 const one = { topic, partitions: [0], fallback: 'latest' } as const
 const three = { topic, partitions: [0, 1, 2], fallback: 'earliest' } as const
 
@@ -144,7 +145,7 @@ test('a whole-topic cursor resumes each partition, and starts new partitions at 
     [0, 5],
     [1, 9],
   ])
-  const from = `cursor:${encodeCursor({ topicId: topic.id, isWholeTopic: true, positions, firstPartition: 1 })}`
+  const from = `cursor:${encodeCursor({ term: topic.id, isWholeTopic: true, positions, firstPartition: 1 })}`
   assert.deepEqual(plan(from, three), {
     0: { kind: 'offset', offset: 5 },
     1: { kind: 'offset', offset: 9 },
@@ -156,7 +157,7 @@ test('a whole-topic cursor resumes each partition, and starts new partitions at 
 test('a cursor without a position for a partition, or of another topic, is rejected', () => {
   const positions = new Map([[1, 9]])
   const from = (id: string) =>
-    `cursor:${encodeCursor({ topicId: topicId(id), isWholeTopic: false, positions, firstPartition: 0 })}`
+    `cursor:${encodeCursor({ term: topicId(id), isWholeTopic: false, positions, firstPartition: 0 })}`
   assert.throws(() => parseFrom(from('t7'), three), errorOf(SynodError, { code: 'invalid-cursor' }))
   assert.throws(
     () => parseFrom(from('t8'), { ...three, partitions: [1] }),

@@ -123,7 +123,7 @@ test('a recreated topic gets a new id and new groups', () => {
     [[1]],
   )
   assert.equal(metadata.topic('a'), undefined)
-  run(createTopic({ name: 'a', requestId: 'again' }))
+  run(createTopic({ name: 'a', requestId: 'again', id: 't2' }))
   assert.equal(metadata.topic('a')!.id, 't2')
   assert.equal(metadata.topic('a')!.partitions[0]!.group, 2)
 })
@@ -393,7 +393,7 @@ test('a late duplicate does not recreate a deleted topic, even after a restart',
   run({ kind: 'deleteTopic', name: 'a' })
   const repeated = { outcome: done({ created: true, topicId: 't1' }), events: [] }
   assert.deepEqual(run(asked), repeated)
-  run(createTopic({ name: 'a', requestId: 'second' }))
+  run(createTopic({ name: 'a', requestId: 'second', id: 't2' }))
   assert.deepEqual(run(asked), repeated, 'The new topic of that name is another one.')
   assert.equal(metadata.topic('a')!.id, 't2')
   const rows = new RowStore()

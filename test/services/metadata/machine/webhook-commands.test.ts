@@ -25,7 +25,7 @@ test('a webhook survives a checkpoint, but not its topic, and no late command re
   assert.deepEqual([...restored.webhooks.values()], [metadata.webhooks.get('a/shop')])
   assert.ok(restored.takeResetEvents().some(({ kind }) => kind === 'webhooks-changed'))
   run({ kind: 'deleteTopic', name: 'a' })
-  run(createTopic({ name: 'a', requestId: 'again' }))
+  run(createTopic({ name: 'a', requestId: 'again', id: 't2' }))
   assert.equal(run(put('shop')).outcome.kind, 'rejected')
   assert.equal(metadata.webhooks.size, 0)
 })

@@ -16,7 +16,6 @@ import {
 } from '../../../service/groups/deliveries.ts'
 import type { GroupAddress } from '../../../service/groups/lookup.ts'
 import { PAGE_BYTES, WAIT_MS_MAX } from '../../../service/read/page.ts'
-import { topicIdentity } from '../../../service/topics.ts'
 import { ALREADY_SENT, directEndpoint, endpoint, type Endpoint } from '../../api/endpoint.ts'
 import {
   attemptSchema,
@@ -35,12 +34,13 @@ import {
   recordIdsSchema,
   releaseDelaySchema,
   sourceSchema,
+  termSchema,
   topicIdSchema,
 } from '../../api/group-schemas.ts'
 import { durationParameter, flagParameter, idempotencyKey, integerParameter } from '../../api/parameters.ts'
 import { INVALID_BODY, json, jsonResponse, valueContent, valueHeaderShape } from '../../api/responses.ts'
 import { bounded, count, recordSchema } from '../../api/schemas.ts'
-import { recordJson } from '../../records/record-json.ts'
+import { recordJson, termMember } from '../../records/record-json.ts'
 import { valueHeaders } from '../../records/value-headers.ts'
 import type { Exchange } from '../../server/context.ts'
 import { abortOnDisconnect } from '../../server/http-connection.ts'
@@ -124,6 +124,7 @@ const nextHeaders = lostHeaders.extend({
   'Synod-Attempt': attemptSchema,
   'Synod-Source': sourceSchema,
   'Synod-Topic-Id': topicIdSchema,
+  'Synod-Term': termSchema.optional(),
   'Synod-Fence': fenceSchema.optional(),
   ...valueHeaderShape,
   'Record-Tombstone': z.string().optional().describe('`true` if the record has no value.'),
@@ -140,6 +141,7 @@ const leasedRecordSchema = z
     attempt: attemptSchema,
     source: sourceSchema,
     fence: fenceSchema.optional(),
+    term: termSchema.optional(),
   })
   .openapi('LeasedRecord')
 
@@ -298,7 +300,7 @@ function fetchAndSend(
   abortOnDisconnect(outgoing, request.signal)
   return fetchDelivery(exchange, params, request, (fetched, topic) => {
     if (outgoing.destroyed) throw new ClientGone('The client disconnected before its records were sent.')
-    const response = format(fetched, topic.name, topicIdentity(exchange, topic))
+    const response = format(fetched, topic.name, topic.id)
     reserveUntilSent(exchange, response.body.length)
     sendResponse(outgoing, response)
   })
@@ -344,13 +346,14 @@ function valueResponse(fetched: Fetched, _: string, topicId: string): FullRespon
   const [leased] = fetched.records
   const headers = deliveryHeaders(fetched)
   if (leased === undefined) return { status: 204, headers, body: '' }
-  const { partition, record, attempt, source, fence } = leased
+  const { partition, record, attempt, source, fence, term } = leased
   Object.assign(headers, valueHeaders(partition, record), {
     'Synod-Attempt': attempt,
     'Synod-Source': source,
     'Synod-Topic-Id': topicId,
   })
   if (fence !== undefined) headers['Synod-Fence'] = fence
+  if (term !== undefined) headers['Synod-Term'] = term
   // A plain read returns 204 for a tombstone. Here that status means that there is nothing to settle.
   if (record.form === 'tombstone')
     Object.assign(headers, { 'Record-Tombstone': 'true', 'Content-Type': 'application/octet-stream' })
@@ -362,9 +365,9 @@ function recordsResponse(fetched: Fetched, topicName: string, topicId: string): 
   const { delivery, leaseMs, why, lost, records } = fetched
   const lostIds = lost.length > 0 ? lost.map(recordIdText) : undefined
   const head = JSON.stringify({ delivery, leaseMs, topicId, why, lost: lostIds })
-  const lines = records.map(({ partition, record, attempt, source, fence }) => {
+  const lines = records.map(({ partition, record, attempt, source, fence, term }) => {
     const lease = `,"attempt":${attempt},"source":"${source}"${fence === undefined ? '' : `,"fence":${fence}`}`
-    return recordJson(topicName, partition, record, lease)
+    return recordJson(topicName, partition, record, lease + termMember(term))
   })
   const headers = deliveryHeaders(fetched)
   headers['Content-Type'] = 'application/json'

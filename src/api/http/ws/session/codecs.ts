@@ -11,7 +11,7 @@ import { fieldError, inFormOfType, parseRecordList, placedDrafts } from '../../r
 import { beforeValidation } from '../../records/before-validation.ts'
 import { cachedEncoding, encodedOnce, encodedPart, encodeLines } from '../../records/encoded-batch.ts'
 import { isJson, parseEnvelope, withoutBom, type Envelope } from '../../records/json-slices.ts'
-import { batchHeads, batchLines, recordHeadJson, recordJson } from '../../records/record-json.ts'
+import { batchHeads, batchLines, recordHeadJson, recordJson, termMember } from '../../records/record-json.ts'
 import { headerLength, textFrame, writeHeader } from '../socket/frame.ts'
 import { READ_FRAMES, type ClientFrame, type ClientFrameOf, type ServerFrame } from './session-frames.ts'
 
@@ -135,8 +135,8 @@ function groupRecordsJson(
   toJson: typeof recordJson,
 ): string {
   const envelope = JSON.stringify({ type: 'records', sid, epoch: 0, ...lease })
-  const lines = records.map(({ partition, record, attempt }) =>
-    toJson(topicName, partition, record, `,"attempt":${attempt}`),
+  const lines = records.map(({ partition, record, attempt, term }) =>
+    toJson(topicName, partition, record, `,"attempt":${attempt}${termMember(term)}`),
   )
   return `${envelope.slice(0, -1)},"records":[${lines.join(',')}]}`
 }

@@ -16,6 +16,7 @@ import {
   recordIdsSchema,
   releaseDelaySchema,
   sourceSchema,
+  termSchema,
   topicIdSchema,
 } from '../../api/group-schemas.ts'
 import { bounded, count, partitionNumber } from '../../api/schemas.ts'
@@ -87,7 +88,7 @@ export const GROUP_FIELDS = {
     delivery: deliverySchema.optional(),
     leaseMs: count('Queue mode: what is left of the delivery’s lease.').optional(),
   },
-  record: { attempt: attemptSchema.optional() },
+  record: { attempt: attemptSchema.optional(), term: termSchema.optional() },
   state: { leaseMs: groupLeaseMs, timeoutMs },
 }
 

@@ -13,7 +13,6 @@ import { fromCursor } from '../../../service/read/start-position.ts'
 import { findTarget, resumeStart } from '../../../service/read/start.ts'
 import { positionList, progressOf, TopicSubscription } from '../../../service/read/subscription.ts'
 import { draining } from '../../../service/service.ts'
-import { topicIdentity } from '../../../service/topics.ts'
 import { parseFailure, parseRecordId } from '../../api/group-schemas.ts'
 import { pumpFeed, type FeedSink } from '../../feeds/feed.ts'
 import { FEEDS } from '../../feeds/feeds.ts'
@@ -218,7 +217,7 @@ export class GroupInSession extends GroupSubscription implements SessionSubscrip
       leaseMs: terms.leaseMs,
       timeoutMs: terms.timeoutMs ?? undefined,
       groupId: fullGroupId(ref, ref.id),
-      topicId: topicIdentity(caller, ref.topic),
+      topicId: ref.topic.id,
     }
     await this.join(target, (member) =>
       this.#link.send({ type: 'subscribed', id, sid, epoch: 0, positions: [], mode, member, ...about }),

@@ -18,6 +18,7 @@ import type { Tables } from '../tables/tables.ts'
 import type { TopicEntry } from '../tables/topic-table.ts'
 import { configProblem, isTopicName, sameConfig, settingsAt } from '../topic-config.ts'
 import { defineCommand, FIELD, type ControllerView } from './definition.ts'
+import { historyId } from './term-commands.ts'
 import {
   alterationProblem,
   creationProblem,
@@ -60,6 +61,7 @@ const createTopic = defineCommand({
   needs: 'manage',
   fields: {
     name: topicName,
+    id: FIELD.topicId.transform(topicId),
     requestId,
     createdAtMs: whole,
     partitions: replicasByPartition,
@@ -92,14 +94,23 @@ const createTopic = defineCommand({
       replicationFactor: request.replicationFactor ?? undefined,
       config: request.config,
     }
-    return { name, requestId: request.requestId, createdAtMs: controller.wallMs(), partitions, config, asked }
+    const id = historyId(request.requestId)
+    return {
+      name,
+      id,
+      requestId: request.requestId,
+      createdAtMs: controller.wallMs(),
+      partitions,
+      config,
+      asked,
+    }
   },
   atLevel({ config, asked }, level) {
     return { asked: { ...asked, config: settingsAt(level, asked.config) }, config: settingsAt(level, config) }
   },
   problem: creationProblem,
   apply(command, tables) {
-    const { name, config, createdAtMs, by } = command
+    const { name, id, config, createdAtMs, by } = command
     const former = formerResult(command.requestId, tables)
     if (former !== undefined) return former
     const existing = tables.topics.get(name)
@@ -108,7 +119,6 @@ const createTopic = defineCommand({
     if (existing !== undefined) return compare(existing.topic, command.asked)
     const problem = creationProblem(command, tables)
     if (problem !== undefined) return rejectWith(problem)
-    const id = topicId(`t${tables.allocate('nextTopic')}`)
     const partitions = newPartitions(0, command.partitions, tables)
     const topic: Topic = { id, name, config, partitions, createdAtMs, revision: 1 }
     const entry = { topic, createdBy: command.requestId, alteredBy: undefined }

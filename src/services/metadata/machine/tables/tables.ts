@@ -21,7 +21,6 @@ interface ClusterEntry {
   /** The founding brokers that have not registered yet. */
   readonly awaitedFounders: readonly BrokerId[]
   readonly nextGroup: number
-  readonly nextTopic: number
   readonly nextOperation: number
 }
 
@@ -35,7 +34,6 @@ const UNFORMED: ClusterEntry = {
   level: 1,
   awaitedFounders: [],
   nextGroup: 1,
-  nextTopic: 1,
   nextOperation: 1,
 }
 
@@ -72,7 +70,7 @@ export class Tables {
   }
 
   /** Reserves `count` ids and returns the first. Ids are never reused. */
-  allocate(counter: 'nextGroup' | 'nextTopic' | 'nextOperation', count = 1): number {
+  allocate(counter: 'nextGroup' | 'nextOperation', count = 1): number {
     const first = this.cluster[counter]
     if (count > 0) this.cluster = { ...this.cluster, [counter]: first + count }
     return first

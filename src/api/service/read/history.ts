@@ -1,0 +1,71 @@
+// Ties cursors to the terms of their topic, so that no reader takes a new record for a lost one that it has read.
+import { SynodError } from '../../../base/errors.ts'
+import { latestTerm, survivingEnd, termBefore, type History } from '../../../base/terms.ts'
+import type { Topic } from '../../../base/topic.ts'
+import type { Caller } from '../caller.ts'
+import { encodeCursor, type Cursor } from './cursor.ts'
+
+type Place = Omit<Cursor, 'term'>
+
+/** It names the oldest term that it can, so that it is valid in every copy of the topic that has the records before it. */
+export function cursorAt(topic: History, { isWholeTopic, positions, firstPartition }: Place): string {
+  return encodeCursor({ term: termBefore(topic, positions), isWholeTopic, positions, firstPartition })
+}
+
+/** The topic with the terms that this broker knows now. */
+export function withLatestTerms({ ports }: Pick<Caller, 'ports'>, topic: Topic): Topic {
+  const known = ports.topics.known(topic.name)
+  return known?.id === topic.id ? known : topic
+}
+
+/** Call it after a read, before its records get their names. Error: 'replica-behind' if they may be from either of two terms. */
+export function requireSameTerm(caller: Pick<Caller, 'ports'>, topic: Topic): void {
+  if (latestTerm(withLatestTerms(caller, topic)) === latestTerm(topic)) return
+  throw new SynodError('replica-behind', `Topic '${topic.name}' began a new term during the request.`, {
+    hint: 'Send the same request again.',
+    retryAfterMs: 100,
+  })
+}
+
+/**
+ * Checks that the topic still has the history that was read up to the cursor. Errors: 'history-lost' {cursor}, 'topic-deleted' for
+ * a cursor of another topic, and 'replica-behind' while a restore may still bring the cursor's term.
+ */
+export function requireHistory(topic: Pick<Topic, 'id' | 'terms' | 'name' | 'config'>, cursor: Cursor): void {
+  if (survivingEnd(topic, cursor.term, 0) !== undefined) {
+    const error = lostHistory(topic, cursor)
+    if (error !== undefined) throw error
+  } else if (topic.config.origin !== null)
+    throw new SynodError('replica-behind', `Topic '${topic.name}' is still being restored.`, {
+      hint: 'Send the cursor again when the restore has ended.',
+      retryAfterMs: 1_000,
+    })
+  else
+    throw new SynodError(
+      'topic-deleted',
+      `The cursor does not belong to the current topic '${topic.name}'.`,
+      {
+        hint: 'It is from another topic, from a deleted one, or from a history that this one never had. Read this one with from=earliest.',
+      },
+    )
+}
+
+/**
+ * The error for a reader that has read lost records, or that has to read up to `ends` that are lost. Undefined if all of them have
+ * survived.
+ */
+export function lostHistory(
+  topic: Pick<Topic, 'id' | 'terms' | 'name'>,
+  { term, ...place }: Cursor,
+  ends = place.positions,
+): SynodError | undefined {
+  const endOf = (partition: number) => survivingEnd(topic, term, partition) ?? 0
+  const [lost] = [...ends].find(([partition, end]) => end > endOf(partition)) ?? []
+  if (lost === undefined) return undefined
+  const positions = new Map([...place.positions].map(([at, next]) => [at, Math.min(next, endOf(at))]))
+  return new SynodError(
+    'history-lost',
+    `Partition ${lost} of '${topic.name}' has lost its records from offset ${endOf(lost)} on, in a recovery or a restore. This read had gone beyond that offset.`,
+    { facts: { cursor: cursorAt(topic, { ...place, positions }) } },
+  )
+}

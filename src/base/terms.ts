@@ -1,0 +1,82 @@
+// An offset alone does not name a record, because a recovery or a restore gives the offsets of lost records to new ones. Each of them
+// therefore opens a term. src/services/metadata/DESIGN.md explains the rules.
+import type { TopicId } from './ids.ts'
+
+/** A period of a topic's history. Within one term, an offset of a partition only ever has one record. */
+export interface Term {
+  /** Random. A topic's own first term has the topic's id. */
+  readonly id: string
+  /**
+   * By partition, the first offset that the term covers. Null for a partition that lost nothing, and so stays in its earlier term.
+   * A partition that is not listed was added later, and begins at 0.
+   */
+  readonly starts: readonly (number | null)[]
+}
+
+/** The fields of a `Topic` that name its records. */
+export interface History {
+  readonly id: TopicId
+  /** Oldest first. Absent while the topic is in its first term. */
+  readonly terms?: readonly Term[] | undefined
+}
+
+export const TERM_ID = /^[0-9a-f]{16}$/
+/** Beyond this number a topic forgets its oldest term, whose records then count as those of the next one. */
+export const TERMS_MAX = 16
+
+export function termsOf({ id, terms }: History): readonly Term[] {
+  return terms ?? [{ id, starts: [] }]
+}
+
+/** The id of the term in which the topic is now. */
+export function latestTerm({ id, terms }: History): string {
+  return terms?.at(-1)!.id ?? id
+}
+
+/** The id of the term that wrote this offset. */
+export function termAt({ id, terms }: History, partition: number, offset: number): string {
+  return terms === undefined ? id : terms[indexAt(terms, partition, offset)]!.id
+}
+
+/** Like `termAt`, but undefined for the topic's own first term, which deliveries leave out. */
+export function otherTermAt(history: History, partition: number, offset: number): string | undefined {
+  const term = termAt(history, partition, offset)
+  return term === history.id ? undefined : term
+}
+
+/** The oldest term that has all records before these positions, which are the next offsets by partition. */
+export function termBefore({ id, terms }: History, positions: ReadonlyMap<number, number>): string {
+  if (terms === undefined) return id
+  let index = 0
+  for (const [partition, next] of positions) index = Math.max(index, indexAt(terms, partition, next - 1))
+  return terms[index]!.id
+}
+
+/** Below this offset, the partition still has the records that it had in `term`. Undefined if the topic has no such term. */
+export function survivingEnd(history: History, term: string, partition: number): number | undefined {
+  const terms = termsOf(history)
+  const index = terms.findIndex(({ id }) => id === term)
+  if (index === -1) return undefined
+  return Math.min(...terms.slice(index + 1).map((later) => startOf(later, partition)))
+}
+
+/** Whether the partition may have lost records between these two states of its topic. */
+export function hasNewTerm(before: History, after: History, partition: number): boolean {
+  return survivingEnd(after, latestTerm(before), partition) !== Infinity
+}
+
+/** Keeps the newest `TERMS_MAX`. The first of them covers all that no later one does. */
+export function boundedTerms(terms: readonly Term[]): Term[] {
+  const [first, ...later] = terms.slice(-TERMS_MAX)
+  return [{ id: first!.id, starts: [] }, ...later]
+}
+
+function indexAt(terms: readonly Term[], partition: number, offset: number): number {
+  let index = terms.length - 1
+  while (index > 0 && startOf(terms[index]!, partition) > offset) index--
+  return index
+}
+
+function startOf({ starts }: Term, partition: number): number {
+  return partition < starts.length ? (starts[partition] ?? Infinity) : 0
+}
