@@ -4716,7 +4716,7 @@ components:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: Records that were trimmed before they were acknowledged.
+          description: Records that were trimmed before they were acknowledged, and waiting or parked ones that were erased or expired.
           format: int64
         members:
           type: array

@@ -2933,7 +2933,7 @@ type GroupStatus struct {
 	// LongestRunning Omitted for members, which report only positions.
 	LongestRunning *RunningRecord `json:"longestRunning,omitempty"`
 
-	// Lost Records that were trimmed before they were acknowledged.
+	// Lost Records that were trimmed before they were acknowledged, and waiting or parked ones that were erased or expired.
 	Lost    int64         `json:"lost"`
 	Members []GroupMember `json:"members"`
 

@@ -3,7 +3,7 @@ import type { Conditions } from '../observability/conditions.ts'
 import type { Logger } from '../observability/logger.ts'
 import type { Timer, Timers } from './clock.ts'
 
-const PAUSE_MS = { min: 1_000, max: 30_000 }
+const PAUSE_MS = { min: 1_000, max: 8_000 }
 /** Most failures pass by themselves, so a condition begins only when a chore has failed for this long. */
 const PATIENCE_MS = 10_000
 const LOG_EVERY_MS = 60_000

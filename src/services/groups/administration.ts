@@ -30,14 +30,14 @@ function defineCalls(shards: ShardRouter) {
   return {
     find: shards.define('groups.find', 'read-only', async ({ leadership }, key: GroupKey) => {
       await leadership.confirm()
-      return leadership.find(key) && groupInfo((await leadership.reach(key)).group)
+      return leadership.find(key) && groupInfo((await leadership.view(key)).group)
     }),
     copy: shards.define(
       'groups.copy',
       'read-only',
       async ({ leadership }, key: GroupKey): Promise<GroupCopy> => {
         await leadership.confirm()
-        const { group } = await leadership.reach(key)
+        const { group } = await leadership.view(key)
         const { mode, selection, config, paused, positions } = groupInfo(group)
         const progress = encodeProgress(group, leadership.time.atMs())
         return {
@@ -53,24 +53,22 @@ function defineCalls(shards: ShardRouter) {
     ),
     describe: shards.define('groups.describe', 'read-only', describeGroup),
     lag: shards.define('groups.lag', 'read-only', async ({ leadership, lagSamples }, key: GroupKey) =>
-      lagSamples.of((await leadership.reach(key)).group),
+      lagSamples.of((await leadership.view(key)).group),
     ),
     records: shards.define(
       'groups.records',
       'read-only',
-      ({ leadership }, [key, query]: [GroupKey, RecordQuery]) => listRecords(leadership, key, query),
+      (coordinator, [key, query]: [GroupKey, RecordQuery]) => listRecords(coordinator, key, query),
     ),
     errors: shards.define(
       'groups.errors',
       'read-only',
-      ({ leadership }, [key, state]: [GroupKey, RecordState]) => summarizeErrors(leadership, key, state),
+      (coordinator, [key, state]: [GroupKey, RecordState]) => summarizeErrors(coordinator, key, state),
     ),
     alter: shards.define('groups.alter', 'idempotent', ({ leadership }, command: AlterCommand) =>
       leadership.submit(command),
     ),
-    act: shards.define('groups.act', 'idempotent', ({ leadership }, request: ActRequest) =>
-      act(leadership, request),
-    ),
+    act: shards.define('groups.act', 'idempotent', act),
     delete: shards.define('groups.delete', 'idempotent', async ({ leadership }, command: DeleteCommand) => {
       await leadership.submit(command).catch((error: unknown) => {
         // The caller has just seen the group, so an earlier attempt has probably deleted it.

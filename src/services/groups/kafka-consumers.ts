@@ -36,8 +36,9 @@ export function kafkaConsumerCalls(shards: ShardRouter, groups: KafkaGroupCalls)
     },
     leave: (ref, { member, instance }, mayReturn) =>
       groups.submit(ref, { kind: 'consumerLeave', name: ref.name, member, instance, mayReturn }),
-    describe: (ref, protocol) => groups.call(ref, describe, [ref.name, protocol]),
-    progress: (ref, topics) => groups.call(ref, progress, [ref.name, topics]),
+    describe: (ref, protocol) =>
+      groups.look(ref, describe, [ref.name, protocol], { rejected: 'GROUP_ID_NOT_FOUND' }),
+    progress: (ref, topics) => groups.look(ref, progress, [ref.name, topics], []),
     async configure(ref, changes) {
       await groups.submit(ref, { kind: 'configureKafkaGroup', name: ref.name, changes })
     },

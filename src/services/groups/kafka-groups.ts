@@ -74,9 +74,13 @@ export class KafkaGroupCalls implements KafkaGroups {
     this.#calls = defineCalls(parts.shards)
   }
 
+  async leaderOf(name: string) {
+    const shard = await this.#existingShardOf(name)
+    return shard && this.#parts.router.leaderOf(shard.group)
+  }
+
   async locate(name: string) {
-    const { group } = await this.shardOf(name)
-    return { shard: group, leader: this.#parts.router.leaderOf(group) }
+    return { shard: (await this.shardOf(name)).group }
   }
 
   async commit(ref: KafkaGroupRef, { topics, ...commit }: KafkaCommit) {
@@ -92,7 +96,8 @@ export class KafkaGroupCalls implements KafkaGroups {
   async offsets(ref: KafkaGroupRef, topics: readonly Topic[] | undefined) {
     // A consumer that finds no offsets starts over.
     topics?.forEach(requireWhole)
-    return this.call(ref, this.#calls.offsets, { name: ref.name, topicIds: topics?.map(({ id }) => id) })
+    const request = { name: ref.name, topicIds: topics?.map(({ id }) => id) }
+    return this.look(ref, this.#calls.offsets, request, { topics: [] })
   }
 
   deleteOffsets(ref: KafkaGroupRef, topics: Parameters<KafkaGroups['deleteOffsets']>[1]) {
@@ -129,7 +134,7 @@ export class KafkaGroupCalls implements KafkaGroups {
   }
 
   describe(ref: KafkaGroupRef) {
-    return this.call(ref, this.#calls.describe, ref.name)
+    return this.look(ref, this.#calls.describe, ref.name, { rejected: 'GROUP_ID_NOT_FOUND' })
   }
 
   delete(ref: KafkaGroupRef, groups: readonly number[]) {
@@ -138,10 +143,24 @@ export class KafkaGroupCalls implements KafkaGroups {
 
   /** Creates the shards if there are none. */
   async shardOf(name: string): Promise<PartitionPlacement> {
-    const { shards, createShards } = this.#parts
-    let all = await shards.writable()
-    if (all.length === 0) all = await createShards().then(() => shards.all())
-    return all[shardIndex(name, all.length)]!
+    const shard = await this.#existingShardOf(name)
+    return shard ?? (await this.#parts.createShards().then(() => this.#existingShardOf(name)))!
+  }
+
+  async #existingShardOf(name: string): Promise<PartitionPlacement | undefined> {
+    const all = await this.#parts.shards.writable()
+    return all.length === 0 ? undefined : all[shardIndex(name, all.length)]
+  }
+
+  /** Like `call`, for one that only reads. A cluster that has never had a group gets no shards for it, and responds with `none`. */
+  async look<Request, Reply>(
+    ref: KafkaGroupRef,
+    call: Call<Request, Reply>,
+    request: Request,
+    none: NoInfer<Reply>,
+  ) {
+    const shard = await this.#existingShardOf(ref.name)
+    return shard === undefined ? none : this.#parts.shards.limited(shard, call, request, ref)
   }
 
   /** Runs a call at the coordinator of the group. It must not wait for events. */

@@ -1,9 +1,7 @@
-import { ignoreExpected } from '../../base/errors.ts'
 import type { Metrics, Sample } from '../../base/observability/metrics.ts'
 import type { Topic } from '../../base/topic.ts'
 import type { Coordinator } from './coordinator/coordinator.ts'
 import { eachOf, measure, partitionViews, totalLag } from './coordinator/reports/status.ts'
-import { recordTrims } from './coordinator/topic-sync.ts'
 import type { ConsumerGroup } from './machine/state.ts'
 
 /** A broker reports only the groups with the most lag, because clients can create any number of groups. */
@@ -48,7 +46,7 @@ export function describeGroupMetrics(metrics: Metrics, coordinators: () => reado
   perGroup('members', 'Members of an ordered group.', ({ coordinator, group }) =>
     coordinator.leadership.machine.memberCount(group),
   )
-  perGroup('lost_records_total', 'Records trimmed before they were acknowledged.', ({ group }) => group.lost)
+  perGroup('lost_records_total', 'Records deleted before they were acknowledged.', ({ group }) => group.lost)
   perGroup('moves_total', 'Assignments of a partition to a member.', ({ group }) => group.counters.moves)
   metrics.labelled(
     'group_attempts_total',
@@ -72,8 +70,6 @@ async function report(coordinators: readonly Coordinator[]): Promise<Reported[]>
     for (const group of machine.groups()) {
       const topic = host.topics.byId(group.topicId)
       if (topic === undefined) continue
-      // A group without workers would otherwise never count what it loses. The next scrape shows the result.
-      void recordTrims(leadership, group, host.ends.of(topic.id).known())?.catch(ignoreExpected)
       ranked.push({ coordinator, group, topic, lag: totalLag(partitionViews(leadership, group, topic)) })
     }
     // Lets heartbeats through between two large shards.

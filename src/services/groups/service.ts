@@ -1,3 +1,5 @@
+import type { EventEmitter } from 'node:events'
+import type { GroupId } from '../../base/ids.ts'
 import { sharedRun } from '../../base/time/shared-run.ts'
 import { Ticker } from '../../base/time/ticker.ts'
 import type { Node, RunningService } from '../../replication/node.ts'
@@ -11,6 +13,7 @@ import { Administration } from './administration.ts'
 import { ConsumedTopics } from './consumed/consumed-topics.ts'
 import { LogEnds } from './consumed/log-ends.ts'
 import { RangeSources } from './consumed/range-sources.ts'
+import { RemovalNotices } from './consumed/removal-notices.ts'
 import { Coordinators } from './coordinator/coordinators.ts'
 import { ShardTopic } from './coordinator/shard.ts'
 import { Deliveries } from './deliveries.ts'
@@ -34,6 +37,7 @@ interface Given {
 interface Uses {
   readonly metadataGroup: MetadataGroup
   readonly log: PartitionLog
+  readonly logEvents: EventEmitter<{ removed: [log: GroupId] }>
   readonly directory: TopicDirectory
   readonly controller: ControllerCalls
 }
@@ -48,11 +52,14 @@ export function groupsService(node: Node<Metadata>, { config, requireWritable }:
   const shardTopic = new ShardTopic({ partitions: config.groupShards, wallMs, checkpointEntries })
   node.hosting.addKind(shardTopic)
 
-  return ({ metadataGroup, log, directory, controller }: Uses) => {
+  return ({ metadataGroup, log, logEvents, directory, controller }: Uses) => {
     const topics = new ConsumedTopics(metadata, () => controller.catchUp())
     const ends = new LogEnds({ topics, sources: new RangeSources(node), log, clock })
     const host = { ...node, self: node.self.broker, log, topics, ends, idleMs }
     const coordinators = new Coordinators(shardTopic, node.registry, host)
+    const notices = new RemovalNotices(node, shardTopic.name, (ids) => coordinators.follower.removed(ids))
+    logEvents.on('removed', (group) => notices.add(group))
+    node.heartbeats.events.on('change', () => coordinators.follower.removed())
     const shards = new ShardRouter({ ...node, shardTopic, topics, coordinators, requireWritable })
     const createShards = sharedRun(async () => {
       await directory.internal(shardTopic).catch((error: unknown) => {
@@ -86,6 +93,7 @@ export function groupsService(node: Node<Metadata>, { config, requireWritable }:
       provides: { groups, kafkaGroups, kafkaConsumers, coordinators, rewindGroups: groupRewinder(shards) },
       stop() {
         followTopics.stop()
+        notices.stop()
         deliveries.stop()
         members.stop()
         coordinators.stop()

@@ -1,3 +1,4 @@
+import { EventEmitter } from 'node:events'
 import { crc32 } from 'node:zlib'
 import { rejectInternalTopic } from '../../base/errors.ts'
 import type { GroupId } from '../../base/ids.ts'
@@ -38,7 +39,9 @@ export function logService(node: Node<Placements>, { config, paceReads, fullDisk
   const batches = new BatchSource({ store, bytesMax, nowMs: tools.nowMs, pace })
   const scanner = new Scanner(tools, INDEXED_OFFSETS)
   const indexer = new Indexer(node, { diskReads: batches.loads, pace: paceReads }, fullDisk)
+  const logEvents = new EventEmitter<{ removed: [log: GroupId] }>()
   const records = recordsKind({
+    onRemoval: (group) => logEvents.emit('removed', group),
     batches,
     time,
     configureKeys: indexer.configure.bind(indexer),
@@ -91,7 +94,7 @@ export function logService(node: Node<Placements>, { config, paceReads, fullDisk
     return {
       ports: { log: port, copies, latest: latestValues(keys, ownWrites, traffic) },
       ready: () => void indexer.removeOrphans(),
-      provides: { log, trim, forgetOffsets: forgetting(ownWrites, selected, batches) },
+      provides: { log, logEvents, trim, forgetOffsets: forgetting(ownWrites, selected, batches) },
       stop() {
         selected.stop()
         indexer.stop()

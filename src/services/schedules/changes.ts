@@ -173,7 +173,12 @@ export class ScheduleChanges {
   }
 }
 
-export function putRule(request: ScheduleId & PutSchedule, dueMs: number, holder: Holder): ChangeRule {
+export function putRule(
+  request: ScheduleId & PutSchedule,
+  askedMs: number,
+  nowMs: number,
+  holder: Holder,
+): ChangeRule {
   const { topic, name, requestId, fingerprint, recurrence } = request
   // An issuer has any number of callers. Hashing them to a byte bounds the accounts of room, and stores no address.
   const owner = {
@@ -193,6 +198,8 @@ export function putRule(request: ScheduleId & PutSchedule, dueMs: number, holder
     if (request.isRetryOnly === true) throw scheduleNotFound(name)
     const record = Buffer.from(request.record, 'base64')
     const ids = { topic, name, requestId, fingerprint }
+    const dueMs =
+      before?.state === 'pending' && keepsTurn(before, request, askedMs, nowMs) ? before.dueMs : askedMs
     return {
       outcome: before?.state === 'pending' ? 'replaced' : 'created',
       dueMs,
@@ -201,6 +208,19 @@ export function putRule(request: ScheduleId & PutSchedule, dueMs: number, holder
       receipt: before?.requestId ? { ...endedAs('cancelled', before), ...receiptId(before) } : undefined,
     }
   }
+}
+
+/**
+ * Programs put their recurring schedules at each start. That must neither drop a turn that is due and waits, nor undo the move of
+ * a turn. The record of the turn is the new one.
+ */
+function keepsTurn(before: PendingSchedule, request: PutSchedule, askedMs: number, nowMs: number): boolean {
+  const { recurrence, atMs, delayMs } = request
+  if (before.recurrence === undefined || recurrence === undefined) return false
+  if (before.dueMs <= Math.min(nowMs, askedMs)) return true
+  const isSame =
+    before.recurrence.cron === recurrence.cron && before.recurrence.timeZone === recurrence.timeZone
+  return isSame && atMs === undefined && delayMs === undefined
 }
 
 export function cancelRule(target: ScheduleTarget): ChangeRule {

@@ -60,8 +60,9 @@ export class ShardLeader {
   }
 
   put(request: Asked & PutSchedule): Promise<ScheduleChange> {
-    const dueMs = firstDueMs(request, this.parts.node.time.agreed())
-    return this.#changes.submit(request, putRule(request, dueMs, request.holder))
+    const time = this.parts.node.time.agreed()
+    const rule = putRule(request, firstDueMs(request, time), agreedNowMs(time), request.holder)
+    return this.#changes.submit(request, rule)
   }
 
   cancel(request: Asked & ScheduleTarget): Promise<ScheduleChange> {

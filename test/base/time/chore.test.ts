@@ -70,7 +70,7 @@ test('a chore that waits backs off, and has a condition from 10 s on until it su
   ])
   isFull = false
   await pass(60)
-  assert.deepEqual([startsMs, shown(), logged], [[0, 1_000, 3_000, 7_000, 15_000, 31_000], [], []])
+  assert.deepEqual([startsMs, shown(), logged], [[0, 1_000, 3_000, 7_000, 15_000, 23_000], [], []])
 })
 
 test('a bug is logged once a minute, and its condition ends with the chore', async () => {

@@ -1,8 +1,10 @@
 import { CLUSTER_OWNER } from '../../../src/services/access/owner.ts'
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
+import { SynodError } from '../../../src/base/errors.ts'
 import { SCHEDULES_TOPIC, type Topic } from '../../../src/base/topic.ts'
 import { PartitionLog } from '../../../src/services/log/partition-log.ts'
+import type { AppendRequest } from '../../../src/services/log/port/log.ts'
 import { encodeScheduled } from '../../../src/services/schedules/port/scheduled-record.ts'
 import { SCHEDULE_LIMITS, type ScheduleTiming } from '../../../src/services/schedules/port/schedules.ts'
 import { ShardLog } from '../../../src/services/schedules/shard-log.ts'
@@ -57,6 +59,38 @@ test('after an outage, each record is appended once, and a recurring one makes u
   const { dueMs } = (await list()).items[0]!
   await cluster.pass(dueMs - node().wallMs() + 1_000)
   assert.deepEqual(await values(), ['each minute', 'once', 'each minute'])
+})
+
+test('a put of a recurring schedule keeps a turn that is due or was moved', async (t) => {
+  const { cluster, topic, put, values, ports } = await scene(t)
+  const recurrence = { cron: '0 9 * * *', timeZone: 'UTC' }
+  const move = (delayMs: number) =>
+    cluster.finish(ports().schedules.move(topic, { name: 'daily', keys: undefined, delayMs }, HOLDER))
+  const { dueMs: turnMs } = await put('daily', { recurrence })
+  const { dueMs: movedMs } = await move(MINUTE_MS)
+  assert.equal((await put('daily', { recurrence })).dueMs, movedMs)
+  assert.equal((await put('daily', { recurrence: { ...recurrence, timeZone: 'Etc/UTC' } })).dueMs, turnMs)
+
+  const { append } = PartitionLog.prototype
+  const full = t.mock.method(
+    PartitionLog.prototype,
+    'append',
+    function (this: PartitionLog, request: AppendRequest) {
+      if (request.topic.name !== topic.name) return append.call(this, request)
+      return Promise.reject(new SynodError('topic-full', 'It is full.'))
+    },
+  )
+  await move(0)
+  await cluster.pass(1_000)
+  await put('daily', { recurrence })
+  await put(
+    'daily',
+    { recurrence: { ...recurrence, cron: '0 10 * * *' }, delayMs: MINUTE_MS },
+    { value: 'new' },
+  )
+  full.mock.restore()
+  await cluster.pass(3_000)
+  assert.deepEqual(await values(), ['new'])
 })
 
 test('a new leader aborts the firing that its predecessor left open, long before its timeout', async (t) => {

@@ -4703,7 +4703,7 @@ export interface components {
             open: number;
             /**
              * Format: int64
-             * @description Records that were trimmed before they were acknowledged.
+             * @description Records that were trimmed before they were acknowledged, and waiting or parked ones that were erased or expired.
              */
             lost: number;
             members: components["schemas"]["GroupMember"][];

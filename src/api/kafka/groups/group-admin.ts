@@ -31,7 +31,7 @@ const findCoordinator = kafkaApi('FindCoordinator', {
     const nodeOf = async (key: string) => {
       if (keyType === KEY_TYPE.transaction) return transactionCoordinator(call, key)
       // The answer only saves a hop, and tells nothing about the group. So any caller gets it.
-      return nodes.for((await call.caller.ports.kafkaGroups.locate(key)).leader ?? nodes.self.nodeId)
+      return nodes.for((await call.caller.ports.kafkaGroups.leaderOf(key)) ?? nodes.self.nodeId)
     }
     const scope = keyType === KEY_TYPE.transaction ? 'transaction' : 'group'
     const keys = [...new Set(keysOf(request, call))]

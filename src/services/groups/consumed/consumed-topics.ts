@@ -1,3 +1,4 @@
+import { SynodError } from '../../../base/errors.ts'
 import { topicDeleted } from '../../../replication/errors.ts'
 import type { Topic } from '../../../base/topic.ts'
 
@@ -36,6 +37,13 @@ export class ConsumedTopics {
     }
     const topic = metadata.topic(this.#namesById.get(id) ?? '')
     return topic?.id === id ? topic : undefined
+  }
+
+  /** For background work, which tries again. Error: 'topic-not-found'. */
+  withPartitions(id: string, count: number): Topic {
+    const topic = this.byId(id)
+    if (topic !== undefined && topic.partitions.length >= count) return topic
+    throw new SynodError('topic-not-found', 'This broker does not know all partitions of the group.')
   }
 
   /** Asks the controller before it reports that a topic is missing. */

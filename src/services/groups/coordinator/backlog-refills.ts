@@ -1,36 +1,37 @@
 import type { Backlog, ConsumerGroup } from '../machine/state.ts'
-import { hasCode, ignoreExpected } from '../../../base/errors.ts'
+import { hasCode } from '../../../base/errors.ts'
+import { GroupChores } from './group-chores.ts'
 import type { ShardLeadership } from './leadership.ts'
 import { isSelected, keyHashes } from './lease-logs.ts'
 
 /** What one refill reads at most. The records of a key can be far apart, and then it takes several. */
 const READ_MAX = { records: 10_000, bytes: 4 * 1024 * 1024 }
 const CONCURRENT_MAX = 8
-const RETRY_MS = 1_000
+const RETRY_MS = { min: 1_000, max: 2_000 }
 
 /** Finds the next records of keys with a backlog in the log, before their open ones run out. */
 export function refillBacklogs(leadership: ShardLeadership): void {
-  const { machine } = leadership
-  const refilling = new Set<ConsumerGroup>()
-  const run = async (group: ConsumerGroup): Promise<void> => {
-    let hasFailed = false
-    for (let due = dueBacklogs(leadership, group); due.length > 0; due = dueBacklogs(leadership, group)) {
-      // One unreadable partition must not hold up the others.
-      while (due.length > 0) {
-        const refills = due.splice(0, CONCURRENT_MAX).map((backlog) => refill(leadership, backlog))
-        if ((await Promise.all(refills)).includes(false)) hasFailed = true
-      }
-      if (hasFailed) return leadership.alarm(() => void run(group)).setIn(RETRY_MS)
+  const step = async (group: ConsumerGroup): Promise<void> => {
+    const outcomes: PromiseSettledResult<void>[] = []
+    // One unreadable partition must not hold up the others.
+    for (const due = dueBacklogs(leadership, group); due.length > 0;) {
+      const refills = due.splice(0, CONCURRENT_MAX).map((backlog) => refill(leadership, backlog))
+      outcomes.push(...(await Promise.allSettled(refills)))
     }
-    refilling.delete(group)
+    for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason
   }
-  const check = (group: ConsumerGroup): void => {
-    if (group.backlogCount === 0 || refilling.has(group)) return
-    refilling.add(group)
-    leadership.clock.soon(() => void run(group))
-  }
-  leadership.events.on('changed', check)
-  for (const group of machine.groups()) check(group)
+  new GroupChores(leadership, {
+    subject: 'The search for the next records of busy keys',
+    isDue: (group) => group.backlogCount > 0 && hasDueBacklog(leadership, group),
+    step,
+    pauseMs: RETRY_MS,
+  }).followChanges()
+}
+
+function hasDueBacklog({ machine }: ShardLeadership, { partitions }: ConsumerGroup): boolean {
+  for (const { backlogs } of partitions)
+    for (const backlog of backlogs?.values() ?? []) if (machine.wantedCount(backlog) > 0) return true
+  return false
 }
 
 function dueBacklogs({ machine }: ShardLeadership, { partitions }: ConsumerGroup): Backlog[] {
@@ -38,24 +39,22 @@ function dueBacklogs({ machine }: ShardLeadership, { partitions }: ConsumerGroup
   return all.filter((backlog) => machine.wantedCount(backlog) > 0)
 }
 
-/** Returns false if the log could not be read, or the command failed. */
-async function refill(leadership: ShardLeadership, backlog: Backlog): Promise<boolean> {
+async function refill(leadership: ShardLeadership, backlog: Backlog): Promise<void> {
   const { group, partition, key, from } = backlog
   const command = await findOffsets(leadership, backlog).then(
-    (found) => found && ({ kind: 'refill', group: group.id, partition, key, from, ...found } as const),
+    (found) => ({ kind: 'refill', group: group.id, partition, key, from, ...found }) as const,
     (error: unknown) => {
-      if (!hasCode(error, 'offset-trimmed')) return ignoreExpected(error)
+      if (!hasCode(error, 'offset-trimmed')) throw error
       const logs = [{ partition, start: error.facts['logStart'] as number }]
       return { kind: 'trim', group: group.id, logs } as const
     },
   )
-  return command !== undefined && (await leadership.submit(command).catch(ignoreExpected)) !== undefined
+  await leadership.submit(command)
 }
 
 async function findOffsets({ host, machine }: ShardLeadership, backlog: Backlog) {
   const { group, partition, key, from } = backlog
-  const topic = host.topics.byId(group.topicId)
-  if (topic?.partitions[partition] === undefined) return undefined
+  const topic = host.topics.withPartitions(group.topicId, partition + 1)
   const wanted = Math.min(backlog.count, machine.wantedCount(backlog))
   const end = group.partitions[partition]!.next
   const offsets: number[] = []

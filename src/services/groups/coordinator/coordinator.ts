@@ -7,7 +7,7 @@ import { KafkaSessions } from './kafka/sessions.ts'
 import { LagSamples } from './reports/lag-samples.ts'
 import type { ShardLeadership } from './leadership.ts'
 import { MemberRequests } from './member-requests.ts'
-import { scanSelections } from './selection-scans.ts'
+import { Removals } from './removals.ts'
 import { TopicSync } from './topic-sync.ts'
 
 const TICK_GAP_MS_MIN = 100
@@ -20,6 +20,7 @@ const TICK_GAP_MS_MAX = 5_000
 /** Everything that the leader of a shard keeps in memory. A successor rebuilds it from the machine and from callers. */
 export class Coordinator {
   readonly leadership: ShardLeadership
+  readonly removals: Removals
   readonly fetches: Fetches
   readonly members: MemberRequests
   readonly kafkaSessions: KafkaSessions
@@ -29,7 +30,8 @@ export class Coordinator {
 
   constructor(leadership: ShardLeadership) {
     this.leadership = leadership
-    this.fetches = new Fetches(leadership)
+    this.removals = new Removals(leadership)
+    this.fetches = new Fetches(leadership, this.removals)
     this.members = new MemberRequests(leadership)
     this.kafkaSessions = new KafkaSessions(leadership)
     this.classic = new ClassicRequests(leadership, this.kafkaSessions)
@@ -37,7 +39,6 @@ export class Coordinator {
     this.lagSamples = new LagSamples(leadership)
     new DeadLetters(leadership).start()
     refillBacklogs(leadership)
-    scanSelections(leadership)
     proposeTicks(leadership)
   }
 }

@@ -6,6 +6,7 @@ import { Ticker } from '../../../base/time/ticker.ts'
 import type { GroupId } from '../../../base/ids.ts'
 import { Coordinator } from './coordinator.ts'
 import { ShardLeadership, type CoordinatorHost } from './leadership.ts'
+import { LogFollower } from './log-follower.ts'
 import type { Shard, ShardTopic } from './shard.ts'
 
 /** A new leader rejects read barriers until the log that it inherited is chosen. */
@@ -19,11 +20,13 @@ export class Coordinators {
   readonly #registry: Registry
   readonly #starting = new Map<GroupId, Ticker>()
   readonly #running = new Map<GroupId, Coordinator>()
+  readonly follower: LogFollower
   #isStopped = false
 
   constructor(topic: ShardTopic, registry: Registry, host: CoordinatorHost) {
     this.#host = host
     this.#registry = registry
+    this.follower = new LogFollower(host, () => this.all())
     topic.events.on('role', (shard) => {
       this.#end(shard.replica.group)
       if (shard.isLeader && !this.#isStopped) this.#start(shard)
@@ -43,6 +46,7 @@ export class Coordinators {
 
   stop(): void {
     this.#isStopped = true
+    this.follower.stop()
     for (const shardId of [...this.#starting.keys(), ...this.#running.keys()]) this.#end(shardId)
   }
 
@@ -52,7 +56,9 @@ export class Coordinators {
       const slot = await shard.replica.readBarrier().catch(ignoreExpected)
       if (slot === undefined || attempts.isStopped) return
       this.#end(shardId)
-      this.#running.set(shardId, new Coordinator(new ShardLeadership(shard, this.#host)))
+      const coordinator = new Coordinator(new ShardLeadership(shard, this.#host))
+      this.#running.set(shardId, coordinator)
+      this.follower.follow(coordinator)
       this.#registry.leaderChanges.wake(shardId)
       this.events.emit('change')
     })

@@ -9,13 +9,13 @@ import { isCompacted } from '../../../base/topic-settings.ts'
 import type { Topic } from '../../../base/topic.ts'
 import { parkedRecords } from '../machine/queries.ts'
 import type { ConsumerGroup } from '../machine/state.ts'
+import { GroupChores } from './group-chores.ts'
 import type { ShardLeadership } from './leadership.ts'
 import { isSelected } from './lease-logs.ts'
+import { skipGaps } from './lost-records.ts'
 
 /** Records that one group copies at a time. */
 const BATCH_RECORDS = 16
-const RETRY_MS_MIN = 1_000
-const RETRY_MS_MAX = 30_000
 const OWN_HEADER = /^synod-(from|attempts|reason)$/i
 
 /**
@@ -24,36 +24,17 @@ const OWN_HEADER = /^synod-(from|attempts|reason)$/i
  */
 export class DeadLetters {
   readonly #leadership: ShardLeadership
-  readonly #copying = new Set<ConsumerGroup>()
 
   constructor(leadership: ShardLeadership) {
     this.#leadership = leadership
   }
 
   start(): void {
-    const check = (group: ConsumerGroup) => {
-      if (hasDeadLetters(group) && !this.#copying.has(group)) void this.#drain(group, RETRY_MS_MIN)
-    }
-    this.#leadership.events.on('changed', check)
-    for (const group of this.#leadership.machine.groups()) check(group)
-  }
-
-  async #drain(group: ConsumerGroup, retryMs: number): Promise<void> {
-    const leadership = this.#leadership
-    this.#copying.add(group)
-    try {
-      while (hasDeadLetters(group)) await this.#moveBatch(group)
-      this.#copying.delete(group)
-    } catch (error) {
-      if (!(error instanceof SynodError)) throw error
-      if (retryMs === RETRY_MS_MIN && !leadership.signal.aborted) {
-        leadership.host.logger.warn(
-          { group: group.name, deadLetterTopic: group.config.deadLetterTopic, reason: error.message },
-          'Records cannot be copied to the dead-letter topic. They stay parked, and the broker keeps trying.',
-        )
-      }
-      leadership.alarm(() => void this.#drain(group, Math.min(2 * retryMs, RETRY_MS_MAX))).setIn(retryMs)
-    }
+    new GroupChores(this.#leadership, {
+      subject: 'The copying to the dead-letter topic',
+      isDue: hasDeadLetters,
+      step: (group) => this.#moveBatch(group),
+    }).followChanges()
   }
 
   async #moveBatch(group: ConsumerGroup): Promise<void> {
@@ -63,9 +44,7 @@ export class DeadLetters {
     const target = await topics.byName(name)
     if (target === undefined) throw new SynodError('topic-not-found', `There is no topic '${name}'.`)
     if (isCompacted(target.config)) throw new SynodError('invalid-config', `Topic '${name}' is compacted.`)
-    const source = topics.byId(group.topicId)
-    if (source === undefined || source.partitions.length < group.partitions.length)
-      throw new SynodError('topic-not-found', 'This broker does not know all partitions of the group.')
+    const source = topics.withPartitions(group.topicId, group.partitions.length)
     // A restore that is resumed brings the parked records back, and they would be copied twice.
     requireWhole(source)
     const parked = parkedRecords(group, BATCH_RECORDS)
@@ -73,11 +52,7 @@ export class DeadLetters {
       const { partition, offset } = record
       try {
         if (!(await this.#copy(group, record, source, target)))
-          return void (await leadership.submit({
-            kind: 'skip',
-            group: group.id,
-            gaps: [[partition, offset, 1]],
-          }))
+          return await skipGaps(leadership, group, [[partition, offset, 1]])
         await leadership.submit({
           kind: 'act',
           group: group.id,
@@ -132,5 +107,5 @@ export function deadLetterObstacle(target: Topic | undefined): 'gone' | 'compact
 }
 
 function hasDeadLetters(group: ConsumerGroup): boolean {
-  return group.parked > 0 && group.config.deadLetterTopic !== null && !group.isDeleted
+  return group.parked > 0 && group.config.deadLetterTopic !== null
 }

@@ -11,8 +11,7 @@ import type { ShardLeadership } from './leadership.ts'
 import { usableLogs, withinReach, withKeys } from './lease-logs.ts'
 import { CALL_SCAN_BYTES, lookaheadOf, type Lookahead } from './lookahead.ts'
 import type { Alarm } from '../../../replication/shards/shard-time.ts'
-import { recordTrims } from './topic-sync.ts'
-import { sweepVanished } from './vanished-records.ts'
+import { recordTrims, type Removals } from './removals.ts'
 
 /** The pause before the next lease, if the keys of new records cannot be read. */
 const UNREADABLE_PAUSE_MS = 250
@@ -39,6 +38,7 @@ interface Place extends LeaseRequest {
 export class FetchQueue {
   readonly ranges: TopicRanges
   readonly #leadership: ShardLeadership
+  readonly #removals: Removals
   readonly #group: ConsumerGroup
   readonly #partitions: readonly number[] | undefined
   readonly #places = new Map<string, Place>()
@@ -52,7 +52,13 @@ export class FetchQueue {
   #isTrimming = false
   #isWoken = false
 
-  constructor(leadership: ShardLeadership, group: ConsumerGroup, partitions?: readonly number[]) {
+  constructor(
+    leadership: ShardLeadership,
+    removals: Removals,
+    group: ConsumerGroup,
+    partitions?: readonly number[],
+  ) {
+    this.#removals = removals
     this.#partitions = partitions
     this.ranges = leadership.host.ends.of(group.topicId)
     this.#leadership = leadership
@@ -85,7 +91,7 @@ export class FetchQueue {
   async #catchUp(): Promise<void> {
     const leadership = this.#leadership
     await lookaheadOf(leadership).catchUp(this.#group, CALL_SCAN_BYTES, () => this.availability().records > 0)
-    if (this.availability().why === 'open-full') await sweepVanished(leadership, this.#group)
+    if (this.availability().why === 'open-full') await this.#removals.makeRoom(this.#group)
   }
 
   #logs(): readonly LogRange[] {
@@ -197,7 +203,6 @@ export class FetchQueue {
     else if (needsRecords) {
       this.ranges.watch(this.wake)
       this.#lookahead?.readOn(this.#group, this.wake)
-      if (available.why === 'open-full') void sweepVanished(this.#leadership, this.#group)
     }
     if (available.retryAt === undefined) this.#alarm.clear()
     else this.#alarm.setIn(available.retryAt - at)

@@ -16,7 +16,9 @@ import {
 import { FetchQueue } from './fetch-queue.ts'
 import type { GroupKey, ShardLeadership } from './leadership.ts'
 import { lookaheadOf } from './lookahead.ts'
+import { lostAmong } from './lost-records.ts'
 import { Mailbox } from './mailbox.ts'
+import type { Removals } from './removals.ts'
 
 export const WAITING_PER_GROUP_MAX = 10_000
 /** Kafka's share consumers need one for each broker. A new record can cost each set a lease command. */
@@ -25,12 +27,14 @@ const PARTITION_SETS_MAX = 100
 /** Serves the fetches and settlements of one shard. A fetch that must wait gets its outcome through a mailbox. */
 export class Fetches {
   readonly #leadership: ShardLeadership
+  readonly #removals: Removals
   /** By the partitions that the fetches want, or '' for all. */
   readonly #queues = new WeakMap<ConsumerGroup, Map<string, FetchQueue>>()
   /** By inbox. */
   readonly #mailboxes = new Map<string, Mailbox>()
 
-  constructor(leadership: ShardLeadership) {
+  constructor(leadership: ShardLeadership, removals: Removals) {
+    this.#removals = removals
     this.#leadership = leadership
     leadership.events.on('changed', (group) => this.#queues.get(group)?.forEach((queue) => queue.wake()))
     leadership.signal.addEventListener('abort', () => this.#mailboxes.forEach((mailbox) => mailbox.close()))
@@ -51,6 +55,8 @@ export class Fetches {
   async settle(key: GroupKey, command: SettleCommand): Promise<Settled> {
     const at = this.#leadership.time.atMs()
     const group = await this.#reach(key, [command])
+    if (command.gaps !== undefined)
+      command = { ...command, lost: await lostAmong(this.#leadership, group, command.gaps) }
     const { settled, lost, expiresAt } = await this.#leadership.submit(command)
     return {
       settled,
@@ -165,7 +171,7 @@ export class Fetches {
       throw overloaded(
         `Fetches of group '${group.name}' already wait for ${PARTITION_SETS_MAX} different sets of partitions.`,
       )
-    queues.set(key, (queue = new FetchQueue(this.#leadership, group, partitions)))
+    queues.set(key, (queue = new FetchQueue(this.#leadership, this.#removals, group, partitions)))
     return queue
   }
 }

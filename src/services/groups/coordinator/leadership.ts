@@ -2,7 +2,8 @@ import { EventEmitter, setMaxListeners } from 'node:events'
 import { SynodError } from '../../../base/errors.ts'
 import type { Logger } from '../../../base/observability/logger.ts'
 import { notLeader } from '../../../replication/errors.ts'
-import type { Clock } from '../../../base/time/clock.ts'
+import type { Chores } from '../../../base/time/chore.ts'
+import { sleep, type Clock } from '../../../base/time/clock.ts'
 import { sharedRun } from '../../../base/time/shared-run.ts'
 import type { BrokerId, GroupId } from '../../../base/ids.ts'
 import type { PartitionLog } from '../../log/partition-log.ts'
@@ -19,6 +20,8 @@ import { ShardTime, type Alarm } from '../../../replication/shards/shard-time.ts
 import type { Shard } from './shard.ts'
 
 export const COMMAND_TIMEOUT_MS = 5_000
+const GROWTH_MS = 2_000
+const POLL_MS = { min: 1, max: 50 }
 
 /** What all coordinators of a broker share. */
 export interface CoordinatorHost {
@@ -28,6 +31,7 @@ export interface CoordinatorHost {
   readonly wallMs: () => number
   readonly newId: () => string
   readonly logger: Logger
+  readonly chores: Chores
   readonly metadata: Pick<Metadata, 'level'>
   readonly log: PartitionLog
   readonly topics: ConsumedTopics
@@ -103,8 +107,23 @@ export class ShardLeadership {
   /** Like `confirm`, but also waits until the entries that were already stamped are applied. */
   readonly flush = sharedRun(async () => {
     await this.confirm()
-    if (this.#shard.replica.paxos.lastSlot > this.appliedSlot) await this.submit({ kind: 'tick' })
+    const { lastSlot } = this.#shard.replica.paxos
+    await this.waitUntil(() => this.appliedSlot >= lastSlot, COMMAND_TIMEOUT_MS)
+    if (this.appliedSlot < lastSlot) throw notLeader(undefined)
   })
+
+  /** Lets a read wait for a change that is on its way, but no longer than `waitMs`. Error: 'no-leader'. */
+  async waitUntil(isOver: () => boolean, waitMs: number): Promise<void> {
+    const endMs = this.clock.nowMs() + waitMs
+    for (
+      let pauseMs = POLL_MS.min;
+      !isOver() && this.clock.nowMs() < endMs;
+      pauseMs = Math.min(2 * pauseMs, POLL_MS.max)
+    ) {
+      await sleep(this.clock, pauseMs)
+      this.signal.throwIfAborted()
+    }
+  }
 
   get appliedSlot(): number {
     return this.#shard.replica.appliedSlot
@@ -117,13 +136,28 @@ export class ShardLeadership {
 
   /** Finds a group and its topic, which then have the same partitions. Errors: 'group-not-found', 'topic-deleted'. */
   async reach(key: GroupKey): Promise<{ readonly group: ConsumerGroup; readonly topic: Topic }> {
+    const found = await this.#withTopic(key)
+    const [group, partitions] = [found.group, found.topic.partitions.length]
+    if (partitions > group.partitions.length) await this.submit({ kind: 'grow', group: group.id, partitions })
+    return found
+  }
+
+  /** Like `reach`, for a caller that only looks. It leaves added partitions to `TopicSync`, so the group may still lack them. */
+  async view(key: GroupKey): Promise<{ readonly group: ConsumerGroup; readonly topic: Topic }> {
+    const { group, topic } = await this.#withTopic(key)
+    await this.waitUntil(
+      () => group.partitions.length >= topic.partitions.length || group.isDeleted,
+      GROWTH_MS,
+    )
+    return { group, topic }
+  }
+
+  async #withTopic(key: GroupKey) {
     if (this.find(key) === undefined) await this.confirm()
     const group = this.find(key)
     const known = Math.max(key.partitions, group?.partitions.length ?? 0)
     const topic = await this.host.topics.current({ ...key, partitions: known })
     if (group === undefined) throw groupNotFound(key, key.id !== undefined)
-    const partitions = topic.partitions.length
-    if (partitions > group.partitions.length) await this.submit({ kind: 'grow', group: group.id, partitions })
     return { group, topic }
   }
 

@@ -8,6 +8,7 @@ import type { RecordsAhead } from '../machine/views.ts'
 import { GROUP_LIMITS } from '../port/settings.ts'
 import type { ShardLeadership } from './leadership.ts'
 import { keyHashes } from './lease-logs.ts'
+import { skipGaps } from './lost-records.ts'
 
 /** What a fetch or a status call reads ahead at most, and for how long it starts new reads. */
 export const CALL_SCAN_BYTES = 16 * 1024 * 1024
@@ -88,6 +89,9 @@ export class Lookahead {
         const window = this.#windowOf(group, log)
         if (window === undefined) return log
         const { from, to, offsets, hashes } = window
+        const { attempts, retryAt } = group.partitions[log.partition]!
+        // A lease would pass the failed record that has vanished here. Only a skip can count it as lost.
+        if ((attempts > 0 || retryAt !== undefined) && offsets[0] !== from) return { ...log, end: from }
         const keys = group.config.order === 'key' ? { from, hashes } : undefined
         return { ...log, end: to, sparse: { from, offsets }, keys }
       })
@@ -95,6 +99,7 @@ export class Lookahead {
 
   /** Starts the next reads for waiting fetches. `wake` is called when there may be more to lease or to read. */
   readOn(group: ConsumerGroup, wake: () => void): void {
+    void this.#skipAll(group)
     const { reads, hasFailed } = this.#step(group, true)
     if (reads.length > 0) return void Promise.race(reads).then(wake)
     if (!hasFailed || this.#awaited.has(group)) return
@@ -105,11 +110,19 @@ export class Lookahead {
     }, RETRY_MS)
   }
 
-  /**
-   * Reads until the windows are full or a bound is reached, and moves the positions to the first records. Returns the bytes that
-   * it has looked at. A fetch passes `isEnough`, and pays for its scans.
-   */
+  /** Like `look`, and then moves the positions to the first records. */
   async catchUp(group: ConsumerGroup, bytesMax: number, isEnough?: () => boolean): Promise<number> {
+    const bytes = await this.look(group, bytesMax, isEnough)
+    // The first round may only wait for a command from before the last read.
+    if ((await this.#skipAll(group)).length > 0) await this.#skipAll(group)
+    return bytes
+  }
+
+  /**
+   * Reads until the windows are full or a bound is reached, and changes nothing else. Returns the bytes that it has looked at.
+   * A fetch passes `isEnough`, and pays for its scans.
+   */
+  async look(group: ConsumerGroup, bytesMax: number, isEnough?: () => boolean): Promise<number> {
     const { clock, signal } = this.#leadership
     const deadlineMs = clock.nowMs() + CALL_SCAN_MS
     const counted = new Set<Promise<number>>()
@@ -121,11 +134,13 @@ export class Lookahead {
       for (const read of reads) counted.add(read)
       await Promise.race(reads)
     }
-    const skipAll = () =>
-      Promise.all(this.#all(group).flatMap(([log, window]) => this.#skipToFirst(group, log, window) ?? []))
-    // The first round may only wait for a command from before the last read.
-    if ((await skipAll()).length > 0) await skipAll()
     return bytes
+  }
+
+  #skipAll(group: ConsumerGroup): Promise<unknown[]> {
+    return Promise.all(
+      this.#all(group).flatMap(([log, window]) => this.#skipToFirst(group, log, window) ?? []),
+    )
   }
 
   /** Starts reads for the windows with room, the longest unread first. Returns all reads that run. */
@@ -137,7 +152,6 @@ export class Lookahead {
     const reads = all.flatMap(([, { reading }]) => reading ?? [])
     let hasFailed = false
     for (const [log, window] of all) {
-      void this.#skipToFirst(group, log, window)
       if (window.reading !== undefined || window.to >= log.end || window.offsets.length >= recordsMax)
         continue
       if (window.hasFailed && clock.nowMs() < window.readAtMs + RETRY_MS) hasFailed = true
@@ -201,8 +215,7 @@ export class Lookahead {
       isWithMember(partition) ||
       leadership.machine.delivery(group, fence) !== undefined
     if (isHeld || next < window.from || next >= first) return undefined
-    return (window.skipping ??= leadership
-      .submit({ kind: 'skip', group: group.id, gaps: [[log.partition, next, first - next]] })
+    return (window.skipping ??= skipGaps(leadership, group, [[log.partition, next, first - next]])
       .catch(ignoreExpected)
       .then(() => (window.skipping = undefined)))
   }

@@ -1,20 +1,21 @@
-import { ignoreExpected } from '../../../base/errors.ts'
-import { sharedRun } from '../../../base/time/shared-run.ts'
-import type { LogRange } from '../machine/commands.ts'
-import type { ConsumerGroup } from '../machine/state.ts'
+import type { Chore } from '../../../base/time/chore.ts'
 import type { ShardLeadership } from './leadership.ts'
-import type { Alarm } from '../../../replication/shards/shard-time.ts'
 
-const RETRY_MS = 1_000
+const RETRY_MS = { min: 1_000, max: 5_000 }
 
 /** Adds new partitions to the groups of a shard, and deletes the groups of deleted topics. */
 export class TopicSync {
   readonly #leadership: ShardLeadership
-  readonly #alarm: Alarm
+  readonly #chore: Chore
 
   constructor(leadership: ShardLeadership) {
     this.#leadership = leadership
-    this.#alarm = leadership.alarm(() => void this.#sync())
+    this.#chore = leadership.host.chores.add({
+      subject: () => 'The update of groups after a change of their topics',
+      run: () => Promise.all([this.#grow(), this.#delete()]),
+      pauseMs: RETRY_MS,
+    })
+    leadership.signal.addEventListener('abort', () => this.#chore.stop())
     const check = ({ topicId, partitions }: { topicId: string; partitions: number }) => {
       if (leadership.host.topics.byId(topicId)?.partitions.length !== partitions) this.wake()
     }
@@ -29,17 +30,8 @@ export class TopicSync {
   }
 
   wake(): void {
-    this.#alarm.setIn(0)
+    this.#chore.wake(0)
   }
-
-  readonly #sync = sharedRun(async () => {
-    try {
-      await Promise.all([this.#grow(), this.#delete()])
-    } catch (error) {
-      ignoreExpected(error)
-      this.#alarm.setIn(RETRY_MS)
-    }
-  })
 
   async #grow(): Promise<void> {
     const leadership = this.#leadership
@@ -57,17 +49,4 @@ export class TopicSync {
     const deleted = await leadership.host.topics.deletedAmong(leadership.machine.topicIds())
     await Promise.all(deleted.map((topicId) => leadership.submit({ kind: 'deleteTopic', topicId })))
   }
-}
-
-/** Counts the records that retention has removed as lost. Undefined if the group has lost none. */
-export function recordTrims(
-  leadership: ShardLeadership,
-  group: ConsumerGroup,
-  known: readonly LogRange[],
-): Promise<unknown> | undefined {
-  const logs = known.filter(({ partition, start }) => {
-    const own = group.partitions[partition]
-    return own !== undefined && start > own.start && (start > own.next || group.open + group.backlogCount > 0)
-  })
-  return logs.length === 0 ? undefined : leadership.submit({ kind: 'trim', group: group.id, logs })
 }

@@ -142,6 +142,7 @@ export const COMMAND_SHAPES: {
     extend: flag,
     unlessRepeated: flag,
     gaps: optional(list(run)),
+    lost: optional(list(run)),
   },
   stage: {
     transaction,
@@ -150,7 +151,7 @@ export const COMMAND_SHAPES: {
     done: optional(runs(GROUP_LIMITS.recordsPerDelivery)),
   },
   marker: { transaction, isCommit: oneOf(true, false) },
-  skip: { gaps: list(run) },
+  skip: { gaps: list(run), lost: optional(list(run)) },
   act: { request, action: oneOf(...Object.keys(RECORD_ACTIONS)), runs: runs(GROUP_LIMITS.openPerShard) },
   refill: { partition: natural, key: Number.isInteger, from: natural, to: natural, offsets: list(natural) },
   join: { member, instance: request, isResumed: flag },

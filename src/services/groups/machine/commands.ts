@@ -85,6 +85,7 @@ export interface SettleCommand extends ToGroup<'settle'>, Pick<Settlement, 'rest
   readonly unlessRepeated?: boolean | undefined
   /** Applied last, like a `skip`. */
   readonly gaps?: readonly RecordRun[] | undefined
+  readonly lost?: readonly RecordRun[] | undefined
 }
 
 /**
@@ -93,6 +94,8 @@ export interface SettleCommand extends ToGroup<'settle'>, Pick<Settlement, 'rest
  */
 export interface SkipCommand extends ToGroup<'skip'> {
   readonly gaps: readonly RecordRun[]
+  /** The waiting and parked records in the gaps that nothing has replaced. Each counts as lost when it leaves the group. */
+  readonly lost?: readonly RecordRun[] | undefined
 }
 
 /** Opens the next records of a key's backlog. */

@@ -14,6 +14,7 @@ import { decodeProgress, restoreProgress } from './copies/progress.ts'
 import type { OrderedPartitions } from './ordered-partitions.ts'
 import { groupInfo } from './queries.ts'
 import type { QueueRecords } from './queue-records.ts'
+import { openOffsetsIn } from './runs.ts'
 import type { ShardState } from './shard-state.ts'
 import {
   newGroup,
@@ -123,24 +124,30 @@ export class ConsumerGroupAdmin {
   }
 
   /** Finishes the records that have vanished, and moves the positions over the gaps. See `SkipCommand`. */
-  skip(group: ConsumerGroup, gaps: readonly RecordRun[]): void {
+  skip(group: ConsumerGroup, gaps: readonly RecordRun[], lost: readonly RecordRun[] = []): void {
+    const isGone = ({ records, next }: GroupPartition, offset: number) =>
+      offset < next && !records?.get(offset)
+    const unfinished = lost.flatMap(([index, first, count]) => {
+      const partition = group.partitions[index]
+      if (partition === undefined) return []
+      const offsets = openOffsetsIn(partition, first, count)
+      if (group.mode === 'ordered' && partition.next >= first && partition.next < first + count)
+        offsets.push(partition.next)
+      return offsets.map((offset) => [partition, offset] as const)
+    })
     for (const [index, first, count] of gaps) {
       const partition = group.partitions[index]
       if (partition === undefined) continue
-      const includes = (offset: number) => offset >= first && offset < first + count
-      const open = partition.records?.byOffset
-      // A gap can have a billion offsets, and a partition 100,000 open records.
-      const offsets =
-        count < (open?.size ?? 0)
-          ? Array.from({ length: count }, (_, step) => first + step)
-          : [...(open?.keys() ?? [])].filter(includes)
-      for (const offset of offsets) {
-        if ((open!.get(offset)?.state ?? 'leased') === 'leased') continue
+      for (const offset of openOffsetsIn(partition, first, count)) {
+        if (partition.records!.get(offset)!.state === 'leased') continue
         this.#state.setRecord(partition, offset, undefined)
         group.counters.skipped++
       }
-      if (includes(partition.next)) this.#modes[group.mode].skipGap(partition, first + count)
+      if (partition.next >= first && partition.next < first + count)
+        this.#modes[group.mode].skipGap(partition, first + count)
     }
+    const lostCount = unfinished.filter(([partition, offset]) => isGone(partition, offset)).length
+    if (lostCount > 0) this.#state.countLost(group, lostCount)
   }
 
   /** Adapts a shard to an unsafe recovery, in which its own log and the consumed logs may each have lost their end. */

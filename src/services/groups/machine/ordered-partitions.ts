@@ -164,10 +164,16 @@ export class OrderedPartitions {
 
   /** Sets the position for a Kafka consumer. To all other workers, a move back is a seek, like any move of their partition. */
   store(partition: GroupPartition, offset: number, isByOwner: boolean): void {
-    const { next, isUnset } = partition
+    const { next, isUnset, storedOffset = Infinity } = partition
+    // The consumer is still on its way through offsets that the position has passed, and that are already counted.
+    if (offset >= storedOffset && offset < next && !isUnset) {
+      partition.storedOffset = offset
+      return this.#state.save(partition)
+    }
     if (!isByOwner && (offset < next || !this.isUnheld(partition))) this.#restartAt(partition, offset)
     else if (offset > next && !isUnset) this.#state.countOutcome(partition.group, 'done', offset - next)
     this.#moveTo(partition, offset)
+    partition.storedOffset = offset
     // The next look at the log then counts the trimmed records as lost.
     partition.start = Math.min(partition.start, offset)
   }
@@ -233,6 +239,7 @@ export class OrderedPartitions {
 
   #moveTo(partition: GroupPartition, next: number): void {
     partition.isUnset = undefined
+    partition.storedOffset = undefined
     this.#state.annotate(partition, undefined, undefined)
     this.#passTo(partition, next)
   }

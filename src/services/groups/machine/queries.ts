@@ -82,7 +82,8 @@ export function partitionView(
     oldestOffset = Math.min(oldestOffset, Math.max(from, start))
   }
   const { leased = 0, waiting = 0, parked = 0 } = records?.counts ?? {}
-  const { leaseEnd, fence } = partition
+  const { leaseEnd, fence, owner, seekTo } = partition
+  const isAtRest = leaseEnd <= next && attempts === 0 && owner === undefined && seekTo === undefined
   const delivery = leaseEnd > next ? [...group.deliveries.values()].find(({ id }) => id === fence) : undefined
   const orderedLeased = delivery?.runs.reduce(
     (sum, [, first, count]) => sum + Math.max(0, Math.min(leaseEnd, first + count) - Math.max(next, first)),
@@ -90,7 +91,8 @@ export function partitionView(
   )
   return {
     partition: index,
-    nextOffset: next,
+    // The stored position follows within seconds.
+    nextOffset: isAtRest ? (ahead?.offsets[0] ?? ahead?.to ?? next) : next,
     highWatermark: log?.end,
     lag: log && lag,
     oldestOffset: lag > 0 ? oldestOffset : undefined,

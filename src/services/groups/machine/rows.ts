@@ -49,7 +49,7 @@ export const ROW_FIELDS = {
   member: ['id', 'name', 'instance', 'former', 'isDraining', 'kafka'] satisfies (keyof StoredMember)[],
   partition: ['next', 'start', 'seekFence', 'fence', 'cause', 'leaseEnd', 'attempts', 'expiries', 'owner',
     'releaseBy', 'formerHolder', 'reason', 'retryAt', 'seekTo', 'isolateBelow', 'silence', 'isUnset', 'metadata',
-    'leaderEpoch'] satisfies (keyof GroupPartition)[],
+    'leaderEpoch', 'storedOffset'] satisfies (keyof GroupPartition)[],
   delivery: ['id', 'request', 'runs', 'isIsolated', 'expiresAt', 'wasRepeated', 'leasedAt',
     'worker', 'taken', 'givenBack'] satisfies (keyof Delivery)[],
   backlog: ['partition', 'key', 'from', 'count', 'wasCut', 'last', 'wasTrimmed'] satisfies (keyof Backlog)[],

@@ -91,3 +91,15 @@ function indexIn(runs: readonly RecordRun[], partition: number, offset: number):
   }
   return undefined
 }
+
+/** The offsets of the open records in a run. A run can have a billion offsets, and a partition 100,000 open records. */
+export function openOffsetsIn(
+  { records }: { readonly records: { readonly byOffset: ReadonlyMap<number, unknown> } | undefined },
+  first: number,
+  count: number,
+): number[] {
+  const open = records?.byOffset ?? new Map<number, unknown>()
+  return count < open.size
+    ? Array.from({ length: count }, (_, step) => first + step).filter((offset) => open.has(offset))
+    : [...open.keys()].filter((offset) => offset >= first && offset < first + count)
+}

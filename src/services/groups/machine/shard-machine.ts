@@ -292,7 +292,7 @@ export class ShardMachine extends RowMachine<AppliedEntry> {
         backlogs.refill(group, command)
         return {}
       case 'skip':
-        admin.skip(group, command.gaps)
+        admin.skip(group, command.gaps, command.lost)
         return {}
       case 'grow':
         admin.grow(group, command.partitions)
@@ -312,7 +312,7 @@ export class ShardMachine extends RowMachine<AppliedEntry> {
         return { settled: 0, lost: [], expiresAt: undefined }
     }
     const result = deliveries[group.mode].settle(group, this.#parts.staging.withoutStaged(command))
-    if (command.gaps !== undefined) this.#parts.admin.skip(group, command.gaps)
+    if (command.gaps !== undefined) this.#parts.admin.skip(group, command.gaps, command.lost)
     return result
   }
 

@@ -96,6 +96,11 @@ export interface GroupPartition {
   stagedCount: number
   /** Kafka's consumers have stored no offset, so they decide where to begin. Other workers begin at `next`. */
   isUnset: true | undefined
+  /**
+   * The offset that a Kafka consumer has stored, until another worker or an operator moves the position. Trims and gaps move only
+   * `next`, so that the consumer itself meets them, and its `auto.offset.reset` decides.
+   */
+  storedOffset: number | undefined
   /** What a Kafka consumer has stored with the position. Only `ShardState.annotate` changes them. */
   metadata: string | undefined
   leaderEpoch: number | undefined
@@ -228,6 +233,7 @@ export function newPartition(group: ConsumerGroup, index: number): GroupPartitio
     retryAt: undefined,
     silence: undefined,
     isUnset: undefined,
+    storedOffset: undefined,
     metadata: undefined,
     leaderEpoch: undefined,
     stagedCount: 0,

@@ -182,8 +182,10 @@ type Answer<Result = object> = Promise<Result | KafkaRejection>
  * 'overloaded', 'outcome-unknown' or 'upgrade-unfinished'.
  */
 export interface KafkaGroups {
-  /** The Paxos group of the shard that keeps the group, and its leader as far as this broker knows. Creates the shards. */
-  locate(name: string): Promise<{ readonly shard: GroupId; readonly leader: number | undefined }>
+  /** The Paxos group of the shard that keeps the group. Creates the shards. */
+  locate(name: string): Promise<{ readonly shard: GroupId }>
+  /** The broker that coordinates the group, if this one knows it. It creates nothing. */
+  leaderOf(name: string): Promise<number | undefined>
 
   /** Stores all offsets or none. Errors: 'group-config-differs', 'group-not-found', 'too-many-groups'. */
   commit(group: KafkaGroupRef, commit: KafkaCommit): Answer<KafkaCommitted>

@@ -48,6 +48,8 @@ interface RecordResources {
   readonly configureKeys?: ((partition: Partition, config: TopicConfig) => void) | undefined
   readonly diskRoom: Pick<DiskRoom, 'reserve' | 'release'>
   readonly chores: Chores
+  /** Called inside the turn in which a trim or a round has removed records from a replica. */
+  readonly onRemoval?: ((group: GroupId) => void) | undefined
   /** Such as `orders/0`. */
   readonly nameOf: (group: GroupId) => string
 }
@@ -77,7 +79,7 @@ export class Partition implements HostedGroup, Participant {
   readonly #self: BrokerId
   readonly #machine: RecordMachine
   /** Only these are kept, because the other options would hold the recovered entries and rows in memory. */
-  readonly #shared: Pick<PartitionOptions, 'host' | 'time' | 'configureKeys'>
+  readonly #shared: Pick<PartitionOptions, 'host' | 'time' | 'configureKeys' | 'onRemoval'>
   readonly #records: CommittedRecords
   readonly #batches: ReplicaBatches
   readonly #readers: WaitingReaders
@@ -92,13 +94,15 @@ export class Partition implements HostedGroup, Participant {
   #config: TopicConfig
   #rates: RateHistory
   #stampedMs: number
+  /** It grows with each trim and each round. */
+  #removals = 0
   #stopError: SynodError | undefined
 
   constructor(options: PartitionOptions) {
     this.group = options.group
     this.#self = options.self.broker
     const { host, batches, time, config, applied, replays, rounds, diskRoom } = options
-    this.#shared = { host, time, configureKeys: options.configureKeys }
+    this.#shared = { host, time, configureKeys: options.configureKeys, onRemoval: options.onRemoval }
     this.#config = cleanupOf(config)
     const machine = (this.#machine = new RecordMachine(config))
     this.#records = new CommittedRecords(this.group, batches, {
@@ -436,6 +440,9 @@ export class Partition implements HostedGroup, Participant {
     this.#trimming.turnEnded()
     this.#lateCheckpoints.turnEnded()
     this.#compactor.turnEnded()
+    const removals = this.logStart + this.compactionSlot
+    if (removals !== this.#removals) this.#shared.onRemoval?.(this.group)
+    this.#removals = removals
     this.#readers.reached(this.#machine.stableOffset)
     this.#uncommittedReaders?.reached(this.logEnd)
   }

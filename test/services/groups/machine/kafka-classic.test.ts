@@ -180,13 +180,13 @@ test('without the right to create groups, neither a join nor a commit begins one
   assert.deepEqual(group.shard.machine.groups(), [])
 })
 
-test('a trim moves a stored offset and keeps its metadata, but gives none to a partition without one', () => {
+test('a trim keeps a stored offset and its metadata, and gives none to a partition without one', () => {
   const group = new TestKafkaGroup()
   group.store([{ partition: 0, offset: 2, metadata: 'x' }])
   const own = group.shard.machine.find('t', 'g0')!
   const logs = [0, 1].map((partition) => ({ partition, start: 5 }))
   group.shard.send({ kind: 'trim', group: own.id, logs })
-  assert.deepEqual([group.offsets, own.lost], ['0@5x', 3])
+  assert.deepEqual([group.offsets, own.lost], ['0@2x', 3])
   group.store([{ partition: 1, offset: 1 }])
   group.store([{ partition: 0, offset: -1 }])
   assert.equal(group.offsets, '1@1')

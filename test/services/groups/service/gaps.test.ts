@@ -5,6 +5,7 @@ import { FOREIGN_MS_MAX } from '../../../../src/services/log/batches/page-cache.
 import { keyHash } from '../../../../src/services/log/port/key-hash.ts'
 import { partitionOn } from '../../../replication/with-topic.ts'
 import { textRecord } from '../../../support/cluster.ts'
+import { write } from '../../log/keyed-records.ts'
 import { all, groupScene, valuesOf } from './scene.ts'
 
 const offsetsOf = ({ records }: Fetched) => records.map(({ record }) => record.offset)
@@ -48,6 +49,11 @@ async function keyedScene(t: TestContext, options: Parameters<typeof groupScene>
 }
 
 const finishedAt = (...positions: number[]) => ({ lag: 0, open: 0, lost: 0, positions })
+
+/** The group as the shard stores it, without a call that could look at it. */
+const stored = (scene: Awaited<ReturnType<typeof keyedScene>>) => scene.shard().machine.groups()[0]!
+
+const OFTEN = { cleanup: 'compact', compactWithinMs: 1_000, tombstoneMs: 4_000 } as const
 
 const KINDS = {
   'a queue': {},
@@ -104,7 +110,7 @@ for (const [kind, options] of Object.entries(KINDS)) {
     assert.deepEqual(await scene.progress(), finishedAt(6_007))
   })
 
-  test(`${kind} forgets a record that vanishes while it waits for a retry`, async (t) => {
+  test(`${kind} loses a record that is erased while it waits for a retry`, async (t) => {
     const scene = await keyedScene(t, options)
     await scene.produce('xa')
     await scene.settle(all(await scene.fetch({ limit: 1 }), 'failed', { delayMs: 1_000 }))
@@ -112,7 +118,40 @@ for (const [kind, options] of Object.entries(KINDS)) {
     const fetched = await scene.fetch({ limit: 1 })
     assert.deepEqual([valuesOf(fetched), fetched.records[0]!.attempt], ['a', 1])
     await scene.settle(all(fetched, 'done'))
+    assert.deepEqual(await scene.progress(), { ...finishedAt(2), lost: 1 })
+  })
+
+  test(`${kind} goes on when compaction replaces a record that waits for an hour, and loses nothing`, async (t) => {
+    const scene = await keyedScene(t, { ...options, topic: OFTEN })
+    await scene.produce('x')
+    await scene.settle(all(await scene.fetch(), 'failed', { delayMs: 3_600_000 }))
+    await scene.produce('x')
+    await scene.cluster.until(() => assert.equal(stored(scene).counters.skipped, 1))
+    assert.equal(await scene.drain(), 'x')
     assert.deepEqual(await scene.progress(), finishedAt(2))
+  })
+
+  test(`${kind} loses a parked tombstone that expires, but not a record that the same round replaces`, async (t) => {
+    const scene = await keyedScene(t, { ...options, topic: OFTEN })
+    const { cluster, topic } = scene
+    await write(cluster, topic, 'a=1', 'b')
+    for (let count = 0; count < 2; count++)
+      await scene.settle(all(await scene.fetch({ limit: 1 }), 'failed', { park: true }))
+    await cluster.pass(3_500)
+    assert.equal(stored(scene).parked, 2)
+    await write(cluster, topic, 'a=2')
+    await cluster.until(() => assert.equal(stored(scene).parked, 0))
+    const { lost, verdict } = await scene.describe()
+    assert.equal(lost, 1)
+    assert.match(JSON.stringify(verdict), /expiry of tombstones deleted 1 record/)
+  })
+
+  test(`${kind} without workers counts trimmed records as lost, although no caller looks at it`, async (t) => {
+    const scene = await keyedScene(t, options)
+    const { cluster, topic } = scene
+    await scene.produce('abc')
+    await cluster.finish(partitionOn(cluster, cluster.leaderOf(topic), topic).trim(2, 5_000))
+    await cluster.until(() => assert.equal(stored(scene).lost, 2))
   })
 
   test(`${kind} with a selection counts and delivers only its records`, async (t) => {
@@ -190,7 +229,7 @@ test('parked records that vanish make room, and get no dead letter', async (t) =
     await cluster.finish(cluster.read(gateway, dead, { freshness: { consistency: 'linearizable' } })),
     ['a'],
   )
-  assert.deepEqual(await scene.progress(), finishedAt(4))
+  assert.deepEqual(await scene.progress(), { ...finishedAt(4), lost: 2 })
 })
 
 test('a selection moves on without workers or status calls, and what it leaves out uses no rate', async (t) => {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
+import type { TopicConfig } from '../../../../src/base/topic-settings.ts'
 import { Shard } from '../../../../src/services/groups/coordinator/shard.ts'
 import { shardIndex } from '../../../../src/services/groups/shard-router.ts'
 import type { Fetched, FetchRequest, Settlement } from '../../../../src/services/groups/port/groups.ts'
@@ -11,6 +12,7 @@ interface SceneOptions extends ClusterOptions {
   readonly mode?: GroupMode
   readonly group?: Partial<GroupConfig>
   readonly selection?: Selection
+  readonly topic?: Partial<TopicConfig>
   readonly partitions?: number
   readonly replicationFactor?: number
 }
@@ -24,7 +26,7 @@ export async function groupScene(t: TestContext, options: SceneOptions = {}) {
   const cluster = await TestCluster.start(t, { ...options, config: { groupShards: 2, ...options.config } })
   const first = cluster.services(1)
   const { topic } = await cluster.finish(
-    first.directory.create('orders', { partitions, replicationFactor, config: {} }),
+    first.directory.create('orders', { partitions, replicationFactor, config: options.topic ?? {} }),
   )
   const ref = { topic, name: 'mailer' }
   const config = { leaseMs: 5_000, ...options.group }

@@ -161,7 +161,9 @@ const groupStatusSchema = z
     ...progressShape,
     coordinator: brokerIdSchema('The broker that currently manages the group.'),
     open: count('Records that count towards `openMax`: leased, waiting or parked.'),
-    lost: count('Records that were trimmed before they were acknowledged.'),
+    lost: count(
+      'Records that were trimmed before they were acknowledged, and waiting or parked ones that were erased or expired.',
+    ),
     members: z.array(memberSchema),
     partitions: z.array(groupPartitionSchema),
   })

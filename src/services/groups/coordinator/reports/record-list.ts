@@ -1,4 +1,5 @@
 // Lists the unfinished records of a group, sums them up by error, and acts on those that an operator selects.
+import { ignoreExpected } from '../../../../base/errors.ts'
 import type { RecordQuery, RecordSelection } from '../../port/groups.ts'
 import type {
   ErrorCount,
@@ -13,10 +14,9 @@ import type { OpenRecord } from '../../machine/open-records.ts'
 import { visitRecords, type ShardMoment } from '../../machine/record-views.ts'
 import { toRuns } from '../../machine/runs.ts'
 import type { ConsumerGroup } from '../../machine/state.ts'
+import type { Coordinator } from '../coordinator.ts'
 import type { GroupKey, ShardLeadership } from '../leadership.ts'
-import { CALL_SCAN_BYTES } from '../lookahead.ts'
-import { recordTrims } from '../topic-sync.ts'
-import { recordGaps } from '../vanished-records.ts'
+import { CALL_SCAN_BYTES, lookaheadOf } from '../lookahead.ts'
 
 const ERRORS_MAX = 50
 /** A stored reason is cut after a number of bytes, so its end depends on the length of its ids. */
@@ -60,11 +60,13 @@ export function momentOf({ host, machine, time }: ShardLeadership, group: Consum
 
 /** The record that has run longest comes first. Others are sorted by partition, then by offset. */
 export async function listRecords(
-  leadership: ShardLeadership,
+  coordinator: Coordinator,
   key: GroupKey,
   { after, limit, ...selection }: RecordQuery,
 ): Promise<RecordPage> {
-  const group = await currentGroup(leadership, key, selection.error !== undefined)
+  const { leadership } = coordinator
+  const group = await currentGroup(coordinator, key, 'look')
+  if (selection.error !== undefined) await derivePatterns(leadership, group)
   let records: UnfinishedRecord[] = []
   let last: RecordPlace | undefined
   let total = 0
@@ -79,11 +81,13 @@ export async function listRecords(
 }
 
 export async function summarizeErrors(
-  leadership: ShardLeadership,
+  coordinator: Coordinator,
   key: GroupKey,
   state: RecordSelection['state'],
 ): Promise<ErrorSummary> {
-  const group = await currentGroup(leadership, key, true)
+  const { leadership } = coordinator
+  const group = await currentGroup(coordinator, key, 'look')
+  await derivePatterns(leadership, group)
   const counts = new Map<string, { -readonly [Field in keyof ErrorCount]: ErrorCount[Field] }>()
   let total = 0
   visitRecords(group, [state], momentOf(leadership, group), ({ reason }, stored) => {
@@ -103,11 +107,10 @@ export interface ActRequest extends Pick<ActCommand, 'request' | 'action'> {
 }
 
 /** The command names each record, so that what counts as the same error is no rule that all replicas must share. */
-export async function act(
-  leadership: ShardLeadership,
-  { key, request, action, records: chosen }: ActRequest,
-) {
-  const group = await currentGroup(leadership, key, 'state' in chosen && chosen.error !== undefined)
+export async function act(coordinator: Coordinator, { key, request, action, records: chosen }: ActRequest) {
+  const { leadership } = coordinator
+  const group = await currentGroup(coordinator, key, 'change')
+  if ('state' in chosen && chosen.error !== undefined) await derivePatterns(leadership, group)
   const records: RecordId[] = []
   if ('state' in chosen) visitSelected(leadership, group, chosen, (record) => records.push(record))
   else {
@@ -120,14 +123,21 @@ export async function act(
 }
 
 /** The group after all confirmed changes, without the records that retention or compaction has removed. */
-async function currentGroup(leadership: ShardLeadership, key: GroupKey, needsPatterns: boolean) {
+async function currentGroup(
+  { leadership, removals }: Coordinator,
+  key: GroupKey,
+  purpose: 'look' | 'change',
+) {
   await leadership.confirm()
-  const { group } = await leadership.reach(key)
+  const { group } = await (purpose === 'look' ? leadership.view(key) : leadership.reach(key))
   const ranges = leadership.host.ends.of(key.topicId)
   await (group.mode === 'ordered' ? ranges.refresh() : ranges.refreshIfStale())
-  await recordTrims(leadership, group, ranges.known())
-  await recordGaps(leadership, group, CALL_SCAN_BYTES)
-  if (needsPatterns) await derivePatterns(leadership, group)
+  if (purpose === 'look') await removals.awaited(group)
+  else {
+    await removals.record(group).catch(ignoreExpected)
+    const lookahead = lookaheadOf(leadership)
+    if (lookahead.isNeeded(group)) await lookahead.catchUp(group, CALL_SCAN_BYTES)
+  }
   return group
 }
 

@@ -12,8 +12,6 @@ import { classicMemberStatuses, kafkaUseOf } from '../kafka/status.ts'
 import type { GroupKey, ShardLeadership } from '../leadership.ts'
 import { CALL_SCAN_BYTES, lookaheadOf } from '../lookahead.ts'
 import { momentOf } from './record-list.ts'
-import { recordTrims } from '../topic-sync.ts'
-import { recordGaps } from '../vanished-records.ts'
 import { verdictOf } from './verdict.ts'
 
 /** Reports on many groups work on this many at a time. */
@@ -34,11 +32,10 @@ type AppendTimes = WeakMap<GroupPartition, { readonly offset: number; readonly a
 export async function describeGroup(coordinator: Coordinator, key: GroupKey): Promise<GroupStatus> {
   const { leadership } = coordinator
   await leadership.confirm()
-  const { group, topic } = await leadership.reach(key)
-  const ranges = leadership.host.ends.of(topic.id)
-  await ranges.refresh()
-  await recordTrims(leadership, group, ranges.known())?.catch(ignoreExpected)
-  await recordGaps(leadership, group, CALL_SCAN_BYTES)
+  const { group, topic } = await leadership.view(key)
+  await leadership.host.ends.of(topic.id).refresh()
+  await coordinator.removals.awaited(group)
+  await lookAhead(leadership, group, CALL_SCAN_BYTES)
   const { id, selection, config, revision, open, lost } = group
   const members = memberPartitions(group).map((member) => ({
     ...member,
@@ -80,7 +77,7 @@ export async function measure(
   group: ConsumerGroup,
   topic: Topic,
 ) {
-  await recordGaps(leadership, group, GLANCE_BYTES)
+  await lookAhead(leadership, group, GLANCE_BYTES)
   const { name, mode, paused, parked, usedAtMs } = group
   const views = partitionViews(leadership, group, topic)
   const partitions: GroupPartitionStatus[] = []
@@ -130,6 +127,7 @@ export async function measure(
     lost: group.lost,
     isLosing: group.isLosing,
     failedInARow: group.failedInARow,
+    isRewritten: views.some(({ partition }) => leadership.host.ends.of(topic.id).compactionOf(partition)),
     deadLetterObstacle:
       deadLetterTopic === null
         ? undefined
@@ -142,6 +140,11 @@ export async function measure(
   })
   const summary: GroupSummary = { ...measured, verdict }
   return { summary, partitions }
+}
+
+function lookAhead(leadership: ShardLeadership, group: ConsumerGroup, bytesMax: number) {
+  const lookahead = lookaheadOf(leadership)
+  return lookahead.isNeeded(group) ? lookahead.look(group, bytesMax) : undefined
 }
 
 /** Counts the records that run or wait. `overdueMs` is how long a retry has been due without getting a worker. */

@@ -33,6 +33,8 @@ export interface Facts extends Omit<GroupSummary, 'verdict'> {
   readonly isLosing: boolean
   /** The failures since the last success. Unlike `lately`, this survives slow retries and a change of the coordinator. */
   readonly failedInARow: number
+  /** Compaction or an erasure has removed records of the topic. */
+  readonly isRewritten?: boolean
   readonly deadLetterObstacle: 'gone' | 'compacted' | undefined
   /** Waiting records that have failed. The others were postponed, or wait for their key. */
   readonly retrying: number
@@ -197,7 +199,7 @@ function* notes(facts: Facts, state: GroupState): Generator<string> {
   if (facts.undecidedPartitions)
     yield `The lag omits ${count(facts.undecidedPartitions, 'partition')} in which no offset has been committed.`
   if (lost > 0)
-    yield `Retention deleted ${count(lost, 'record')} before the group got to them.${facts.hasSelection ? ' Not all of them need have matched its selection.' : ''}`
+    yield `${facts.isRewritten ? 'Retention, an erasure or the expiry of tombstones' : 'Retention'} deleted ${count(lost, 'record')} before the group got to them.${facts.hasSelection ? ' Not all of them need have matched its selection.' : ''}`
 }
 
 /**

@@ -14,9 +14,9 @@ export function metadataOf({ protocols, group }: ClassicMember): string {
 export function kafkaOffsetsOf({ partitions }: ConsumerGroup): KafkaOffset[] {
   return partitions
     .filter(({ isUnset }) => !isUnset)
-    .map(({ index, next, metadata, leaderEpoch }) => ({
+    .map(({ index, next, storedOffset, metadata, leaderEpoch }) => ({
       partition: index,
-      offset: next,
+      offset: storedOffset ?? next,
       metadata,
       leaderEpoch,
     }))

@@ -1,0 +1,116 @@
+import { SynodError } from '../../../base/errors.ts'
+import type { Chore } from '../../../base/time/chore.ts'
+import { sleep } from '../../../base/time/clock.ts'
+import type { ConsumerGroup } from '../machine/state.ts'
+import type { Coordinator } from './coordinator.ts'
+import type { CoordinatorHost } from './leadership.ts'
+import { lookaheadOf } from './lookahead.ts'
+import { eachOf } from './reports/status.ts'
+
+/** A group that keeps changing is checked this often. */
+const CHECK_MS = 1_000
+const SCAN_MS = 5_000
+const SCAN_BYTES = 4 * 1024 * 1024
+/** No caller pays for the scans, so after each they pause for this many times as long as it took. */
+const PAUSE_FACTOR = 9
+
+/**
+ * Keeps the groups that this broker coordinates in step with their logs, whether or not they have workers, and whether or not
+ * a caller looks at them. While neither a group nor its log changes, it has no timer, except for groups with a selection.
+ */
+export class LogFollower {
+  readonly #host: CoordinatorHost
+  readonly #coordinators: () => readonly Coordinator[]
+  /** The topics that may have lost records. */
+  readonly #stale = new Set<string>()
+  readonly #unchecked = new Map<ConsumerGroup, Coordinator>()
+  readonly #unscanned = new Map<ConsumerGroup, Coordinator>()
+  readonly #refreshing: Chore
+  readonly #checking: Chore
+  readonly #scanning: Chore
+
+  constructor(host: CoordinatorHost, coordinators: () => readonly Coordinator[]) {
+    this.#host = host
+    this.#coordinators = coordinators
+    const spec = { subject: () => "The check of the groups' logs", pauseMs: { min: CHECK_MS, max: SCAN_MS } }
+    this.#refreshing = host.chores.add({ ...spec, run: () => this.#refresh() })
+    this.#checking = host.chores.add({ ...spec, run: () => this.#check() })
+    this.#scanning = host.chores.add({ ...spec, run: () => this.#scan() })
+  }
+
+  /** Call it for each new coordinator. */
+  follow(coordinator: Coordinator): void {
+    coordinator.leadership.events.on('changed', (group) => this.#add(group, coordinator, CHECK_MS))
+    this.removed(coordinator.leadership.machine.topicIds())
+  }
+
+  /** These topics may have lost records. By default, any may have. */
+  removed(
+    topicIds: Iterable<string> = this.#coordinators().flatMap(({ leadership }) => [
+      ...leadership.machine.topicIds(),
+    ]),
+  ): void {
+    for (const id of topicIds) this.#stale.add(id)
+    if (this.#stale.size > 0) this.#refreshing.wake(0)
+  }
+
+  stop(): void {
+    for (const chore of [this.#refreshing, this.#checking, this.#scanning]) chore.stop()
+  }
+
+  #add(group: ConsumerGroup, coordinator: Coordinator, delayMs: number): void {
+    if (delayMs > 0 && this.#unchecked.get(group) === coordinator) return
+    this.#unchecked.set(group, coordinator)
+    this.#checking.wake(delayMs)
+  }
+
+  async #refresh(): Promise<void> {
+    const { ends, topics } = this.#host
+    const groupsOf = (id: string) =>
+      this.#coordinators().flatMap((each) =>
+        Array.from(each.leadership.machine.groups(id), (group) => ({ group, each })),
+      )
+    const topicIds = [...this.#stale]
+    this.#stale.clear()
+    let hasFailed = false
+    await eachOf(topicIds, async (id) => {
+      if (groupsOf(id).length === 0) return
+      const ranges = ends.of(id)
+      await ranges.refresh()
+      for (const { group, each } of groupsOf(id)) this.#add(group, each, 0)
+      if (topics.byId(id)?.partitions.some(({ partition }) => ranges.of(partition) === undefined) !== true)
+        return
+      this.#stale.add(id)
+      hasFailed = true
+    })
+    if (hasFailed) throw new SynodError('no-leader', 'A partition has no current replica.')
+  }
+
+  #check(): undefined {
+    for (const [group, coordinator] of this.#unchecked) {
+      this.#unchecked.delete(group)
+      coordinator.removals.check(group)
+      this.#unscanned.set(group, coordinator)
+    }
+    this.#scanning.wake(SCAN_MS - CHECK_MS)
+  }
+
+  /** Moves the groups over their gaps, one at a time. Otherwise a group without workers would count them as lost after a trim. */
+  async #scan(): Promise<void> {
+    const { clock, ends } = this.#host
+    let isBehind = false
+    for (const [group, { leadership }] of [...this.#unscanned]) {
+      const isGone = group.isDeleted || leadership.signal.aborted
+      if (isGone || group.selection === undefined) this.#unscanned.delete(group)
+      if (isGone) continue
+      const [ranges, lookahead] = [ends.of(group.topicId), lookaheadOf(leadership)]
+      await ranges.refreshIfStale()
+      if (!lookahead.isNeeded(group)) continue
+      const startedAtMs = clock.nowMs()
+      const byteCount = await lookahead.catchUp(group, SCAN_BYTES)
+      isBehind ||= byteCount >= SCAN_BYTES
+      if (byteCount > 0) await sleep(clock, PAUSE_FACTOR * (clock.nowMs() - startedAtMs))
+    }
+    if (this.#unscanned.size > 0) this.#scanning.wake(isBehind ? 0 : SCAN_MS)
+  }
+}

@@ -1,0 +1,173 @@
+// Takes the records out of a group that retention, compaction or an erasure has removed from its logs.
+import { hasCode, ignoreExpected } from '../../../base/errors.ts'
+import { sleep } from '../../../base/time/clock.ts'
+import { sharedRun } from '../../../base/time/shared-run.ts'
+import type { Compaction } from '../consumed/topic-ranges.ts'
+import type { LogRange } from '../machine/commands.ts'
+import { toRuns } from '../machine/runs.ts'
+import type { ConsumerGroup, GroupPartition } from '../machine/state.ts'
+import type { RecordId } from '../port/status.ts'
+import { GroupChores } from './group-chores.ts'
+import type { ShardLeadership } from './leadership.ts'
+import { skipGaps } from './lost-records.ts'
+
+/** One sweep reads this much. The next one continues with the remaining records. */
+const SWEEP_MAX = { reads: 1_000, bytes: 16 * 1024 * 1024 }
+const READ_LIMITS = { recordsMax: 1_000, bytesMax: 64 * 1024 }
+/** A sweep visits all open records, so a group has one only this often. */
+const SWEEP_EVERY_MS = 1_000
+/** `LogFollower` checks a group within a second of a change. */
+const AWAITED_MS = 1_500
+
+interface Sweeps {
+  readonly run: () => Promise<void>
+  startedAtMs: number
+}
+
+/** No lease would ever look at a parked record, and a waiting one may hold up its key for hours. So this looks for them in the log. */
+export class Removals {
+  readonly #leadership: ShardLeadership
+  readonly #chores: GroupChores
+  /** The records that were found in the log after its last compaction. */
+  readonly #present = new WeakMap<GroupPartition, { compaction: Compaction; offsets: Set<number> }>()
+  readonly #sweeps = new WeakMap<ConsumerGroup, Sweeps>()
+
+  constructor(leadership: ShardLeadership) {
+    this.#leadership = leadership
+    this.#chores = new GroupChores(leadership, {
+      subject: 'The search for removed records',
+      isDue: (group) => this.#hasTrims(group) || this.#hasUnchecked(group),
+      step: async (group) => {
+        if (!this.#hasTrims(group)) await sleep(leadership.clock, this.#restMs(group))
+        await this.record(group)
+      },
+      pauseMs: { min: 1_000, max: 5_000 },
+    })
+  }
+
+  /** Starts the work in the background, if there is any. */
+  check(group: ConsumerGroup): void {
+    this.#chores.check(group)
+  }
+
+  /** For a caller that changes the group anyway. Errors: those of reads, and of `ShardLeadership.submit`. */
+  async record(group: ConsumerGroup): Promise<void> {
+    await recordTrims(this.#leadership, group, this.#rangesOf(group).known())
+    if (this.#hasUnchecked(group)) await this.#sweepsOf(group).run()
+  }
+
+  /** For the fetches of a full group, which may come by the thousand. */
+  makeRoom(group: ConsumerGroup): Promise<void> | undefined {
+    return this.#restMs(group) === 0 ? this.#sweepsOf(group).run().catch(ignoreExpected) : undefined
+  }
+
+  /** For a caller that only looks. It starts nothing, but gives the background work a moment, so that it sees a trim that it has made. */
+  awaited(group: ConsumerGroup): Promise<void> {
+    const isOver = () =>
+      this.#chores.hasFailed(group) || !(this.#hasTrims(group) || this.#hasUnchecked(group))
+    return this.#leadership.waitUntil(isOver, AWAITED_MS)
+  }
+
+  #hasTrims(group: ConsumerGroup): boolean {
+    return unrecordedTrims(group, this.#rangesOf(group).known()).length > 0
+  }
+
+  #restMs(group: ConsumerGroup): number {
+    const startedAtMs = this.#sweeps.get(group)?.startedAtMs ?? -Infinity
+    return Math.max(0, startedAtMs + SWEEP_EVERY_MS - this.#leadership.clock.nowMs())
+  }
+
+  #hasUnchecked(group: ConsumerGroup): boolean {
+    const ranges = this.#rangesOf(group)
+    if (!ranges.hasGaps) return false
+    return group.partitions.some((partition) => {
+      const compaction = ranges.compactionOf(partition.index)
+      if (compaction === undefined) return false
+      const present = this.#presentAfter(partition, compaction)
+      for (const offset of restingOffsets(partition, compaction)) if (!present?.has(offset)) return true
+      return false
+    })
+  }
+
+  #presentAfter(partition: GroupPartition, compaction: Compaction): ReadonlySet<number> | undefined {
+    const present = this.#present.get(partition)
+    return present?.compaction === compaction ? present.offsets : undefined
+  }
+
+  #sweepsOf(group: ConsumerGroup): Sweeps {
+    const sweeps = this.#sweeps.get(group) ?? { run: sharedRun(() => this.#sweep(group)), startedAtMs: 0 }
+    this.#sweeps.set(group, sweeps)
+    sweeps.startedAtMs = this.#leadership.clock.nowMs()
+    return sweeps
+  }
+
+  /** A partition that cannot be read fails the sweep, but only after the others have had their turn. */
+  async #sweep(group: ConsumerGroup): Promise<void> {
+    const budget = { ...SWEEP_MAX }
+    let failure: Error | undefined
+    for (const partition of group.partitions) {
+      await this.#sweepPartition(partition, budget).catch((error: unknown) => {
+        // The next check records the trim.
+        if (!hasCode(error, 'offset-trimmed')) failure ??= error as Error
+      })
+    }
+    if (failure !== undefined) throw failure
+  }
+
+  async #sweepPartition(own: GroupPartition, budget: typeof SWEEP_MAX): Promise<void> {
+    const { log, topics } = this.#leadership.host
+    const { group, index: partition } = own
+    const topic = topics.byId(group.topicId)
+    const compaction = this.#rangesOf(group).compactionOf(partition)
+    if (compaction === undefined || topic?.partitions[partition] === undefined) return
+    const before = this.#presentAfter(own, compaction)
+    const [found, unchecked] = [new Set<number>(), [] as number[]]
+    for (const offset of restingOffsets(own, compaction)) {
+      if (before?.has(offset)) found.add(offset)
+      else unchecked.push(offset)
+    }
+    this.#present.set(own, { compaction, offsets: found })
+    unchecked.sort((a, b) => a - b)
+    const vanished: RecordId[] = []
+    for (let index = 0; index < unchecked.length && budget.reads > 0 && budget.bytes > 0; budget.reads--) {
+      const read = await log.readCommitted(topic, partition, unchecked[index]!, READ_LIMITS)
+      for (; (unchecked[index] ?? Infinity) < read.nextOffset; index++) {
+        const offset = unchecked[index]!
+        const batch = read.batches.find(({ endOffset }) => offset < endOffset)
+        if (batch?.offsetOf(batch.indexAt(offset)) === offset) found.add(offset)
+        else vanished.push({ partition, offset })
+      }
+      for (const { byteLength } of read.batches) budget.bytes -= byteLength
+    }
+    if (vanished.length > 0) await skipGaps(this.#leadership, group, toRuns(vanished))
+  }
+
+  #rangesOf({ topicId }: ConsumerGroup) {
+    return this.#leadership.host.ends.of(topicId)
+  }
+}
+
+/** The records that wait or are parked, and that the compaction may have removed. */
+function* restingOffsets(partition: GroupPartition, { gapsBelow }: Compaction): Generator<number> {
+  const { records, retryAt, next, start } = partition
+  for (const [offset, { state }] of records?.byOffset ?? [])
+    if (state !== 'leased' && offset < gapsBelow) yield offset
+  if (retryAt !== undefined && next >= start && next < gapsBelow) yield next
+}
+
+function unrecordedTrims(group: ConsumerGroup, known: readonly LogRange[]): LogRange[] {
+  return known.filter(({ partition, start }) => {
+    const own = group.partitions[partition]
+    return own !== undefined && start > own.start && (start > own.next || group.open + group.backlogCount > 0)
+  })
+}
+
+/** Counts the records that retention has removed as lost. Undefined if the group has lost none. */
+export function recordTrims(
+  leadership: ShardLeadership,
+  group: ConsumerGroup,
+  known: readonly LogRange[],
+): Promise<unknown> | undefined {
+  const logs = unrecordedTrims(group, known)
+  return logs.length === 0 ? undefined : leadership.submit({ kind: 'trim', group: group.id, logs })
+}
