@@ -4135,10 +4135,59 @@ components:
           maximum: 9007199254740991
           description: Grows whenever compaction or an erasure may have removed records. Copies from before that may have records that are gone.
           format: int64
+        logEnd:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The offset that the next record gets. It lies beyond `end` while a transaction is open.
+          format: int64
+        open:
+          type: array
+          items:
+            type: object
+            properties:
+              producerId:
+                type: integer
+                minimum: 0
+                maximum: 9007199254740991
+                description: Its producer.
+                format: int64
+              serial:
+                type: integer
+                minimum: 0
+                maximum: 9007199254740991
+                description: Its number in its shard.
+                format: int64
+            required:
+              - producerId
+              - serial
+          description: The transactions that have records here, and whose outcome the partition does not know yet.
+        markedCount:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: How many transactions have ended here.
+          format: int64
+        copiedBelow:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Compaction, an erasure or a restore has copied the records below this offset, so they no longer name their transactions.
+          format: int64
+        history:
+          type: string
+          description: Opaque. It names everything that the log has stored up to now.
+        hasHistory:
+          type: boolean
+          description: Whether the log has grown from the `history` of the request. Omitted if the log no longer reaches back that far.
       required:
         - logStart
         - end
         - rewrite
+        - logEnd
+        - open
+        - markedCount
+        - copiedBelow
     CopyReceipt:
       type: object
       properties:
@@ -4161,6 +4210,35 @@ components:
         - nextOffset
         - recordCount
         - isCut
+    CopyCut:
+      type: object
+      properties:
+        shards:
+          type: array
+          items:
+            type: object
+            properties:
+              lastSerial:
+                type: integer
+                minimum: 0
+                maximum: 9007199254740991
+                description: The serial of the latest transaction that has begun.
+                format: int64
+              uncommitted:
+                type: array
+                items:
+                  type: integer
+                  minimum: 0
+                  maximum: 9007199254740991
+                  description: A serial.
+                  format: int64
+                description: The transactions up to `lastSerial` that are open, or are being aborted.
+            required:
+              - lastSerial
+              - uncommitted
+          description: A transaction belongs to the shard `producerId % 6`. Empty if there has never been a transaction.
+      required:
+        - shards
     Fetched:
       type: object
       properties:
@@ -7749,6 +7827,18 @@ components:
       description: List only names with this prefix.
       name: prefix
       in: query
+    linearizable-query:
+      schema:
+        type: string
+        enum:
+          - "true"
+          - "false"
+        default: "false"
+        description: "`true` checks with a majority first, so the result is at least as recent as every earlier response."
+      required: false
+      description: "`true` checks with a majority first, so the result is at least as recent as every earlier response."
+      name: linearizable
+      in: query
     maxBytes-query:
       schema:
         type: integer
@@ -7819,18 +7909,6 @@ components:
       description: Your name for the issuer.
       name: issuer
       in: path
-    linearizable-query:
-      schema:
-        type: string
-        enum:
-          - "true"
-          - "false"
-        default: "false"
-        description: "`true` checks with a majority first, so the result is at least as recent as every earlier response."
-      required: false
-      description: "`true` checks with a majority first, so the result is at least as recent as every earlier response."
-      name: linearizable
-      in: query
     record-headers-base64-header:
       schema:
         type: string
@@ -8099,6 +8177,9 @@ paths:
       description: Lists only the topics that the caller may see. Statistics cost one request to each broker, and can be up to 5 seconds old in a cluster with thousands of partitions. Needs credentials, but no particular grant.
       x-problems:
         - invalid-cursor
+        - no-leader
+        - no-quorum
+        - outcome-unknown
       parameters:
         - $ref: "#/components/parameters/prefix-query"
         - $ref: "#/components/parameters/limit-query"
@@ -8135,6 +8216,7 @@ paths:
           description: "`true` adds `stats` to each topic, and `totals` to the page."
           name: stats
           in: query
+        - $ref: "#/components/parameters/linearizable-query"
       responses:
         "200":
           description: A page of topics.
@@ -9122,7 +9204,7 @@ paths:
       tags:
         - records
       summary: List the schedules of a topic by due time
-      description: "A page may be short: only a missing `nextPageToken` marks the end. A schedule whose time changes between two pages moves in the list, so it may appear twice, or not at all. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`."
+      description: "A page may be short: only a missing `nextPageToken` marks the end. A schedule whose time changes between two pages moves in the list, so it may appear twice, or without `complete` not at all. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`."
       x-problems:
         - topic-not-found
         - topic-deleted
@@ -9141,6 +9223,13 @@ paths:
           required: false
           description: "`true` gives each record as `encoded`, for an exact copy. It needs the right to read."
           name: encoded
+          in: query
+        - schema:
+            type: boolean
+            description: "`true` adds pages at the end, with the schedules that have changed since the first page. The later item of a name is the newer one."
+          required: false
+          description: "`true` adds pages at the end, with the schedules that have changed since the first page. The later item of a name is the newer one."
+          name: complete
           in: query
       responses:
         "200":
@@ -10154,6 +10243,14 @@ paths:
       parameters:
         - $ref: "#/components/parameters/topic-path"
         - $ref: "#/components/parameters/partition-path"
+        - schema:
+            type: string
+            pattern: ^[1-9]\d{0,14}-\d{1,10}$
+            description: The `history` of earlier bounds.
+          required: false
+          description: The `history` of earlier bounds.
+          name: history
+          in: query
       responses:
         "200":
           description: The bounds.
@@ -10169,7 +10266,7 @@ paths:
       tags:
         - records
       summary: Read records in their stored form, for a backup
-      description: Returns about 1 MiB of binary segments, which cover the offsets from `from` up to `Copy-Next`, gaps included. Repeat it from there until it reaches `until`. The bodies can be concatenated. The read is linearizable, and never shows the records of an open or aborted transaction. Needs `read:{topic}`.
+      description: Returns about 1 MiB of binary segments, which cover the offsets from `from` up to `Copy-Next`, gaps included. Repeat it from there until it reaches `until`. The bodies can be concatenated. The read is linearizable, and never shows the records of an aborted transaction. Needs `read:{topic}`.
       x-problems:
         - topic-not-found
         - topic-deleted
@@ -10205,6 +10302,13 @@ paths:
           description: "The end (exclusive). Default: the high watermark."
           name: until
           in: query
+        - schema:
+            type: boolean
+            description: "`true` reads up to `logEnd`, including the records of open transactions. The body then begins with a JSON array, which has `[from, next, producerId, serial]` for each range of offsets that a transaction has written."
+          required: false
+          description: "`true` reads up to `logEnd`, including the records of open transactions. The body then begins with a JSON array, which has `[from, next, producerId, serial]` for each range of offsets that a transaction has written."
+          name: transactions
+          in: query
       responses:
         "200":
           description: The segments.
@@ -10215,6 +10319,12 @@ paths:
                 description: The offset at which the next read begins.
               required: true
               description: The offset at which the next read begins.
+            Copy-Segments-At:
+              schema:
+                type: string
+                description: The byte of the body at which the segments begin.
+              required: true
+              description: The byte of the body at which the segments begin.
           content:
             application/vnd.synod.copy:
               schema:
@@ -10281,6 +10391,26 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/CopyReceipt"
+        default:
+          $ref: "#/components/responses/Problem"
+  /v1/copy/transactions:
+    get:
+      operationId: getCopyCut
+      tags:
+        - records
+      summary: Show which transactions a backup must hold
+      description: Linearizable. A backup holds all records of the transactions that were committed at this moment, and none of the others. The response has only numbers, and names no topic and no caller. Needs credentials, but no particular grant.
+      x-problems:
+        - no-leader
+        - no-quorum
+        - outcome-unknown
+      responses:
+        "200":
+          description: The state of each shard of transactions.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/CopyCut"
         default:
           $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/groups/{group}/next:

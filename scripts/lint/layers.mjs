@@ -86,7 +86,13 @@ export const ONLY = {
     'src/replication/shards/command-entries.ts',
   ],
   'src/api': PORTS,
-  'src/cli': [...PORTS, ...inside('src/broker', 'broker.ts config'), CLIENT],
+  // A backup checks and cuts segments with the code of the brokers.
+  'src/cli': [
+    ...PORTS,
+    ...inside('src/broker', 'broker.ts config'),
+    'src/services/log/records/segments.ts',
+    CLIENT,
+  ],
   console: [...PORTS, 'src/consensus', SERVED, CLIENT],
   // It runs in the build, and shows each error as a broker would send it.
   'console/docs/render': ['console', SERVED, 'src/api/http/problem.ts'],

@@ -1484,6 +1484,24 @@ func (e ListTopicsParamsStats) Valid() bool {
 	}
 }
 
+// Defines values for ListTopicsParamsLinearizable.
+const (
+	ListTopicsParamsLinearizableFalse ListTopicsParamsLinearizable = "false"
+	ListTopicsParamsLinearizableTrue  ListTopicsParamsLinearizable = "true"
+)
+
+// Valid indicates whether the value is a known member of the ListTopicsParamsLinearizable enum.
+func (e ListTopicsParamsLinearizable) Valid() bool {
+	switch e {
+	case ListTopicsParamsLinearizableFalse:
+		return true
+	case ListTopicsParamsLinearizableTrue:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for GetTopicParamsLinearizable.
 const (
 	GetTopicParamsLinearizableFalse GetTopicParamsLinearizable = "false"
@@ -2483,14 +2501,50 @@ type ClusterHealth struct {
 
 // CopyBounds defines model for CopyBounds.
 type CopyBounds struct {
+	// CopiedBelow Compaction, an erasure or a restore has copied the records below this offset, so they no longer name their transactions.
+	CopiedBelow int64 `json:"copiedBelow"`
+
 	// End The high watermark.
 	End int64 `json:"end"`
+
+	// HasHistory Whether the log has grown from the `history` of the request. Omitted if the log no longer reaches back that far.
+	HasHistory *bool `json:"hasHistory,omitempty"`
+
+	// History Opaque. It names everything that the log has stored up to now.
+	History *string `json:"history,omitempty"`
+
+	// LogEnd The offset that the next record gets. It lies beyond `end` while a transaction is open.
+	LogEnd int64 `json:"logEnd"`
 
 	// LogStart The first offset that can be read.
 	LogStart int64 `json:"logStart"`
 
+	// MarkedCount How many transactions have ended here.
+	MarkedCount int64 `json:"markedCount"`
+
+	// Open The transactions that have records here, and whose outcome the partition does not know yet.
+	Open []struct {
+		// ProducerId Its producer.
+		ProducerId int64 `json:"producerId"`
+
+		// Serial Its number in its shard.
+		Serial int64 `json:"serial"`
+	} `json:"open"`
+
 	// Rewrite Grows whenever compaction or an erasure may have removed records. Copies from before that may have records that are gone.
 	Rewrite int64 `json:"rewrite"`
+}
+
+// CopyCut defines model for CopyCut.
+type CopyCut struct {
+	// Shards A transaction belongs to the shard `producerId % 6`. Empty if there has never been a transaction.
+	Shards []struct {
+		// LastSerial The serial of the latest transaction that has begun.
+		LastSerial int64 `json:"lastSerial"`
+
+		// Uncommitted The transactions up to `lastSerial` that are open, or are being aborted.
+		Uncommitted []int64 `json:"uncommitted"`
+	} `json:"shards"`
 }
 
 // CopyReceipt defines model for CopyReceipt.
@@ -5435,6 +5489,9 @@ type ListTopicsParams struct {
 
 	// Stats `true` adds `stats` to each topic, and `totals` to the page.
 	Stats *ListTopicsParamsStats `form:"stats,omitempty" json:"stats,omitempty"`
+
+	// Linearizable `true` checks with a majority first, so the result is at least as recent as every earlier response.
+	Linearizable *ListTopicsParamsLinearizable `form:"linearizable,omitempty" json:"linearizable,omitempty"`
 }
 
 // ListTopicsParamsSort defines parameters for ListTopics.
@@ -5442,6 +5499,9 @@ type ListTopicsParamsSort string
 
 // ListTopicsParamsStats defines parameters for ListTopics.
 type ListTopicsParamsStats string
+
+// ListTopicsParamsLinearizable defines parameters for ListTopics.
+type ListTopicsParamsLinearizable string
 
 // DeleteTopicParams defines parameters for DeleteTopic.
 type DeleteTopicParams struct {
@@ -5933,6 +5993,9 @@ type ReadCopyParams struct {
 
 	// Until The end (exclusive). Default: the high watermark.
 	Until *int64 `form:"until,omitempty" json:"until,omitempty"`
+
+	// Transactions `true` reads up to `logEnd`, including the records of open transactions. The body then begins with a JSON array, which has `[from, next, producerId, serial]` for each range of offsets that a transaction has written.
+	Transactions *bool `form:"transactions,omitempty" json:"transactions,omitempty"`
 }
 
 // AppendCopyParams defines parameters for AppendCopy.
@@ -5942,6 +6005,12 @@ type AppendCopyParams struct {
 
 	// Before The restore ends at the first record that was appended at or after this time.
 	Before *time.Time `form:"before,omitempty" json:"before,omitempty"`
+}
+
+// GetCopyBoundsParams defines parameters for GetCopyBounds.
+type GetCopyBoundsParams struct {
+	// History The `history` of earlier bounds.
+	History *string `form:"history,omitempty" json:"history,omitempty"`
 }
 
 // GetOffsetsParams defines parameters for GetOffsets.
@@ -6161,6 +6230,9 @@ type ListSchedulesParams struct {
 
 	// Encoded `true` gives each record as `encoded`, for an exact copy. It needs the right to read.
 	Encoded *bool `form:"encoded,omitempty" json:"encoded,omitempty"`
+
+	// Complete `true` adds pages at the end, with the schedules that have changed since the first page. The later item of a name is the newer one.
+	Complete *bool `form:"complete,omitempty" json:"complete,omitempty"`
 }
 
 // PutScheduleParams defines parameters for PutSchedule.
@@ -6808,6 +6880,13 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/copy/keys (the `RestoreKeys` operationId).
 	RestoreKeys(ctx context.Context, body RestoreKeysJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// GetCopyCut Show which transactions a backup must hold
+	//
+	// Linearizable. A backup holds all records of the transactions that were committed at this moment, and none of the others. The response has only numbers, and names no topic and no caller. Needs credentials, but no particular grant.
+	//
+	// Corresponds with GET /v1/copy/transactions (the `GetCopyCut` operationId).
+	GetCopyCut(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// ListGroups List the consumer groups of all topics
 	//
 	// Lists the groups that the caller may see, sorted by topic, then by name. `prefix` applies to the name of the group. Needs credentials, but no particular grant.
@@ -7374,7 +7453,7 @@ type ClientInterface interface {
 
 	// ReadCopy Read records in their stored form, for a backup
 	//
-	// Returns about 1 MiB of binary segments, which cover the offsets from `from` up to `Copy-Next`, gaps included. Repeat it from there until it reaches `until`. The bodies can be concatenated. The read is linearizable, and never shows the records of an open or aborted transaction. Needs `read:{topic}`.
+	// Returns about 1 MiB of binary segments, which cover the offsets from `from` up to `Copy-Next`, gaps included. Repeat it from there until it reaches `until`. The bodies can be concatenated. The read is linearizable, and never shows the records of an aborted transaction. Needs `read:{topic}`.
 	//
 	// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/copy (the `ReadCopy` operationId).
 	ReadCopy(ctx context.Context, topic TopicPath, partition PartitionPath, params *ReadCopyParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -7393,7 +7472,7 @@ type ClientInterface interface {
 	// Linearizable. During a restore, `end` is the offset at which it continues. Needs `read:{topic}`.
 	//
 	// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/copy/bounds (the `GetCopyBounds` operationId).
-	GetCopyBounds(ctx context.Context, topic TopicPath, partition PartitionPath, reqEditors ...RequestEditorFn) (*http.Response, error)
+	GetCopyBounds(ctx context.Context, topic TopicPath, partition PartitionPath, params *GetCopyBoundsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// MoveLeaderWithBody Transfer the leadership of a partition
 	//
@@ -7502,7 +7581,7 @@ type ClientInterface interface {
 
 	// ListSchedules List the schedules of a topic by due time
 	//
-	// A page may be short: only a missing `nextPageToken` marks the end. A schedule whose time changes between two pages moves in the list, so it may appear twice, or not at all. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
+	// A page may be short: only a missing `nextPageToken` marks the end. A schedule whose time changes between two pages moves in the list, so it may appear twice, or without `complete` not at all. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
 	//
 	// Corresponds with GET /v1/topics/{topic}/schedules (the `ListSchedules` operationId).
 	ListSchedules(ctx context.Context, topic TopicPath, params *ListSchedulesParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -8134,6 +8213,23 @@ func (c *Client) RestoreKeysWithBody(ctx context.Context, contentType string, bo
 // Corresponds with POST /v1/copy/keys (the `RestoreKeys` operationId).
 func (c *Client) RestoreKeys(ctx context.Context, body RestoreKeysJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewRestoreKeysRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// GetCopyCut Show which transactions a backup must hold
+//
+// Linearizable. A backup holds all records of the transactions that were committed at this moment, and none of the others. The response has only numbers, and names no topic and no caller. Needs credentials, but no particular grant.
+//
+// Corresponds with GET /v1/copy/transactions (the `GetCopyCut` operationId).
+func (c *Client) GetCopyCut(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetCopyCutRequest(c.Server)
 	if err != nil {
 		return nil, err
 	}
@@ -9410,7 +9506,7 @@ func (c *Client) ProduceLinesWithBody(ctx context.Context, topic TopicPath, para
 
 // ReadCopy Read records in their stored form, for a backup
 //
-// Returns about 1 MiB of binary segments, which cover the offsets from `from` up to `Copy-Next`, gaps included. Repeat it from there until it reaches `until`. The bodies can be concatenated. The read is linearizable, and never shows the records of an open or aborted transaction. Needs `read:{topic}`.
+// Returns about 1 MiB of binary segments, which cover the offsets from `from` up to `Copy-Next`, gaps included. Repeat it from there until it reaches `until`. The bodies can be concatenated. The read is linearizable, and never shows the records of an aborted transaction. Needs `read:{topic}`.
 //
 // Corresponds with GET /v1/topics/{topic}/partitions/{partition}/copy (the `ReadCopy` operationId).
 func (c *Client) ReadCopy(ctx context.Context, topic TopicPath, partition PartitionPath, params *ReadCopyParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -9449,8 +9545,8 @@ func (c *Client) AppendCopyWithBody(ctx context.Context, topic TopicPath, partit
 // Linearizable. During a restore, `end` is the offset at which it continues. Needs `read:{topic}`.
 //
 // Corresponds with GET /v1/topics/{topic}/partitions/{partition}/copy/bounds (the `GetCopyBounds` operationId).
-func (c *Client) GetCopyBounds(ctx context.Context, topic TopicPath, partition PartitionPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewGetCopyBoundsRequest(c.Server, topic, partition)
+func (c *Client) GetCopyBounds(ctx context.Context, topic TopicPath, partition PartitionPath, params *GetCopyBoundsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetCopyBoundsRequest(c.Server, topic, partition, params)
 	if err != nil {
 		return nil, err
 	}
@@ -9698,7 +9794,7 @@ func (c *Client) ProduceRecordWithBody(ctx context.Context, topic TopicPath, par
 
 // ListSchedules List the schedules of a topic by due time
 //
-// A page may be short: only a missing `nextPageToken` marks the end. A schedule whose time changes between two pages moves in the list, so it may appear twice, or not at all. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
+// A page may be short: only a missing `nextPageToken` marks the end. A schedule whose time changes between two pages moves in the list, so it may appear twice, or without `complete` not at all. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
 //
 // Corresponds with GET /v1/topics/{topic}/schedules (the `ListSchedules` operationId).
 func (c *Client) ListSchedules(ctx context.Context, topic TopicPath, params *ListSchedulesParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -10945,6 +11041,33 @@ func NewRestoreKeysRequestWithBody(server string, contentType string, body io.Re
 	return req, nil
 }
 
+// NewGetCopyCutRequest constructs an http.Request for the GetCopyCut method
+func NewGetCopyCutRequest(server string) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/copy/transactions")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
 // NewListGroupsRequest constructs an http.Request for the ListGroups method
 func NewListGroupsRequest(server string, params *ListGroupsParams) (*http.Request, error) {
 	var err error
@@ -11964,6 +12087,18 @@ func NewListTopicsRequest(server string, params *ListTopicsParams) (*http.Reques
 		if params.Stats != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "stats", *params.Stats, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Linearizable != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "linearizable", *params.Linearizable, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -15063,6 +15198,18 @@ func NewReadCopyRequest(server string, topic TopicPath, partition PartitionPath,
 
 		}
 
+		if params.Transactions != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "transactions", *params.Transactions, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if encoded := queryValues.Encode(); encoded != "" {
 			rawQueryFragments = append(rawQueryFragments, encoded)
 		}
@@ -15160,7 +15307,7 @@ func NewAppendCopyRequestWithBody(server string, topic TopicPath, partition Part
 }
 
 // NewGetCopyBoundsRequest constructs an http.Request for the GetCopyBounds method
-func NewGetCopyBoundsRequest(server string, topic TopicPath, partition PartitionPath) (*http.Request, error) {
+func NewGetCopyBoundsRequest(server string, topic TopicPath, partition PartitionPath, params *GetCopyBoundsParams) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -15190,6 +15337,33 @@ func NewGetCopyBoundsRequest(server string, topic TopicPath, partition Partition
 	queryURL, err := serverURL.Parse(operationPath)
 	if err != nil {
 		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.History != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "history", *params.History, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
 	}
 
 	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
@@ -16411,6 +16585,18 @@ func NewListSchedulesRequest(server string, topic TopicPath, params *ListSchedul
 		if params.Encoded != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "encoded", *params.Encoded, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Complete != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "complete", *params.Complete, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -17759,6 +17945,15 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/copy/keys (the `RestoreKeys` operationId).
 	RestoreKeysWithResponse(ctx context.Context, body RestoreKeysJSONRequestBody, reqEditors ...RequestEditorFn) (*RestoreKeysResponse, error)
 
+	// GetCopyCutWithResponse Show which transactions a backup must hold
+	//
+	// Linearizable. A backup holds all records of the transactions that were committed at this moment, and none of the others. The response has only numbers, and names no topic and no caller. Needs credentials, but no particular grant.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/copy/transactions (the `GetCopyCut` operationId).
+	GetCopyCutWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetCopyCutResponse, error)
+
 	// ListGroupsWithResponse List the consumer groups of all topics
 	//
 	// Lists the groups that the caller may see, sorted by topic, then by name. `prefix` applies to the name of the group. Needs credentials, but no particular grant.
@@ -18391,7 +18586,7 @@ type ClientWithResponsesInterface interface {
 
 	// ReadCopyWithResponse Read records in their stored form, for a backup
 	//
-	// Returns about 1 MiB of binary segments, which cover the offsets from `from` up to `Copy-Next`, gaps included. Repeat it from there until it reaches `until`. The bodies can be concatenated. The read is linearizable, and never shows the records of an open or aborted transaction. Needs `read:{topic}`.
+	// Returns about 1 MiB of binary segments, which cover the offsets from `from` up to `Copy-Next`, gaps included. Repeat it from there until it reaches `until`. The bodies can be concatenated. The read is linearizable, and never shows the records of an aborted transaction. Needs `read:{topic}`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -18414,7 +18609,7 @@ type ClientWithResponsesInterface interface {
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/copy/bounds (the `GetCopyBounds` operationId).
-	GetCopyBoundsWithResponse(ctx context.Context, topic TopicPath, partition PartitionPath, reqEditors ...RequestEditorFn) (*GetCopyBoundsResponse, error)
+	GetCopyBoundsWithResponse(ctx context.Context, topic TopicPath, partition PartitionPath, params *GetCopyBoundsParams, reqEditors ...RequestEditorFn) (*GetCopyBoundsResponse, error)
 
 	// MoveLeaderWithBodyWithResponse Transfer the leadership of a partition
 	//
@@ -18535,7 +18730,7 @@ type ClientWithResponsesInterface interface {
 
 	// ListSchedulesWithResponse List the schedules of a topic by due time
 	//
-	// A page may be short: only a missing `nextPageToken` marks the end. A schedule whose time changes between two pages moves in the list, so it may appear twice, or not at all. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
+	// A page may be short: only a missing `nextPageToken` marks the end. A schedule whose time changes between two pages moves in the list, so it may appear twice, or without `complete` not at all. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -19867,6 +20062,54 @@ func (r RestoreKeysResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r RestoreKeysResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type GetCopyCutResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *CopyCut
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r GetCopyCutResponse) GetJSON200() *CopyCut {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r GetCopyCutResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r GetCopyCutResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetCopyCutResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetCopyCutResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetCopyCutResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -22672,7 +22915,8 @@ func (r ProduceLinesResponse) ContentType() string {
 
 // ReadCopyResponse200Headers the declared response headers of an HTTP 200 response for ReadCopy
 type ReadCopyResponse200Headers struct {
-	CopyNext string
+	CopyNext       string
+	CopySegmentsAt string
 }
 
 type ReadCopyResponse struct {
@@ -24793,6 +25037,21 @@ func (c *ClientWithResponses) RestoreKeysWithResponse(ctx context.Context, body 
 	return ParseRestoreKeysResponse(rsp)
 }
 
+// GetCopyCutWithResponse Show which transactions a backup must hold
+//
+// Linearizable. A backup holds all records of the transactions that were committed at this moment, and none of the others. The response has only numbers, and names no topic and no caller. Needs credentials, but no particular grant.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/copy/transactions (the `GetCopyCut` operationId).
+func (c *ClientWithResponses) GetCopyCutWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetCopyCutResponse, error) {
+	rsp, err := c.GetCopyCut(ctx, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetCopyCutResponse(rsp)
+}
+
 // ListGroupsWithResponse List the consumer groups of all topics
 //
 // Lists the groups that the caller may see, sorted by topic, then by name. `prefix` applies to the name of the group. Needs credentials, but no particular grant.
@@ -25845,7 +26104,7 @@ func (c *ClientWithResponses) ProduceLinesWithBodyWithResponse(ctx context.Conte
 
 // ReadCopyWithResponse Read records in their stored form, for a backup
 //
-// Returns about 1 MiB of binary segments, which cover the offsets from `from` up to `Copy-Next`, gaps included. Repeat it from there until it reaches `until`. The bodies can be concatenated. The read is linearizable, and never shows the records of an open or aborted transaction. Needs `read:{topic}`.
+// Returns about 1 MiB of binary segments, which cover the offsets from `from` up to `Copy-Next`, gaps included. Repeat it from there until it reaches `until`. The bodies can be concatenated. The read is linearizable, and never shows the records of an aborted transaction. Needs `read:{topic}`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -25880,8 +26139,8 @@ func (c *ClientWithResponses) AppendCopyWithBodyWithResponse(ctx context.Context
 // Returns a wrapper object for the known response body format(s).
 //
 // Corresponds with GET /v1/topics/{topic}/partitions/{partition}/copy/bounds (the `GetCopyBounds` operationId).
-func (c *ClientWithResponses) GetCopyBoundsWithResponse(ctx context.Context, topic TopicPath, partition PartitionPath, reqEditors ...RequestEditorFn) (*GetCopyBoundsResponse, error) {
-	rsp, err := c.GetCopyBounds(ctx, topic, partition, reqEditors...)
+func (c *ClientWithResponses) GetCopyBoundsWithResponse(ctx context.Context, topic TopicPath, partition PartitionPath, params *GetCopyBoundsParams, reqEditors ...RequestEditorFn) (*GetCopyBoundsResponse, error) {
+	rsp, err := c.GetCopyBounds(ctx, topic, partition, params, reqEditors...)
 	if err != nil {
 		return nil, err
 	}
@@ -26085,7 +26344,7 @@ func (c *ClientWithResponses) ProduceRecordWithBodyWithResponse(ctx context.Cont
 
 // ListSchedulesWithResponse List the schedules of a topic by due time
 //
-// A page may be short: only a missing `nextPageToken` marks the end. A schedule whose time changes between two pages moves in the list, so it may appear twice, or not at all. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
+// A page may be short: only a missing `nextPageToken` marks the end. A schedule whose time changes between two pages moves in the list, so it may appear twice, or without `complete` not at all. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -27285,6 +27544,39 @@ func ParseRestoreKeysResponse(rsp *http.Response) (*RestoreKeysResponse, error) 
 	switch {
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
 		var dest RestoredKeys
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseGetCopyCutResponse parses an HTTP response from a GetCopyCutWithResponse call
+func ParseGetCopyCutResponse(rsp *http.Response) (*GetCopyCutResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetCopyCutResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest CopyCut
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
@@ -29762,6 +30054,13 @@ func ParseReadCopyResponse(rsp *http.Response) (*ReadCopyResponse, error) {
 				return nil, err
 			}
 			headers.CopyNext = value
+		}
+		if values := rsp.Header.Values("Copy-Segments-At"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Copy-Segments-At", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.CopySegmentsAt = value
 		}
 		response.Headers200 = &headers
 	}

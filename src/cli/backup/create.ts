@@ -1,31 +1,32 @@
-import type { Schemas } from '../../../clients/typescript/src/api.ts'
-import { isInternalTopic, REPLICATION_FACTOR_DEFAULT } from '../../base/topic.ts'
-import { listTopics } from '../client/calls.ts'
+import { REPLICATION_FACTOR_DEFAULT } from '../../base/topic.ts'
 import { dataOf } from '../client/cluster-client.ts'
-import { isProblemWith } from '../client/errors.ts'
+import { RETRY_SECONDS } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
-import { sideBySide } from '../process/side-by-side.ts'
+import { namesText } from '../process/text.ts'
 import { NO_ACCESS, saveAccess } from './access.ts'
 import { backupSummary, isTopicChosen, readCatalog, type BackupSummary } from './catalog.ts'
+import { chosenTopics, saveCut } from './cut.ts'
 import {
   blocksOf,
   BlockWriter,
   newBackupId,
   storedBlocks,
+  withSpans,
   writeManifest,
   type Manifest,
+  type RecordBlock,
   type SavedPartition,
   type SavedTopic,
 } from './format.ts'
-import { BLOCKS_AT_ONCE, type BackupJob } from './job.ts'
+import type { BackupJob } from './job.ts'
 import { pruneBackups, whileMarked, type Pruned } from './prune.ts'
-import { PartitionSaver, readBounds } from './records.ts'
-import { saveLists } from './topic-lists.ts'
 
 export interface BackupOptions {
   readonly topics?: readonly string[] | undefined
   readonly keep?: number | undefined
   readonly full?: boolean | undefined
+  /** How long the backup waits for a partition to learn the outcome of a transaction. */
+  readonly retrySeconds?: number
 }
 
 export interface CreatedBackup extends BackupSummary, Pruned {
@@ -33,14 +34,7 @@ export interface CreatedBackup extends BackupSummary, Pruned {
   readonly writtenBytes: number
 }
 
-type LiveTopic = Schemas['TopicSummary']
-
-/** For requests that carry no records. */
-const LOOKUPS_MAX = 16
-/** What a request can get after its topic was deleted, and perhaps created again. */
-const DELETION_CODES = ['topic-not-found', 'topic-deleted', 'partition-not-found', 'offset-out-of-range']
-
-/** Errors: `refused` if a pattern matches no topic. After any error, the target has the same backups as before. */
+/** Errors: `refused` if a pattern matches no topic, `tryAgain` if it finds no consistent cut. After any error, the target has the same backups as before. */
 export async function createBackup(job: BackupJob, options: BackupOptions): Promise<CreatedBackup> {
   const { cluster, store } = job
   const createdAt = new Date().toISOString()
@@ -48,12 +42,19 @@ export async function createBackup(job: BackupJob, options: BackupOptions): Prom
   const selection = options.topics?.toSorted()
   const source = await dataOf(cluster.api.GET('/v1/cluster'))
   const access = selection === undefined ? await saveAccess(cluster) : NO_ACCESS
-  const live = await selectedTopics(job, selection)
+  const others = await checkSelection(job, selection)
   return whileMarked(store, id, async () => {
     const writer = new BlockWriter(store, id)
-    const before = options.full === true ? new Map() : await latestPartitions(job, source.id)
-    const defaultFactor = Math.min(REPLICATION_FACTOR_DEFAULT, source.brokerCount)
-    const topics = await saveTopics(job, writer, live, before, defaultFactor)
+    const topics = await saveCut({
+      ...job,
+      writer,
+      createdAt,
+      selection,
+      earlier: await latestPartitions(job, source.id, options.full === true),
+      defaultFactor: Math.min(REPLICATION_FACTOR_DEFAULT, source.brokerCount),
+      patienceMs: Math.max(1, options.retrySeconds ?? RETRY_SECONDS) * 1_000,
+    })
+    warnOfOtherTopics(job, topics, others)
     const manifest: Manifest = {
       id,
       createdAt,
@@ -76,26 +77,30 @@ export async function createBackup(job: BackupJob, options: BackupOptions): Prom
   })
 }
 
-async function selectedTopics({ cluster, reporter }: BackupJob, patterns: readonly string[] | undefined) {
-  const all = await listTopics(cluster)
-  const topics = all.filter(({ name }) => !isInternalTopic(name) && isTopicChosen(name, patterns))
-  const unmatched = patterns?.find((pattern) => !topics.some(({ name }) => isTopicChosen(name, [pattern])))
+/** Returns the names of the topics that the patterns leave out. Errors: `refused` if a pattern matches no topic. */
+async function checkSelection(
+  { cluster }: BackupJob,
+  patterns: readonly string[] | undefined,
+): Promise<string[]> {
+  if (patterns === undefined) return []
+  const names = (await chosenTopics(cluster, undefined)).map(({ name }) => name)
+  const unmatched = patterns.find((pattern) => !names.some((name) => isTopicChosen(name, [pattern])))
   if (unmatched !== undefined)
     throw new CommandError(EXIT.refused, `No topic matches ${unmatched}.`, {
       hint: '`synod topic list` shows the topics. A pattern is a name, or the beginning of one followed by *.',
     })
-  for (const { name, config } of topics)
-    if (config.origin !== null) reporter.warn(`${name} is still being restored, so its backup is incomplete.`)
-  return topics
+  return names.filter((name) => !isTopicChosen(name, patterns))
 }
 
-/** By topic id, from the newest backup of this cluster that has the topic. Blocks that have vanished are left out. */
+/** By topic id, from the newest backup of this cluster that has the topic. Only the blocks that can still be reused are left. */
 async function latestPartitions(
   { store }: BackupJob,
   clusterId: string,
-): Promise<Map<string, SavedPartition[]>> {
+  isFull: boolean,
+): Promise<Map<string, readonly SavedPartition[]>> {
   const isStored = await storedBlocks(store)
-  const latest = new Map<string, SavedPartition[]>()
+  const isKept = (block: RecordBlock) => !isFull && withSpans(block).every(isStored)
+  const latest = new Map<string, readonly SavedPartition[]>()
   const times = new Map<string, string>()
   await readCatalog(store, ({ cluster, topics, createdAt }) => {
     for (const { id, partitions } of cluster.id === clusterId ? topics : []) {
@@ -103,65 +108,29 @@ async function latestPartitions(
       times.set(id, createdAt)
       latest.set(
         id,
-        partitions.map((each) => ({ ...each, blocks: each.blocks.filter(isStored) })),
+        partitions.map((each) => ({ ...each, blocks: each.blocks.filter(isKept) })),
       )
     }
   })
   return latest
 }
 
-/** Reads all groups, then all ends, and then the records. So no group is ahead of its topic, or of the topics that it writes to. */
-async function saveTopics(
-  job: BackupJob,
-  writer: BlockWriter,
-  live: readonly LiveTopic[],
-  before: ReadonlyMap<string, readonly SavedPartition[]>,
-  defaultFactor: number,
-): Promise<SavedTopic[]> {
-  const { cluster, reporter } = job
-  const failures = new Map<string, unknown>()
-  const unlessDeleted = <Result>(topic: LiveTopic, work: Promise<Result>) =>
-    work.catch((error: unknown) => {
-      if (!isProblemWith(error, ...DELETION_CODES)) throw error
-      failures.set(topic.id, error)
-      return undefined
-    })
-  const lists = await sideBySide(live, LOOKUPS_MAX, (topic) =>
-    unlessDeleted(topic, saveLists(cluster, writer, topic.name)),
+/** Brokers do not know where a worker writes, so this cannot tell whether any work is really affected. */
+function warnOfOtherTopics(
+  { reporter }: BackupJob,
+  topics: readonly SavedTopic[],
+  others: readonly string[],
+): void {
+  const linked = topics.filter(
+    ({ lists, partitions }) =>
+      lists.groups.length > 0 ||
+      partitions.some(({ blocks }) => blocks.some(({ spans }) => spans !== undefined)),
   )
-  const places = live.flatMap((topic) =>
-    Array.from({ length: topic.partitionCount }, (_, partition) => ({ topic, partition })),
+  if (linked.length === 0 || others.length === 0) return
+  // A dead-letter topic is certain to be affected, so it is named first.
+  const deadLetters = new Set(linked.flatMap(({ deadLetterTopics }) => deadLetterTopics))
+  const missing = others.toSorted((a, b) => Number(deadLetters.has(b)) - Number(deadLetters.has(a)))
+  reporter.warn(
+    `This backup has the groups and transactions of ${namesText(linked.map(({ name }) => name))}, but not the outputs and dead letters that they may have written to ${namesText(missing)}.`,
   )
-  const tasks = await sideBySide(places, LOOKUPS_MAX, async ({ topic, partition }) => {
-    const path = { topic: topic.name, partition }
-    return { topic, path, bounds: await unlessDeleted(topic, readBounds(cluster, path)) }
-  })
-  reporter.begin(
-    tasks.reduce((sum, { bounds }) => sum + (bounds === undefined ? 0 : bounds.end - bounds.logStart), 0),
-  )
-  const saved = new Map(live.map(({ id }) => [id, [] as SavedPartition[]]))
-  await sideBySide(tasks, BLOCKS_AT_ONCE, async ({ topic, path, bounds }) => {
-    if (bounds === undefined) return
-    const saving = new PartitionSaver(job, writer, path).save(bounds, before.get(topic.id)?.[path.partition])
-    const partition = await unlessDeleted(topic, saving)
-    if (partition !== undefined) saved.get(topic.id)![path.partition] = partition
-  })
-  // Requests name a topic, so they also succeed if it was deleted and created again.
-  const remaining = new Map((await listTopics(cluster)).map((topic) => [topic.id, topic.terms.at(-1)!.id]))
-  return live.flatMap(({ name, id, terms, config, replicationFactor: factor }, index) => {
-    const replicationFactor = factor === defaultFactor ? undefined : factor
-    if (remaining.has(id) && failures.has(id)) throw failures.get(id)
-    if (remaining.has(id) && remaining.get(id) !== terms.at(-1)!.id)
-      throw new CommandError(
-        EXIT.tryAgain,
-        `${name} was recovered during the backup, which may mix its lost and new records.`,
-        {
-          hint: 'Take the backup again.',
-        },
-      )
-    if (remaining.has(id))
-      return { name, id, terms, config, replicationFactor, partitions: saved.get(id)!, ...lists[index]! }
-    reporter.warn(`${name} was deleted meanwhile, so it is not in this backup.`)
-    return []
-  })
 }

@@ -22,6 +22,12 @@ export interface Block {
 export interface RecordBlock extends Block {
   readonly from: number
   readonly next: number
+  /** The latest append time of its records, in epoch milliseconds. 0 if it has none. */
+  readonly latestMs: number
+  /** A JSON array of the `TransactionSpan`s of its records. Undefined if no transaction wrote any. */
+  readonly spans?: Block | undefined
+  /** It lacks the records of a transaction that was still open, so no later backup may reuse it. */
+  readonly isPartial?: true | undefined
 }
 
 export interface SavedPartition {
@@ -29,9 +35,13 @@ export interface SavedPartition {
   readonly start: number
   readonly end: number
   readonly blocks: readonly RecordBlock[]
-  /** The next backup reuses the blocks only if the partition still has this rewrite number, and this hash of the offset `end - 1`. */
+  /** The next backup reuses the blocks only if the partition still has this rewrite number, and has grown from this history. */
   readonly rewrite: number
-  readonly lastSha256: string | undefined
+  readonly history?: string | undefined
+  /** As in `CopyBounds`. */
+  readonly copiedBelow: number
+  /** When a backup found that the log had lost its earlier history. The backups before that time are of another log. */
+  readonly forkedAt?: string | undefined
 }
 
 export type ListName = 'groups' | 'schedules' | 'webhooks'
@@ -131,7 +141,11 @@ function namesOnlyBlocks({ topics }: Manifest): boolean {
 }
 
 export function blocksOf({ partitions, lists }: SavedTopic): Block[] {
-  return [...partitions.flatMap(({ blocks }) => blocks), ...Object.values(lists).flat()]
+  return [...partitions.flatMap(({ blocks }) => blocks.flatMap(withSpans)), ...Object.values(lists).flat()]
+}
+
+export function withSpans(block: RecordBlock): Block[] {
+  return block.spans === undefined ? [block] : [block, block.spans]
 }
 
 export function totalOf(blocks: readonly Block[], field: 'bytes' | 'plainBytes' | 'count'): number {

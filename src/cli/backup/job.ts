@@ -1,5 +1,6 @@
 import type { ClusterClient } from '../client/cluster-client.ts'
 import { isProblemWith } from '../client/errors.ts'
+import type { BlockWriter } from './format.ts'
 import type { BackupStore } from './stores/store.ts'
 
 /** How many partitions or blocks are in work at once. Each holds about three times the size of a block. */
@@ -19,6 +20,14 @@ export interface BackupJob {
   readonly cluster: ClusterClient
   readonly store: BackupStore
   readonly reporter: BackupReporter
+}
+
+/** What a run that takes a backup works with. */
+export interface SavingJob extends BackupJob {
+  readonly writer: BlockWriter
+  readonly createdAt: string
+  /** How long it waits for a partition to learn the outcome of a transaction. */
+  readonly patienceMs: number
 }
 
 const REFUSALS = [

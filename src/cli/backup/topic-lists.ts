@@ -1,59 +1,19 @@
 // What belongs to a topic besides its records. Each page of such a list becomes a block, so memory stays bounded.
-import { pages, type Schemas } from '../../../clients/typescript/src/api.ts'
+import type { Schemas } from '../../../clients/typescript/src/api.ts'
 import { sh } from '../../base/codec/shell-word.ts'
 import { isWebhookGroup } from '../../services/groups/port/name.ts'
-import { dataOf, type ClusterClient } from '../client/cluster-client.ts'
 import { withHint } from '../client/errors.ts'
 import { sideBySide } from '../process/side-by-side.ts'
 import { countText } from '../process/text.ts'
-import { readBlock, sha256Of, type Block, type BlockWriter, type SavedTopic } from './format.ts'
+import { readBlock, sha256Of, type Block } from './format.ts'
 import { unlessRefused, type BackupJob } from './job.ts'
 import type { PlannedTopic, RestorePlan } from './restore-plan.ts'
 import type { BackupStore } from './stores/store.ts'
 
-export type SavedLists = Pick<SavedTopic, 'lists' | 'deadLetterTopics'>
 type SavedWebhook = Pick<Schemas['Webhook'], 'name' | 'url' | 'headerNames' | 'selection'>
 
 /** Requests that run at once share their writes to disk. */
 const SCHEDULE_REQUESTS_MAX = 16
-
-export async function saveLists(
-  { api }: ClusterClient,
-  writer: BlockWriter,
-  topic: string,
-): Promise<SavedLists> {
-  const save = async (
-    load: (query: object) => Promise<{ items: readonly object[]; nextPageToken?: string }>,
-  ) => {
-    const blocks: Block[] = []
-    for await (const { items } of pages(load))
-      if (items.length > 0) blocks.push(await writer.write(Buffer.from(JSON.stringify(items)), items.length))
-    return blocks
-  }
-  const path = { topic }
-  const webhooks = await save(async (query) => {
-    const page = await dataOf(api.GET('/v1/topics/{topic}/webhooks', { params: { path, query } }))
-    const items = page.items.map(({ name, url, headerNames, selection }) => ({
-      name,
-      url,
-      headerNames,
-      selection,
-    }))
-    return { ...page, items }
-  })
-  const deadLetterTopics = new Set<string>()
-  const groups = await save(async (query) => {
-    const page = await dataOf(api.GET('/v1/topics/{topic}/copy/groups', { params: { path, query } }))
-    for (const { config } of page.items)
-      if (typeof config?.deadLetterTopic === 'string') deadLetterTopics.add(config.deadLetterTopic)
-    return page
-  })
-  const schedules = await save((page) => {
-    const query = { ...page, encoded: true, limit: 1_000 }
-    return dataOf(api.GET('/v1/topics/{topic}/schedules', { params: { path, query } }))
-  })
-  return { lists: { groups, schedules, webhooks }, deadLetterTopics: [...deadLetterTopics] }
-}
 
 /** Call it when the records are stored, and the topic is still read-only. Counts what the cluster has accepted. */
 export async function restoreLists(job: BackupJob, topic: PlannedTopic, plan: RestorePlan) {

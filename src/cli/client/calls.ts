@@ -74,9 +74,13 @@ export function getTopic({ api }: ClusterClient, topic: string): Promise<Schemas
   return dataOf(api.GET('/v1/topics/{topic}', { params: { path: { topic } } }))
 }
 
-export async function listTopics({ api }: ClusterClient, prefix = ''): Promise<Schemas['TopicSummary'][]> {
+export async function listTopics(
+  { api }: ClusterClient,
+  prefix = '',
+  options: { readonly linearizable?: 'true' } = {},
+): Promise<Schemas['TopicSummary'][]> {
   const topics: Schemas['TopicSummary'][] = []
-  const filter = { limit: 1_000, ...(prefix === '' ? {} : { prefix }) }
+  const filter = { limit: 1_000, ...options, ...(prefix === '' ? {} : { prefix }) }
   const load = (page: object) => dataOf(api.GET('/v1/topics', { params: { query: { ...filter, ...page } } }))
   for await (const { items } of pages(load)) topics.push(...items)
   return topics

@@ -293,6 +293,7 @@ export class PartitionLog implements Log {
       freshness,
       isAnyReplica: false,
       isUncommitted,
+      skipsAborted: request.skipsAborted,
       ...scanFieldsOf(request),
     }
     return this.atLeader(topic, partition, this.#calls.read, call, waitMs + READ_TIMEOUT_MS, request)

@@ -7,15 +7,16 @@ import { keyHash, type KeyHash } from '../log/port/key-hash.ts'
 import { cancelRule, moveRule, pendingOf, putRule, ScheduleChanges } from './changes.ts'
 import { agreedNowMs, firstDueMs } from './due-times.ts'
 import { dropSchedules } from './firing.ts'
-import type {
-  DueTime,
-  OwnedSchedules,
-  PutSchedule,
-  Schedule,
-  ScheduleChange,
-  SchedulePage,
-  ScheduleQuery,
-  ScheduleTarget,
+import {
+  CHANGES_DUE_MS,
+  type DueTime,
+  type OwnedSchedules,
+  type PutSchedule,
+  type Schedule,
+  type ScheduleChange,
+  type SchedulePage,
+  type ScheduleQuery,
+  type ScheduleTarget,
 } from './port/schedules.ts'
 import { Scheduler, type SchedulerParts } from './scheduler.ts'
 import {
@@ -94,18 +95,42 @@ export class ShardLeader {
     return this.#scheduleOf(pendingOf(stored, { name: request.name, keys: undefined }))
   }
 
-  async list({ topic, from, limit, holder }: Asked & ScheduleQuery): Promise<SchedulePage> {
+  async list({ topic, from, limit, isComplete, holder }: Asked & ScheduleQuery): Promise<SchedulePage> {
     const { shard } = this.parts
     await shard.refresh()
     const status = {
       total: shard.table.pendingCount(topic),
       problem: this.scheduler.problemOf(topic, { withLimits: true }),
     }
-    const places = shard.table.places(topic, from, limit + 1)
+    const [dueMs, fromOffset, since = shard.end] = from
+    if (dueMs === CHANGES_DUE_MS) return { ...(await this.#changedFrom(topic, fromOffset, limit)), ...status }
+    const places = shard.table.places(topic, [dueMs, fromOffset], limit + 1)
     const offsets = places.slice(0, limit).map(([, offset]) => offset)
     const found = await shard.read(offsets, PAGE_BYTES_MAX, holder)
     const items = found.filter((stored) => stored?.state === 'pending').map((each) => this.#scheduleOf(each))
-    return { items, next: places[found.length], ...status }
+    const next = places[found.length]
+    if (isComplete !== true) return { items, next, ...status }
+    if (next !== undefined) return { items, next: [next[0], next[1], since], ...status }
+    return { items, next: since < shard.end ? [CHANGES_DUE_MS, since] : undefined, ...status }
+  }
+
+  /** Each change moves a schedule to the end of the log, so a list that follows the log to its end has met them all. */
+  async #changedFrom(
+    topic: GroupId,
+    from: number,
+    limit: number,
+  ): Promise<Pick<SchedulePage, 'items' | 'next'>> {
+    const { shard } = this.parts
+    if (from >= shard.end) return { items: [] }
+    const page = await shard.scan(from)
+    const current = page.schedules
+      .filter((stored) => stored.state === 'pending')
+      .filter((stored) => stored.topic === topic && shard.table.offsetOf(stored) === stored.offset)
+    const next = current[limit]?.offset ?? page.next
+    return {
+      items: current.slice(0, limit).map((each) => this.#scheduleOf(each)),
+      next: next < shard.end ? [CHANGES_DUE_MS, next] : undefined,
+    }
   }
 
   /**

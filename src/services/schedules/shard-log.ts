@@ -10,6 +10,7 @@ import type { PartitionLog } from '../log/partition-log.ts'
 import { readableEnd, type ReadResult } from '../log/port/log.ts'
 import type { CommittedBatch } from '../log/port/record.ts'
 import type { TransactionRef } from '../log/port/transaction.ts'
+import { CHANGES_PER_PAGE } from './port/schedules.ts'
 import { ScheduleTable } from './schedule-table.ts'
 import {
   scheduleDraft,
@@ -19,7 +20,7 @@ import {
   type Versioned,
 } from './stored-schedule.ts'
 
-const PAGE = { recordsMax: 2_000, bytesMax: 1024 * 1024 }
+const PAGE = { recordsMax: CHANGES_PER_PAGE, bytesMax: 1024 * 1024 }
 /** An open transaction normally ends within milliseconds. */
 const OPEN_TRANSACTION_MS = 2_000
 /** A firing that takes longer is stuck, and must not keep callers from cancelling. */

@@ -14,9 +14,9 @@ import { Inquiries } from './inquiries.ts'
 import { TransactionMachine } from './machine/transaction-machine.ts'
 import { MarkerSender } from './marker-sender.ts'
 import { Ownership } from './ownership.ts'
-import type { Transactions } from './port/transactions.ts'
+import { TRANSACTION_SHARDS, type Transactions } from './port/transactions.ts'
 import { TransactionShard } from './shard.ts'
-import { TRANSACTION_SHARDS, TransactionRouter } from './transaction-router.ts'
+import { TransactionRouter } from './transaction-router.ts'
 
 const SWEEP_MS = 5_000
 /** A broker confirms a revocation after its aborts, or after this time. The next sweep repeats those that have failed. */

@@ -6,7 +6,7 @@ import type { EnlistCommand, ProducerCommand } from './machine/commands.ts'
 import { isOpen, isSingle, type IdState } from './machine/id-table.ts'
 import { accountName, type Account } from './machine/room.ts'
 import { partitionsAmong } from './ownership.ts'
-import type { TransactionSummary, UnfinishedTransaction } from './port/transactions.ts'
+import type { ShardCut, TransactionSummary, UnfinishedTransaction } from './port/transactions.ts'
 import { TransactionShard } from './shard.ts'
 
 const LISTED_PER_CALL = 2_000
@@ -66,6 +66,10 @@ export function defineShardCalls({ router, registry, metadata }: Node) {
     unfinished: define('unfinished', 'read-only', async (coordinator, afterSerial: number) => {
       await coordinator.confirm()
       return unfinishedAfter(metadata, coordinator.machine.unfinished.values(), afterSerial)
+    }),
+    cut: define<null, ShardCut>('cut', 'read-only', async (coordinator) => {
+      await coordinator.confirm()
+      return coordinator.machine.cut()
     }),
     describe: define('describe', 'read-only', async (coordinator, id: string) => {
       await coordinator.confirm()

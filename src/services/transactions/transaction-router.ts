@@ -12,25 +12,25 @@ import { TRANSACTION_CALL_MS } from './coordinator.ts'
 import { ANY_OWNER, type ProducerGrant, type ProducerCommand, type Verdict } from './machine/commands.ts'
 import { ID_PREFIX } from './machine/id-table.ts'
 import { partitionsAmong } from './ownership.ts'
-import type {
-  BeginRequest,
-  EndRequest,
-  InitRequest,
-  ProducerEpoch,
-  ShardPlace,
-  SingleTransaction,
-  TransactionalProducer,
-  Transactions,
-  TransactionStatus,
-  TransactionSummary,
-  UnfinishedQuery,
-  UnfinishedTransaction,
+import {
+  TRANSACTION_SHARDS,
+  type ShardCut,
+  type BeginRequest,
+  type EndRequest,
+  type InitRequest,
+  type ProducerEpoch,
+  type ShardPlace,
+  type SingleTransaction,
+  type TransactionalProducer,
+  type Transactions,
+  type TransactionStatus,
+  type TransactionSummary,
+  type UnfinishedQuery,
+  type UnfinishedTransaction,
 } from './port/transactions.ts'
 import { refusalError, unconfirmedTransaction } from './refusals.ts'
 import { defineShardCalls, type ShardCalls } from './shard-calls.ts'
 
-/** It decides where an id is stored, so it can never change. */
-export const TRANSACTION_SHARDS = 6
 /** For each shard. */
 const QUEUE = { runningMax: 512, capacity: 20_000, unit: 'places for calls that wait for a coordinator' }
 const QUEUED_MS_MAX = 5_000
@@ -130,6 +130,11 @@ export class TransactionRouter implements Transactions {
       },
       abort: async () => void (await end(false).catch(ignoreExpected)),
     }
+  }
+
+  async cut(holder: Holder): Promise<ShardCut[]> {
+    const shards = await this.#shards.find()
+    return Promise.all(shards.map((shard) => this.#call(shard, this.#calls.cut, null, holder)))
   }
 
   async describe(id: string, holder: Holder): Promise<TransactionStatus | undefined> {

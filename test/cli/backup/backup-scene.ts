@@ -15,7 +15,8 @@ import { clusterAt, commandsAt } from '../run-command.ts'
 
 /** Real brokers. `run` goes through the proxy, and `direct` does not. */
 export async function startSite(t: TestContext, size = 1, flags: BrokerFlags = {}) {
-  const { publicUrl: url } = (await startLocalCluster(t, size, flags))[0]!
+  const broker = (await startLocalCluster(t, size, flags))[0]!
+  const url = broker.publicUrl
   const cluster = clusterAt(url).with({ retry: { seconds: 30, note: () => {} } })
   const proxy = await startFaultyProxy(t, url)
   const direct = commandsAt(url)
@@ -27,6 +28,7 @@ export async function startSite(t: TestContext, size = 1, flags: BrokerFlags = {
       {},
     )
   return {
+    broker,
     url,
     cluster,
     api: cluster.api,

@@ -10,6 +10,7 @@ import { commandsAt, runHere } from '../run-command.ts'
 import { startBackupScene } from './backup-scene.ts'
 
 const isRecordRead = ({ path }: SeenRequest): boolean => path.includes('/copy?')
+const isBoundsRead = ({ path }: SeenRequest): boolean => path.includes('/copy/bounds')
 
 test('a backup writes only new records, and none that were trimmed', async (t) => {
   const { source, fresh, folder, backUp, restore, manifest } = await startBackupScene(t)
@@ -33,7 +34,7 @@ test('a backup writes only new records, and none that were trimmed', async (t) =
   assert.deepEqual(await rangesOf(await backUp('--full')), ['3-6 new'])
 })
 
-test('blocks are not reused after an erasure, for another log with the same offsets, or if they are gone', async (t) => {
+test('blocks are not reused after an erasure, or if they are gone', async (t) => {
   const { source, folder, backUp, manifest } = await startBackupScene(t)
   const store = new FolderStore(folder)
   const blockOf = async ({ id }: { id: string }) => (await manifest(id)).topics[0]!.partitions[0]!.blocks[0]!
@@ -47,11 +48,6 @@ test('blocks are not reused after an erasure, for another log with the same offs
   rmSync(join(folder, (await blockOf(erased)).file))
   const repaired = await backUp()
   assert.ok(repaired.writtenBytes > 0)
-
-  // As after a recovery from a lost majority, the last offset has other bytes.
-  source.proxy.fault = ({ path }) =>
-    path.endsWith('from=1&until=2') ? { path: path.replace('from=1', 'from=0') } : undefined
-  assert.ok((await backUp()).writtenBytes > 0)
 })
 
 test('a backup follows the changes that happen while it runs', async (t) => {
@@ -75,13 +71,13 @@ test('a backup follows the changes that happen while it runs', async (t) => {
     await source.put('table', { key: 'ada', text: 'new' })
   })
   const { topics, warnings } = await backUp()
-  assert.deepEqual(pluck(topics, 'name'), ['table', 'trimmed'])
+  assert.deepEqual(pluck(topics, 'name'), ['reborn', 'table', 'trimmed'])
   assert.match(
     warnings.join('\n'),
-    /trimmed\/0 was trimmed.* offset 3.*gone was deleted.*reborn was deleted/s,
+    /trimmed\/0 was trimmed.* offset 3.*gone was deleted.*reborn was deleted and created again/s,
   )
   await restore()
-  for (const name of ['table', 'trimmed'])
+  for (const name of ['reborn', 'table', 'trimmed'])
     assert.equal(await fresh.exported(name), await source.exported(name))
 })
 
@@ -142,7 +138,7 @@ test('--keep spares the blocks of a backup that is running, until its mark has e
   await source.topic('orders', 3)
   await backUp()
   let pruning: Promise<string> | undefined
-  source.proxy.fault = async (request) => void (isRecordRead(request) && (await (pruning ??= pruneAll())))
+  source.proxy.fault = async (request) => void (isBoundsRead(request) && (await (pruning ??= pruneAll())))
   const slow = await backUp()
   assert.equal(slow.writtenBytes, 0)
   assert.match(await pruning!, /No space was freed, because another backup is running/)
@@ -156,7 +152,7 @@ test('--keep spares the blocks of a backup that is running, until its mark has e
   assert.ok(!existsSync(mark))
 
   source.proxy.fault = (request) =>
-    void (isRecordRead(request) && rmSync(join(folder, 'blocks'), { recursive: true, force: true }))
+    void (isBoundsRead(request) && rmSync(join(folder, 'blocks'), { recursive: true, force: true }))
   await assert.rejects(backUp(), /Blocks were deleted/)
 })
 

@@ -11,7 +11,6 @@ import type {
   Verdict,
 } from '../../../src/services/transactions/machine/commands.ts'
 import { OPEN_TRANSACTIONS_MAX } from '../../../src/services/log/port/participation.ts'
-import { TRANSACTION_SHARDS } from '../../../src/services/transactions/transaction-router.ts'
 import type { Account } from '../../../src/services/transactions/machine/room.ts'
 import {
   EPOCH_MAX,
@@ -20,6 +19,7 @@ import {
 import {
   TRANSACTION_LIMITS,
   type ProducerEpoch,
+  TRANSACTION_SHARDS,
 } from '../../../src/services/transactions/port/transactions.ts'
 
 const ACCOUNT: Account = ['key', 'ada']

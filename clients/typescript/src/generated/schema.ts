@@ -245,7 +245,7 @@ export interface paths {
         };
         /**
          * List the schedules of a topic by due time
-         * @description A page may be short: only a missing `nextPageToken` marks the end. A schedule whose time changes between two pages moves in the list, so it may appear twice, or not at all. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
+         * @description A page may be short: only a missing `nextPageToken` marks the end. A schedule whose time changes between two pages moves in the list, so it may appear twice, or without `complete` not at all. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
          */
         get: operations["listSchedules"];
         put?: never;
@@ -573,7 +573,7 @@ export interface paths {
         };
         /**
          * Read records in their stored form, for a backup
-         * @description Returns about 1 MiB of binary segments, which cover the offsets from `from` up to `Copy-Next`, gaps included. Repeat it from there until it reaches `until`. The bodies can be concatenated. The read is linearizable, and never shows the records of an open or aborted transaction. Needs `read:{topic}`.
+         * @description Returns about 1 MiB of binary segments, which cover the offsets from `from` up to `Copy-Next`, gaps included. Repeat it from there until it reaches `until`. The bodies can be concatenated. The read is linearizable, and never shows the records of an aborted transaction. Needs `read:{topic}`.
          */
         get: operations["readCopy"];
         put?: never;
@@ -582,6 +582,26 @@ export interface paths {
          * @description Only for a topic with the setting `origin`. The body has consecutive segments from a read of a copy: at most 4096, in 16 MiB. The partition skips what it already has, so a retry is always safe. A body that begins beyond its end gets `offset-mismatch`. After an error, it may have a part of the body. Needs `manage:{topic}`.
          */
         post: operations["appendCopy"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/copy/transactions": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Show which transactions a backup must hold
+         * @description Linearizable. A backup holds all records of the transactions that were committed at this moment, and none of the others. The response has only numbers, and names no topic and no caller. Needs credentials, but no particular grant.
+         */
+        get: operations["getCopyCut"];
+        put?: never;
+        post?: never;
         delete?: never;
         options?: never;
         head?: never;
@@ -4330,6 +4350,38 @@ export interface components {
              * @description Grows whenever compaction or an erasure may have removed records. Copies from before that may have records that are gone.
              */
             rewrite: number;
+            /**
+             * Format: int64
+             * @description The offset that the next record gets. It lies beyond `end` while a transaction is open.
+             */
+            logEnd: number;
+            /** @description The transactions that have records here, and whose outcome the partition does not know yet. */
+            open: {
+                /**
+                 * Format: int64
+                 * @description Its producer.
+                 */
+                producerId: number;
+                /**
+                 * Format: int64
+                 * @description Its number in its shard.
+                 */
+                serial: number;
+            }[];
+            /**
+             * Format: int64
+             * @description How many transactions have ended here.
+             */
+            markedCount: number;
+            /**
+             * Format: int64
+             * @description Compaction, an erasure or a restore has copied the records below this offset, so they no longer name their transactions.
+             */
+            copiedBelow: number;
+            /** @description Opaque. It names everything that the log has stored up to now. */
+            history?: string;
+            /** @description Whether the log has grown from the `history` of the request. Omitted if the log no longer reaches back that far. */
+            hasHistory?: boolean;
         };
         CopyReceipt: {
             /**
@@ -4344,6 +4396,18 @@ export interface components {
             recordCount: number;
             /** @description A record has reached `before`. Send no further segments. */
             isCut: boolean;
+        };
+        CopyCut: {
+            /** @description A transaction belongs to the shard `producerId % 6`. Empty if there has never been a transaction. */
+            shards: {
+                /**
+                 * Format: int64
+                 * @description The serial of the latest transaction that has begun.
+                 */
+                lastSerial: number;
+                /** @description The transactions up to `lastSerial` that are open, or are being aborted. */
+                uncommitted: number[];
+            }[];
         };
         Fetched: {
             /** @description An opaque token for records that were leased together. At most 200 characters. */
@@ -6445,6 +6509,8 @@ export interface components {
         "producer-gaps-header": boolean;
         /** @description List only names with this prefix. */
         "prefix-query": string;
+        /** @description `true` checks with a majority first, so the result is at least as recent as every earlier response. */
+        "linearizable-query": "true" | "false";
         /** @description The maximum size of the records. The first record is returned even if it is larger. */
         "maxBytes-query": number;
         /** @description The ETag of a cached response. */
@@ -6459,8 +6525,6 @@ export interface components {
         "if-match-header": string;
         /** @description Your name for the issuer. */
         "issuer-path": string;
-        /** @description `true` checks with a majority first, so the result is at least as recent as every earlier response. */
-        "linearizable-query": "true" | "false";
         /** @description Record headers with values of any bytes, as `name=base64, name=base64`. Proxies cannot change the case of these names. */
         "record-headers-base64-header": string;
         /** @description The producer’s timestamp. Readers see it, but the broker does not use it. */
@@ -6548,6 +6612,8 @@ export interface operations {
                 sort?: "name" | "activity" | "records" | "size";
                 /** @description `true` adds `stats` to each topic, and `totals` to the page. */
                 stats?: "true" | "false";
+                /** @description `true` checks with a majority first, so the result is at least as recent as every earlier response. */
+                linearizable?: components["parameters"]["linearizable-query"];
             };
             header?: never;
             path?: never;
@@ -7326,6 +7392,8 @@ export interface operations {
                 pageToken?: components["parameters"]["pageToken-query"];
                 /** @description `true` gives each record as `encoded`, for an exact copy. It needs the right to read. */
                 encoded?: boolean;
+                /** @description `true` adds pages at the end, with the schedules that have changed since the first page. The later item of a name is the newer one. */
+                complete?: boolean;
             };
             header?: never;
             path: {
@@ -8137,7 +8205,10 @@ export interface operations {
     };
     getCopyBounds: {
         parameters: {
-            query?: never;
+            query?: {
+                /** @description The `history` of earlier bounds. */
+                history?: string;
+            };
             header?: never;
             path: {
                 /** @description The name of a topic. */
@@ -8168,6 +8239,8 @@ export interface operations {
                 from?: number;
                 /** @description The end (exclusive). Default: the high watermark. */
                 until?: number;
+                /** @description `true` reads up to `logEnd`, including the records of open transactions. The body then begins with a JSON array, which has `[from, next, producerId, serial]` for each range of offsets that a transaction has written. */
+                transactions?: boolean;
             };
             header?: never;
             path: {
@@ -8185,6 +8258,8 @@ export interface operations {
                 headers: {
                     /** @description The offset at which the next read begins. */
                     "Copy-Next": string;
+                    /** @description The byte of the body at which the segments begin. */
+                    "Copy-Segments-At": string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -8225,6 +8300,27 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["CopyReceipt"];
+                };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    getCopyCut: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The state of each shard of transactions. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["CopyCut"];
                 };
             };
             default: components["responses"]["Problem"];

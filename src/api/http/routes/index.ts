@@ -12,6 +12,7 @@ import { CONSOLE_ENDPOINTS } from './console.ts'
 import { GROUP_COPY_ENDPOINTS } from './copies/groups.ts'
 import { KEY_COPY_ENDPOINTS } from './copies/keys.ts'
 import { RECORD_COPY_ENDPOINTS } from './copies/records.ts'
+import { TRANSACTION_CUT_ENDPOINT } from './copies/transactions.ts'
 import { CREDENTIAL_ENDPOINTS } from './credentials.ts'
 import { GROUP_RECORD_ENDPOINTS } from './groups/records.ts'
 import { GROUP_STATUS_ENDPOINTS } from './groups/status.ts'
@@ -57,6 +58,7 @@ export const ENDPOINTS: readonly Endpoint[] = [
   ...WEBSOCKET_ENDPOINTS,
   ...PARTITION_ENDPOINTS,
   ...RECORD_COPY_ENDPOINTS,
+  TRANSACTION_CUT_ENDPOINT,
   ...WORKER_ENDPOINTS,
   ...GROUP_STATUS_ENDPOINTS,
   ...GROUP_ENDPOINTS,

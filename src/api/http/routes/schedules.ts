@@ -1,7 +1,7 @@
 import { z } from '@hono/zod-openapi'
 
 import { decodeScheduled } from '../../../services/schedules/port/scheduled-record.ts'
-import type { SchedulePlace, ScheduleTiming } from '../../../services/schedules/port/schedules.ts'
+import type { ListPlace, ScheduleTiming } from '../../../services/schedules/port/schedules.ts'
 import {
   changeSchedule,
   getSchedule,
@@ -202,12 +202,15 @@ export const SCHEDULE_ENDPOINTS: readonly Endpoint[] = [
       summary: 'List the schedules of a topic by due time',
       description:
         'A page may be short: only a missing `nextPageToken` marks the end. A schedule whose time changes between two ' +
-        'pages moves in the list, so it may appear twice, or not at all.',
+        'pages moves in the list, so it may appear twice, or without `complete` not at all.',
       request: {
         params: topicParams,
         query: pageQuery.extend({
           encoded: flagParameter(
             '`true` gives each record as `encoded`, for an exact copy. It needs the right to read.',
+          ),
+          complete: flagParameter(
+            '`true` adds pages at the end, with the schedules that have changed since the first page. The later item of a name is the newer one.',
           ),
         }),
       },
@@ -216,11 +219,16 @@ export const SCHEDULE_ENDPOINTS: readonly Endpoint[] = [
     },
     handle: async ({ env: exchange, req }) => {
       const { topic } = req.valid('param')
-      const { limit = LIST_LIMIT.default, pageToken, encoded = false } = req.valid('query')
+      const { limit = LIST_LIMIT.default, pageToken, encoded = false, complete } = req.valid('query')
       if (encoded) exchange.authorize({ rule: 'read', topic })
-      const place = pageToken === undefined ? '0 0' : decodePageToken(pageToken, /^\d{1,15} \d{1,15}$/)
-      const from = place.split(' ').map(Number) as unknown as SchedulePlace
-      const { items, next, ...status } = await listSchedules(exchange, topic, { from, limit })
+      const place =
+        pageToken === undefined ? '0 0' : decodePageToken(pageToken, /^\d{1,15}(?: \d{1,15}){1,2}$/)
+      const from = place.split(' ').map(Number) as unknown as ListPlace
+      const { items, next, ...status } = await listSchedules(exchange, topic, {
+        from,
+        limit,
+        isComplete: complete,
+      })
       const rest = JSON.stringify({ nextPageToken: next && pageTokenOf(next.join(' ')), ...status })
       return send(
         exchange,

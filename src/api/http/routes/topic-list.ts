@@ -6,8 +6,8 @@ import { visibleTopics } from '../../service/topics.ts'
 import { endpoint } from '../api/endpoint.ts'
 import { topicIdSchema } from '../api/group-schemas.ts'
 import { decodePageToken, LIST_LIMIT, listQuery, pageTokenAfter } from '../api/paging.ts'
-import { booleanParameter } from '../api/parameters.ts'
-import { jsonResponse } from '../api/responses.ts'
+import { booleanParameter, linearizable } from '../api/parameters.ts'
+import { jsonResponse, UNREACHABLE } from '../api/responses.ts'
 import {
   brokerIdSchema,
   count,
@@ -49,6 +49,7 @@ const topicListQuery = listQuery.extend({
       default: 'name',
     }),
   stats: booleanParameter('`true` adds `stats` to each topic, and `totals` to the page.', 'false'),
+  linearizable,
 })
 
 const sums = {
@@ -112,12 +113,14 @@ export const LIST_TOPICS_ENDPOINT = endpoint({
       '5 seconds old in a cluster with thousands of partitions.',
     request: { query: topicListQuery },
     responses: { 200: jsonResponse('A page of topics.', topicListSchema) },
-    problems: ['invalid-cursor'],
+    problems: ['invalid-cursor', ...UNREACHABLE],
   },
   handle: async (c) => {
     const query = c.req.valid('query')
     const { prefix = '', search = '', sort = 'name', limit = LIST_LIMIT.default, pageToken } = query
     const after = pageToken === undefined ? undefined : decodePosition(pageToken, sort)
+    // The lookup of any name brings all of this broker's metadata up to date.
+    if (query.linearizable === 'true') await c.env.ports.topics.find('', { linearizable: true })
     if (query.stats !== 'true' && sort === 'name') {
       const range = { prefix, after: after?.name ?? '', limit: search === '' ? limit + 1 : Infinity }
       const found = matching(visibleTopics(c.env, range), search)

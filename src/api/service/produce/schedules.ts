@@ -8,13 +8,15 @@ import { requireRestoring } from '../../../services/log/port/copy.ts'
 import { requireWritableTopic } from '../../../services/log/port/log.ts'
 import { GENERATED_NAME_PREFIX } from '../../../services/schedules/port/name.ts'
 import { encodeScheduled, type ScheduledRecord } from '../../../services/schedules/port/scheduled-record.ts'
-import type {
-  DueTime,
-  Schedule,
-  ScheduleChange,
-  SchedulePage,
-  ScheduleQuery,
-  ScheduleTiming,
+import {
+  CHANGES_DUE_MS,
+  CHANGES_PER_PAGE,
+  type DueTime,
+  type Schedule,
+  type ScheduleChange,
+  type SchedulePage,
+  type ScheduleQuery,
+  type ScheduleTiming,
 } from '../../../services/schedules/port/schedules.ts'
 import type { Caller } from '../caller.ts'
 import { findTopic } from '../topics.ts'
@@ -137,7 +139,8 @@ export async function listSchedules(
 ): Promise<Omit<SchedulePage, 'items'> & { readonly items: readonly ShownSchedule[] }> {
   const topic = await findTopic(caller, topicName)
   const page = await caller.ports.schedules.list(topic, query, caller.meter.holder)
-  caller.meter.payScan(page.items.length)
+  // A page of changes costs a read of the log, however few of them belong to this topic.
+  caller.meter.payScan(query.from[0] === CHANGES_DUE_MS ? CHANGES_PER_PAGE : page.items.length)
   return { ...page, items: page.items.map((schedule) => shown(caller, topic, schedule)) }
 }
 

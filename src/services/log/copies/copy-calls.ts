@@ -4,7 +4,7 @@ import { ENTRY_KIND } from '../../../consensus/paxos/state.ts'
 import type { Registry } from '../../../replication/hosting/registry.ts'
 import type { CallTable } from '../../../replication/routing/call-table.ts'
 import { jsonCodec, type Codec } from '../../../replication/routing/call.ts'
-import { segmentsOf, type CopyBounds, type Segment } from '../port/copy.ts'
+import { COPY_HISTORY, segmentsOf, type CopyBounds, type Segment } from '../port/copy.ts'
 import { diskFull, mapDamage } from '../record-calls.ts'
 import { encodeStep } from '../records/compaction-steps.ts'
 import { encodeSegment, segmentsBetween } from '../records/segments.ts'
@@ -14,6 +14,11 @@ import { Partition } from '../replica/partition.ts'
 interface Restore {
   readonly start: number
   readonly segments: readonly Segment[]
+}
+
+interface MeasuredBounds extends CopyBounds {
+  /** What the leader has read from its disk for them. */
+  readonly readBytes: number
 }
 
 const RESTORE: Codec<Restore> = {
@@ -30,13 +35,13 @@ export function defineCopyCalls(
   return {
     bounds: calls.define({
       name: 'copy-bounds',
-      request: jsonCodec(z.null()),
-      reply: jsonCodec<CopyBounds>(),
+      request: jsonCodec(z.string().regex(COPY_HISTORY).nullable()),
+      reply: jsonCodec<MeasuredBounds>(),
       effect: () => 'read-only',
-      async run(_, { group }) {
+      async run(earlier, { group }) {
         const partition = registry.leading(group, Partition)
         await partition.replica.readBarrier()
-        return { logStart: partition.logStart, end: partition.highWatermark, rewrite: partition.rewrite }
+        return boundsOf(partition, earlier ?? undefined)
       },
     }),
     restore: calls.define({
@@ -56,6 +61,27 @@ export function defineCopyCalls(
       },
     }),
   }
+}
+
+/** The chain value of an entry covers all entries before it, so two logs that share it have the same records up to there. */
+async function boundsOf(partition: Partition, earlier: string | undefined): Promise<MeasuredBounds> {
+  const { logStart, highWatermark: end, logEnd, rewrite, copiedBelow, markedCount } = partition
+  const open = [...partition.openTransactions()]
+  const { appliedSlot } = partition.replica
+  let readBytes = 0
+  const historyAt = async (slot: number) => {
+    const entry = slot > 0 ? await partition.entryAt(slot) : undefined
+    readBytes += entry?.body.length ?? 0
+    return entry && `${slot}-${entry.chain >>> 0}`
+  }
+  const history = await historyAt(appliedSlot)
+  const compare = async (slot: number) => {
+    if (slot > appliedSlot) return false
+    const found = slot === appliedSlot ? history : await historyAt(slot)
+    return found === undefined ? undefined : found === earlier
+  }
+  const hasHistory = earlier === undefined ? undefined : await compare(Number.parseInt(earlier))
+  return { logStart, end, logEnd, rewrite, copiedBelow, markedCount, open, history, hasHistory, readBytes }
 }
 
 /**

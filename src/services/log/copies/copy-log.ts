@@ -11,13 +11,17 @@ import {
   segmentsOf,
   type CopyBounds,
   type CopyInput,
+  type CopyPage,
   type CopyPlace,
   type CopyReceipt,
   type LogCopies,
   type Segment,
+  type TransactionSpan,
 } from '../port/copy.ts'
+import { readableEnd } from '../port/log.ts'
 import { contentFault } from '../port/record-content.ts'
-import { encodedRecords, type EncodedRecord } from '../records/committed-batch.ts'
+import { transactionOf } from '../records/record-batch.ts'
+import { batchBody, encodedRecords, type EncodedRecord } from '../records/committed-batch.ts'
 import { readStoredRecord } from '../records/record-codec.ts'
 import { checkSegment, packSegments, recordsOfSegment, segmentsBetween } from '../records/segments.ts'
 import type { ScanTools } from '../scan/scan.ts'
@@ -53,11 +57,27 @@ export class CopyLog implements LogCopies {
     this.#calls = defineCopyCalls(node.router.calls, node.registry, parts.disk)
   }
 
-  async bounds({ topic, partition, holder }: CopyPlace): Promise<CopyBounds> {
-    return this.#parts.log.atLeader(topic, partition, this.#calls.bounds, null, READ_TIMEOUT_MS, { holder })
+  async bounds(place: CopyPlace, history?: string): Promise<CopyBounds> {
+    const { topic, partition, holder } = place
+    const { readBytes, ...bounds } = await this.#parts.log.atLeader(
+      topic,
+      partition,
+      this.#calls.bounds,
+      history ?? null,
+      READ_TIMEOUT_MS,
+      { holder },
+    )
+    await this.#pace(place, readBytes, 0)
+    return bounds
   }
 
-  async read(place: CopyPlace, from: number, until: number | undefined) {
+  async read(
+    place: CopyPlace,
+    from: number,
+    until: number | undefined,
+    isUndecided = false,
+  ): Promise<CopyPage> {
+    const spans: TransactionSpan[] = []
     const records: EncodedRecord[] = []
     let [next, byteCount, readCount] = [from, 0, 0]
     do {
@@ -68,15 +88,22 @@ export class CopyLog implements LogCopies {
         bytesMax: PAGE.bytes - byteCount,
         waitMs: 0,
         signal: undefined,
+        isUncommitted: isUndecided,
+        skipsAborted: true,
         // A follower may still show records that the leader has erased.
         freshness: { consistency: 'linearizable' },
       })
-      until ??= Math.max(from, read.highWatermark)
-      if (until > read.highWatermark) throw outOfRange(until, read.highWatermark)
+      const end = readableEnd(read, isUndecided)
+      until ??= Math.max(from, end)
+      if (until > end) throw outOfRange(until, end)
       for (const batch of read.batches) {
         await this.#pace(place, batch.byteLength, batch.recordCount)
         records.push(...encodedRecords(batch, next, until))
         byteCount += batch.byteLength
+        const transaction = transactionOf(batchBody(batch))
+        const [low, high] = [Math.max(next, batch.baseOffset), Math.min(until, batch.endOffset)]
+        if (transaction !== undefined && low < high)
+          spans.push([low, high, transaction.producerId, transaction.serial])
       }
       next = Math.min(until, read.nextOffset)
     } while (
@@ -88,7 +115,7 @@ export class CopyLog implements LogCopies {
     const segments = next > from ? packSegments(from, next, records) : []
     const body = Buffer.concat(segments.map(({ bytes }) => bytes))
     if (records.length > 0) this.#node.traffic.read(place.topic.name, records.length, body.length)
-    return { body, next }
+    return { body, next, spans }
   }
 
   async append(place: CopyPlace, { body, start = 0, beforeMs = Infinity }: CopyInput): Promise<CopyReceipt> {

@@ -2,6 +2,7 @@ import { readU32 } from '../../../base/codec/bytes.ts'
 import { SynodError } from '../../../base/errors.ts'
 import type { Holder } from '../../../base/pools/holder.ts'
 import type { Topic } from '../../../base/topic.ts'
+import type { TransactionRef } from './transaction.ts'
 
 export const COPY_TYPE = 'application/vnd.synod.copy'
 /** The limits of one request. The largest record fits. */
@@ -37,6 +38,31 @@ export interface CopyBounds {
   readonly end: number
   /** It grows whenever compaction or an erasure may have removed records that an earlier copy has. */
   readonly rewrite: number
+  /** The offset that the next record gets. It lies beyond `end` while a transaction is open. */
+  readonly logEnd: number
+  /** The transactions that have records here, and no marker yet. */
+  readonly open: readonly TransactionRef[]
+  /** How many transactions have ended here. */
+  readonly markedCount: number
+  /** The records below this offset were copied by a round of compaction or by a restore, and no longer name their transactions. */
+  readonly copiedBelow: number
+  /** Names all entries of the log up to now, by the slot and the chain value of the last. Undefined if the log has no entry. */
+  readonly history?: string | undefined
+  /** Whether the log has grown from the history that the caller named. Undefined if it named none, or if that entry is gone. */
+  readonly hasHistory?: boolean | undefined
+}
+
+export const COPY_HISTORY = /^[1-9]\d{0,14}-\d{1,10}$/
+
+/** All records from offset `from` up to `next` belong to one transaction. Backups store this form. */
+export type TransactionSpan = readonly [from: number, next: number, producerId: number, serial: number]
+
+export interface CopyPage {
+  /** Consecutive segments. */
+  readonly body: Buffer
+  readonly next: number
+  /** In the order of their offsets. */
+  readonly spans: readonly TransactionSpan[]
 }
 
 export interface CopyPlace {
@@ -68,17 +94,13 @@ export interface CopyReceipt {
  * fail with 'upgrade-unfinished', 'topic-deleted', 'no-leader', 'no-quorum' or 'overloaded'.
  */
 export interface LogCopies {
-  /** Linearizable. */
-  bounds(place: CopyPlace): Promise<CopyBounds>
+  /** Linearizable. `history` comes from earlier bounds. */
+  bounds(place: CopyPlace, history?: string): Promise<CopyBounds>
   /**
    * About 1 MiB of segments, which cover the offsets from `from` up to `next`. `until` defaults to the high watermark. It is
-   * linearizable. Errors: those of `Log.read`.
+   * linearizable. With `isUndecided` it may go on to `logEnd`, and includes the records of open transactions. Errors: those of `Log.read`.
    */
-  read(
-    place: CopyPlace,
-    from: number,
-    until: number | undefined,
-  ): Promise<{ readonly body: Buffer; readonly next: number }>
+  read(place: CopyPlace, from: number, until: number | undefined, isUndecided?: boolean): Promise<CopyPage>
   /**
    * Appends what the partition does not have yet. After an error, it may have the beginning of the body.
    * Errors: 'invalid-copy', 'topic-not-restoring', 'offset-mismatch' {highWatermark}, 'disk-full', and those of `Log.append`.

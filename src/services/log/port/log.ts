@@ -104,6 +104,8 @@ export interface ReadBounds {
   readonly waitMs: number
   /** Reads up to `logEnd`, with the records of open and aborted transactions. Not for scans. */
   readonly isUncommitted?: boolean | undefined
+  /** With `isUncommitted` and without a wait: leaves out the records of aborted transactions after all. */
+  readonly skipsAborted?: boolean | undefined
   readonly signal: AbortSignal | undefined
   /** Whose share the read uses at the disk, or on its way to another broker. Undefined for the broker's own work. */
   readonly holder?: Holder | undefined

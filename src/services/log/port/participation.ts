@@ -52,6 +52,11 @@ export class Participation<Held> {
     return this.#open.size
   }
 
+  /** How many transactions a marker has ended here. */
+  get markedCount(): number {
+    return this.#order
+  }
+
   /** The order differs between replicas. */
   open(): Iterable<OpenTransaction<Held>> {
     return this.#open.values()

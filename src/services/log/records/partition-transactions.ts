@@ -58,6 +58,10 @@ export class PartitionTransactions {
     this.#gapsBelow.raise(offset)
   }
 
+  get markedCount(): number {
+    return this.#participation.markedCount
+  }
+
   get abortedCount(): number {
     return this.#aborted.size
   }

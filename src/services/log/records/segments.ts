@@ -107,6 +107,37 @@ export function segmentsBetween(segments: readonly Segment[], from: number, unti
   })
 }
 
+/** The same offsets, with gaps in place of these ranges, which are in order. */
+export function segmentsWithout(
+  segments: readonly Segment[],
+  ranges: readonly (readonly [from: number, next: number, ...unknown[]])[],
+): Segment[] {
+  let index = 0
+  /** Offsets must be asked in order. */
+  const firstRemovedFrom = (offset: number): number => {
+    while ((ranges[index]?.[1] ?? Infinity) <= offset) index++
+    return ranges[index]?.[0] ?? Infinity
+  }
+  return segments.map((segment) => {
+    const { from, next } = segment
+    if (firstRemovedFrom(from) >= next) return segment
+    return encodeSegment(
+      from,
+      next,
+      recordsOfSegment(segment).filter(({ offset }) => offset < firstRemovedFrom(offset)),
+    )
+  })
+}
+
+/** In epoch milliseconds, or 0 for a segment without records. */
+export function latestAppendMs({ from, recordCount, bytes }: Segment): number {
+  if (recordCount === 0) return 0
+  const batch = committedBatch(bytes.subarray(SEGMENT_HEAD_BYTES), from)
+  let latestMs = 0
+  for (let index = 0; index < recordCount; index++) latestMs = Math.max(latestMs, batch.appendedAtMsOf(index))
+  return latestMs
+}
+
 /** Batches that cover the whole range of a stored segment, because the caches allow no gap between two batches. */
 export function batchesOfSegment(stored: Uint8Array, place: LogPlace): CommittedBatch[] {
   const { from, next, recordCount, bytes } = segmentsOf(asBuffer(stored))[0]!

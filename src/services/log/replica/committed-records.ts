@@ -1,10 +1,11 @@
 import { slot, type GroupId } from '../../../base/ids.ts'
 import type { SynodError } from '../../../base/errors.ts'
+import type { Entry } from '../../../consensus/paxos/state.ts'
 import { offsetTrimmed } from '../../../replication/errors.ts'
 import type { AnyReplica } from '../../../replication/hosting/group-kind.ts'
 import type { ReplicaHost } from '../../../replication/replica/replica-host.ts'
 import type { BatchLocation } from '../../../replication/storage/log-store.ts'
-import { TrimmedSlotError } from '../../../replication/storage/storage-errors.ts'
+import { DamagedEntryError, TrimmedSlotError } from '../../../replication/storage/storage-errors.ts'
 import {
   recordUnavailable,
   type BatchSource,
@@ -24,7 +25,7 @@ const FLUSH_WAIT_MS = 5_000
 /** How far a read goes on while it finds only markers and aborted records. */
 const HIDDEN_MAX = { steps: 8, bytes: 64 * 1024 }
 
-type ShownLimits = ReadLimits & Pick<ReadBounds, 'isUncommitted'>
+type ShownLimits = ReadLimits & Pick<ReadBounds, 'isUncommitted' | 'skipsAborted'>
 
 export type Found = Pick<ReadResult, 'batches' | 'nextOffset'>
 
@@ -96,13 +97,13 @@ export class CommittedRecords {
   }
 
   /** Whether a reader gets this batch. No reader gets a marker. */
-  isShown(batch: CommittedBatch, isUncommitted = false): boolean {
+  isShown(batch: CommittedBatch, isUncommitted = false, skipsAborted = !isUncommitted): boolean {
     const { transactions } = this.#parts.machine
     if (!isUncommitted && batch.baseOffset >= transactions.firstOpenOffset) return false
     const transaction = transactionOf(batchBody(batch))
     if (transaction === undefined) return true
     if (isMarker(transaction)) return false
-    return isUncommitted || !transactions.isAborted(transaction.producerId, batch.baseOffset)
+    return !skipsAborted || !transactions.isAborted(transaction.producerId, batch.baseOffset)
   }
 
   /** Like `findShown`, or undefined if that needs the disk or more than one step. */
@@ -134,7 +135,9 @@ export class CommittedRecords {
     const { firstOpenOffset, gapsBelow } = this.#parts.machine.transactions
     if (firstOpenOffset >= found.nextOffset && gapsBelow <= from) return found
     return {
-      batches: found.batches.filter((batch) => this.isShown(batch, limits.isUncommitted)),
+      batches: found.batches.filter((batch) =>
+        this.isShown(batch, limits.isUncommitted, limits.skipsAborted),
+      ),
       nextOffset: Math.max(from, Math.min(found.nextOffset, this.#endFor(limits))),
     }
   }
@@ -195,6 +198,19 @@ export class CommittedRecords {
       if (batch === undefined) throw unavailable()
       return batch
     })
+  }
+
+  /** The entry of an applied slot, or undefined if it is trimmed or damaged. Errors: 'replica-behind', and those of the store. */
+  async entryAt(at: number): Promise<Entry | undefined> {
+    const { host } = this.#parts
+    const error = () => recordUnavailable('The end of the log')
+    await this.#parts.replica().flushed({ clock: host.loop.clock, ms: FLUSH_WAIT_MS, error })
+    try {
+      return (await host.store.readEntries(this.group, slot(at), slot(at), 1))[0]
+    } catch (failure) {
+      if (failure instanceof TrimmedSlotError || failure instanceof DamagedEntryError) return undefined
+      throw this.#stopError ?? failure
+    }
   }
 
   /** The first offset from which all records were appended at or after the time. It lies between `trimmedBelow` and the end of the log. */

@@ -198,6 +198,20 @@ export class Partition implements HostedGroup, Participant {
     return this.#machine.rounds.state.freeThrough
   }
 
+  /** See `CopyBounds`. */
+  get copiedBelow(): number {
+    return Math.max(this.#machine.rounds.state.active.below, this.#machine.restoredBelow)
+  }
+
+  get markedCount(): number {
+    return this.#machine.transactions.markedCount
+  }
+
+  /** See `CommittedRecords.entryAt`. */
+  entryAt(at: number): Promise<Entry | undefined> {
+    return this.#records.entryAt(at)
+  }
+
   get stretches(): readonly Stretch[] {
     return this.#machine.stretches.upTo(this.logEnd, this.#machine.lastAppendedAtMs)
   }

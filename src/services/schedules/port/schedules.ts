@@ -118,15 +118,25 @@ export interface Schedule {
 /** The place of a schedule in the list of its topic. Each change gives it a new offset. */
 export type SchedulePlace = readonly [dueMs: number, offset: number]
 
+/** A complete list also remembers where the log ended at its first page. */
+export type ListPlace = readonly [...SchedulePlace, since?: number]
+
+/** The changes at the end of a complete list have this time in their places, and so come after all other schedules. */
+export const CHANGES_DUE_MS = 10 ** 15 - 1
+/** How many records of the log such a page examines. */
+export const CHANGES_PER_PAGE = 2_000
+
 export interface ScheduleQuery {
-  readonly from: SchedulePlace
+  readonly from: ListPlace
   readonly limit: number
+  /** The list ends with the schedules that have changed since its first page, so it misses none that has moved to an earlier time. */
+  readonly isComplete?: boolean | undefined
 }
 
 export interface SchedulePage {
   /** Fewer than the limit if they are large. */
   readonly items: readonly Schedule[]
-  readonly next?: SchedulePlace | undefined
+  readonly next?: ListPlace | undefined
   readonly total: number
   /** Why schedules that are due have not been appended. */
   readonly problem?: string | undefined

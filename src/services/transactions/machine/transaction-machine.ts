@@ -5,7 +5,7 @@ import { ENTRY_KIND, type Entry } from '../../../replication/replica/state-machi
 import { readCommands } from '../../../replication/shards/command-entries.ts'
 import { ownerKey } from '../../access/owner.ts'
 import type { TransactionRef } from '../../log/port/transaction.ts'
-import { TRANSACTION_LIMITS, type ProducerEpoch } from '../port/transactions.ts'
+import { TRANSACTION_LIMITS, type ProducerEpoch, type ShardCut } from '../port/transactions.ts'
 import {
   ANY_OWNER,
   TRANSACTION_COMMANDS,
@@ -76,6 +76,13 @@ export class TransactionMachine extends RowMachine<AppliedCommands> {
 
   states(): Iterable<IdState> {
     return this.#ids.values()
+  }
+
+  cut(): ShardCut {
+    const uncommitted = [...this.unfinished.values()].filter(
+      ({ unfinished }) => unfinished?.isCommit !== true,
+    )
+    return { lastSerial: this.#serial.value, uncommitted: uncommitted.map(({ serial }) => serial) }
   }
 
   /** Whether a marker for this transaction will still be sent. */

@@ -3,6 +3,9 @@ import type { Holder } from '../../../base/pools/holder.ts'
 import type { Owner } from '../../access/owner.ts'
 import type { TransactionRef } from '../../log/port/transaction.ts'
 
+/** It decides where an id is stored, so it can never change. A producer id modulo this number is its shard. */
+export const TRANSACTION_SHARDS = 6
+
 export const TRANSACTION_LIMITS = {
   /** Flink's ids can contain the names of all chained operators. */
   idBytes: 2_048,
@@ -52,6 +55,8 @@ export interface Transactions {
   describe(id: string, holder: Holder): Promise<TransactionStatus | undefined>
   /** The ids of some shards, in parts of about 2,000. */
   list(isWanted: (shard: ShardPlace) => boolean, holder: Holder): AsyncIterable<readonly TransactionSummary[]>
+  /** What each shard has committed by now. Empty if there are no shards yet. Linearizable. */
+  cut(holder: Holder): Promise<ShardCut[]>
   /**
    * Begins a transaction of one call, with all its participants, in one entry. It aborts an unfinished attempt with the same
    * key. Errors: 'idempotency-key-reused', 'too-many-transactions', 'transaction-busy'.
@@ -70,6 +75,12 @@ export interface Transactions {
 export interface ShardPlace {
   readonly leader: BrokerId | undefined
   readonly replicas: readonly BrokerId[]
+}
+
+/** Every transaction up to `lastSerial` was decided, except those in `uncommitted`. Those are open, or are being aborted. */
+export interface ShardCut {
+  readonly lastSerial: number
+  readonly uncommitted: readonly number[]
 }
 
 export interface ProducerEpoch {

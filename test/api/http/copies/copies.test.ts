@@ -19,7 +19,25 @@ test('pages of a copy restore a partition, also in a body that is larger than a 
   )
   await ports.log.put(source, 0, [{ value: 'x'.repeat(4 * 1024 * 1024) }, { value: 'last' }])
   await ports.log.trim(source, 0, 3)
-  await api.get(`${copyPath('source')}/bounds`).expect(200, { logStart: 3, end: 2_502, rewrite: 0 })
+  const { history, ...bounds } = (await api.get(`${copyPath('source')}/bounds`).expect(200)).body
+  assert.deepEqual(bounds, {
+    logStart: 3,
+    end: 2_502,
+    logEnd: 2_502,
+    rewrite: 0,
+    copiedBelow: 0,
+    markedCount: 0,
+    open: [],
+  })
+  for (const [asked, hasHistory] of [
+    [history, true],
+    ['1-1', false],
+    ['999-1', false],
+  ])
+    assert.equal(
+      (await api.get(`${copyPath('source')}/bounds?history=${asked}`).expect(200)).body.hasHistory,
+      hasHistory,
+    )
   const pages: Buffer[] = []
   for (let from = 3; from < 2_502;) {
     const { bytes, headers } = await call('GET', `${copyPath('source')}?from=${from}&until=2502`)

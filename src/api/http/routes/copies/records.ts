@@ -2,13 +2,14 @@ import { z } from '@hono/zod-openapi'
 
 import {
   COPY_BYTES_MAX,
+  COPY_HISTORY,
   COPY_OFFSET_MAX,
   COPY_SEGMENTS_MAX,
   COPY_TYPE,
 } from '../../../../services/log/port/copy.ts'
 import { whileWriting } from '../../../service/produce/write.ts'
 import { ALREADY_SENT, endpoint, type Endpoint } from '../../api/endpoint.ts'
-import { integerParameter, partitionParams } from '../../api/parameters.ts'
+import { flagParameter, integerParameter, partitionParams } from '../../api/parameters.ts'
 import { jsonResponse, PARTITION_MISSING, UNREACHABLE } from '../../api/responses.ts'
 import { count, givenTime } from '../../api/schemas.ts'
 import { parseTimestamp } from '../../records/timestamp.ts'
@@ -30,6 +31,24 @@ const boundsSchema = z
     rewrite: count(
       'Grows whenever compaction or an erasure may have removed records. Copies from before that may have records that are gone.',
     ),
+    logEnd: count('The offset that the next record gets. It lies beyond `end` while a transaction is open.'),
+    open: z
+      .array(z.object({ producerId: count('Its producer.'), serial: count('Its number in its shard.') }))
+      .readonly()
+      .describe(
+        'The transactions that have records here, and whose outcome the partition does not know yet.',
+      ),
+    markedCount: count('How many transactions have ended here.'),
+    copiedBelow: count(
+      'Compaction, an erasure or a restore has copied the records below this offset, so they no longer name their transactions.',
+    ),
+    history: z.string().optional().describe('Opaque. It names everything that the log has stored up to now.'),
+    hasHistory: z
+      .boolean()
+      .optional()
+      .describe(
+        'Whether the log has grown from the `history` of the request. Omitted if the log no longer reaches back that far.',
+      ),
   })
   .openapi('CopyBounds')
 
@@ -53,12 +72,19 @@ export const RECORD_COPY_ENDPOINTS: readonly Endpoint[] = [
       access: 'read',
       summary: 'Show which offsets a backup of a partition must cover',
       description: 'Linearizable. During a restore, `end` is the offset at which it continues.',
-      request: { params: partitionParams },
+      request: {
+        params: partitionParams,
+        query: z.object({
+          history: z.string().regex(COPY_HISTORY).optional().describe('The `history` of earlier bounds.'),
+        }),
+      },
       responses: { 200: jsonResponse('The bounds.', boundsSchema) },
       problems: COPY_CODES,
     },
-    handle: async (c) =>
-      c.json(await c.env.ports.copies.bounds(await placeOf(c.env, c.req.valid('param'))), 200),
+    handle: async (c) => {
+      const place = await placeOf(c.env, c.req.valid('param'))
+      return c.json(await c.env.ports.copies.bounds(place, c.req.valid('query').history), 200)
+    },
   }),
   endpoint({
     route: {
@@ -71,12 +97,16 @@ export const RECORD_COPY_ENDPOINTS: readonly Endpoint[] = [
       description:
         'Returns about 1 MiB of binary segments, which cover the offsets from `from` up to `Copy-Next`, gaps included. ' +
         'Repeat it from there until it reaches `until`. The bodies can be concatenated. The read is linearizable, and ' +
-        'never shows the records of an open or aborted transaction.',
+        'never shows the records of an aborted transaction.',
       request: {
         params: partitionParams,
         query: z.object({
           from: offsetParameter('The first offset. Default: the start of the log.'),
           until: offsetParameter('The end (exclusive). Default: the high watermark.'),
+          transactions: flagParameter(
+            '`true` reads up to `logEnd`, including the records of open transactions. The body then begins with a JSON array, ' +
+              'which has `[from, next, producerId, serial]` for each range of offsets that a transaction has written.',
+          ),
         }),
       },
       responses: {
@@ -85,6 +115,7 @@ export const RECORD_COPY_ENDPOINTS: readonly Endpoint[] = [
           content: { [COPY_TYPE]: { schema: segments } },
           headers: z.object({
             'Copy-Next': z.string().describe('The offset at which the next read begins.'),
+            'Copy-Segments-At': z.string().describe('The byte of the body at which the segments begin.'),
           }),
         },
       },
@@ -93,15 +124,23 @@ export const RECORD_COPY_ENDPOINTS: readonly Endpoint[] = [
     handle: async ({ env, req }) => {
       const { copies } = env.ports
       const place = await placeOf(env, req.valid('param'))
-      const { from = (await copies.bounds(place)).logStart, until } = req.valid('query')
-      const { body, next } = await copies.read(
+      const { from = (await copies.bounds(place)).logStart, until, transactions = false } = req.valid('query')
+      const page = await copies.read(
         place,
         from,
         until === undefined ? undefined : Math.max(from, until),
+        transactions,
       )
+      const spans = Buffer.from(transactions ? JSON.stringify(page.spans) : '')
+      const body = transactions ? Buffer.concat([spans, page.body]) : page.body
       env.authorizeAgain(env.need)
       reserveUntilSent(env, body.length)
-      const headers = { 'Content-Type': COPY_TYPE, 'Copy-Next': String(next), 'Cache-Control': 'no-store' }
+      const headers = {
+        'Content-Type': COPY_TYPE,
+        'Copy-Next': String(page.next),
+        'Copy-Segments-At': String(spans.length),
+        'Cache-Control': 'no-store',
+      }
       sendResponse(env.outgoing, { status: 200, headers, body })
       return ALREADY_SENT
     },

@@ -1,0 +1,197 @@
+// Reads the topics of a running cluster in the order that makes them a consistent cut. DESIGN.md gives the reason for each step.
+import type { Schemas } from '../../../clients/typescript/src/api.ts'
+import { isInternalTopic } from '../../base/topic.ts'
+import { TRANSACTION_SHARDS } from '../../services/transactions/port/transactions.ts'
+import { listTopics } from '../client/calls.ts'
+import { dataOf, type ClusterClient } from '../client/cluster-client.ts'
+import { isProblemWith } from '../client/errors.ts'
+import { CommandError, EXIT } from '../process/errors.ts'
+import { sideBySide } from '../process/side-by-side.ts'
+import { isTopicChosen } from './catalog.ts'
+import type { SavedPartition, SavedTopic } from './format.ts'
+import { BLOCKS_AT_ONCE, type SavingJob } from './job.ts'
+import { saveSchedules, saveWorkers } from './save-lists.ts'
+import { PartitionSaver, type IsDecided } from './save-records.ts'
+
+type LiveTopic = Schemas['TopicSummary']
+
+export interface CutJob extends SavingJob {
+  /** The patterns of `--topics`. */
+  readonly selection: readonly string[] | undefined
+  /** The partitions in the last backup, by topic id. */
+  readonly earlier: ReadonlyMap<string, readonly SavedPartition[]>
+  /** The replication factor of a topic that was created without one. */
+  readonly defaultFactor: number
+}
+
+interface Place {
+  readonly topic: LiveTopic
+  readonly saver: PartitionSaver
+}
+
+/** For requests that carry no records. */
+const LOOKUPS_MAX = 16
+const PASSES_MAX = 10
+/** What a request can get after its topic was deleted, and perhaps created again. */
+const DELETION_CODES = ['topic-not-found', 'topic-deleted', 'partition-not-found', 'offset-out-of-range']
+
+/** The list has every change that was confirmed before the call. */
+export async function chosenTopics(
+  cluster: ClusterClient,
+  patterns: readonly string[] | undefined,
+): Promise<LiveTopic[]> {
+  const all = await listTopics(cluster, '', { linearizable: 'true' })
+  return all.filter(({ name }) => !isInternalTopic(name) && isTopicChosen(name, patterns))
+}
+
+/** Makes passes until one is consistent. Errors: `tryAgain` if none is, and those of the requests. */
+export async function saveCut(job: CutJob): Promise<SavedTopic[]> {
+  const cut = new Cut(job)
+  for (let count = 1; ; count++) {
+    const topics = await cut.pass()
+    const savers = topics.flatMap(({ id }) => cut.saversOf(id))
+    const spoiled = savers.find(({ fault }) => fault !== undefined)
+    const { deleted } = cut
+    const trimmed = savers.filter(({ wasTrimmed }) => wasTrimmed)
+    if (spoiled !== undefined && count === PASSES_MAX)
+      throw new CommandError(
+        EXIT.tryAgain,
+        `The backup found no consistent cut in ${count} passes, so none was taken. During the last one, ${spoiled.name} ${spoiled.fault}.`,
+        {
+          hint: 'Take the backup again. If this repeats, raise compactAfterMs and tombstoneMs of that topic, or save it by itself with --topics.',
+        },
+      )
+    // Records that have vanished may have been jobs. A later cut has their outputs.
+    if (spoiled !== undefined || (count === 1 && deleted.length + trimmed.length > 0)) continue
+    for (const { name, saved } of trimmed)
+      job.reporter.warn(`${name} was trimmed meanwhile, so its backup begins at offset ${saved!.start}.`)
+    for (const name of deleted)
+      job.reporter.warn(
+        topics.some((topic) => topic.name === name)
+          ? `${name} was deleted and created again meanwhile, so this backup has only the new topic.`
+          : `${name} was deleted meanwhile, so it is not in this backup.`,
+      )
+    for (const { name, config } of topics)
+      if (config.origin !== null)
+        job.reporter.warn(`${name} is still being restored, so its backup is incomplete.`)
+    return topics
+  }
+}
+
+class Cut {
+  /** The names of the topics that were deleted while the backup ran. */
+  deleted: readonly string[] = []
+  /** Each topic as this backup has first seen it, by id. */
+  readonly #seen = new Map<string, LiveTopic>()
+  readonly #job: CutJob
+  readonly #savers = new Map<string, PartitionSaver[]>()
+  /** By topic id. They count only if the topic turns out to exist still. */
+  readonly #failures = new Map<string, unknown>()
+
+  constructor(job: CutJob) {
+    this.#job = job
+  }
+
+  saversOf(topicId: string): readonly PartitionSaver[] {
+    return this.#savers.get(topicId) ?? []
+  }
+
+  /** Each step reads what the steps before it can have caused, and lists the topics again, because that may be in a new one. */
+  async pass(): Promise<SavedTopic[]> {
+    const job = this.#job
+    const isFirst = this.#savers.size === 0
+    const workers = await this.#ofEach(await this.#topics(), saveWorkers)
+    const known = await this.#topics()
+    const schedules = await this.#ofEach(known, saveSchedules)
+    for (const places of this.#inTurns(known, isFirst).toReversed())
+      await this.#each(places, LOOKUPS_MAX, (saver) => saver.beforeCut())
+    const isDecided = await readDecided(job.cluster)
+    const live = await this.#topics()
+    const turns = this.#inTurns(live, isFirst)
+    job.reporter.begin(turns.flat().reduce((sum, { saver }) => sum + saver.offsetCount, 0))
+    for (const places of turns) {
+      await this.#each(places, LOOKUPS_MAX, (saver) => saver.afterCut(isDecided))
+      const urgentFirst = places.toSorted((a, b) => Number(b.saver.isUrgent) - Number(a.saver.isUrgent))
+      await this.#each(urgentFirst, BLOCKS_AT_ONCE, (saver) => saver.save())
+    }
+    // Requests name a topic, so they also succeed if it was deleted and created again.
+    const remaining = new Set((await this.#topics()).map(({ id }) => id))
+    this.deleted = [...this.#seen.values()].filter(({ id }) => !remaining.has(id)).map(({ name }) => name)
+    return live
+      .filter(({ id }) => remaining.has(id))
+      .map(({ name, id, terms, config, replicationFactor: factor }) => {
+        if (this.#failures.has(id)) throw this.#failures.get(id)
+        const { groups = [], webhooks = [], deadLetterTopics = [] } = workers.get(id) ?? {}
+        return {
+          name,
+          id,
+          terms,
+          config,
+          replicationFactor: factor === job.defaultFactor ? undefined : factor,
+          partitions: this.saversOf(id).map(({ saved }) => saved!),
+          lists: { groups, schedules: schedules.get(id) ?? [], webhooks },
+          deadLetterTopics,
+        }
+      })
+  }
+
+  async #topics(): Promise<LiveTopic[]> {
+    const topics = await chosenTopics(this.#job.cluster, this.#job.selection)
+    for (const topic of topics) {
+      const first = this.#seen.get(topic.id) ?? topic
+      this.#seen.set(topic.id, first)
+      if (topic.terms.at(-1)!.id !== first.terms.at(-1)!.id)
+        throw new CommandError(
+          EXIT.tryAgain,
+          `${topic.name} was recovered during the backup, which could mix its lost and its new records.`,
+          { hint: 'Take the backup again.' },
+        )
+    }
+    return topics
+  }
+
+  /** A later pass has little to read. It keeps the time around the cut short for the partitions that a round can spoil. */
+  #inTurns(topics: readonly LiveTopic[], isFirst: boolean): Place[][] {
+    const places = topics.flatMap((topic) => {
+      const savers = this.#savers.get(topic.id) ?? []
+      const earlier = this.#job.earlier.get(topic.id)
+      while (savers.length < topic.partitionCount)
+        savers.push(new PartitionSaver(this.#job, topic, savers.length, earlier?.[savers.length]))
+      this.#savers.set(topic.id, savers)
+      return savers.map((saver) => ({ topic, saver }))
+    })
+    return isFirst
+      ? [places]
+      : [true, false].map((wanted) => places.filter(({ saver }) => saver.isUrgent === wanted))
+  }
+
+  async #ofEach<List>(topics: readonly LiveTopic[], save: (job: SavingJob, topic: string) => Promise<List>) {
+    const lists = await sideBySide(topics, LOOKUPS_MAX, (topic) =>
+      this.#unlessDeleted(topic, () => save(this.#job, topic.name)),
+    )
+    return new Map(topics.map(({ id }, index) => [id, lists[index]]))
+  }
+
+  async #each(places: readonly Place[], countMax: number, step: (saver: PartitionSaver) => Promise<void>) {
+    await sideBySide(places, countMax, ({ topic, saver }) => this.#unlessDeleted(topic, () => step(saver)))
+  }
+
+  async #unlessDeleted<Result>({ id }: LiveTopic, work: () => Promise<Result>): Promise<Result | undefined> {
+    try {
+      return this.#failures.has(id) ? undefined : await work()
+    } catch (error) {
+      if (!isProblemWith(error, ...DELETION_CODES)) throw error
+      this.#failures.set(id, error)
+      return undefined
+    }
+  }
+}
+
+async function readDecided({ api }: ClusterClient): Promise<IsDecided> {
+  const { shards } = await dataOf(api.GET('/v1/copy/transactions'))
+  const uncommitted = shards.map((shard) => new Set(shard.uncommitted))
+  return (producerId, serial) => {
+    const shard = producerId % TRANSACTION_SHARDS
+    return serial <= (shards[shard]?.lastSerial ?? 0) && !uncommitted[shard]!.has(serial)
+  }
+}

@@ -1,0 +1,288 @@
+// Copies the records of one partition into blocks, as far as they belong to the cut (DESIGN.md).
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Schemas } from '../../../clients/typescript/src/api.ts'
+import { isCompacted } from '../../base/topic-settings.ts'
+import { segmentsOf, type Segment, type TransactionSpan } from '../../services/log/port/copy.ts'
+import { transactionName, type TransactionRef } from '../../services/log/port/transaction.ts'
+import { latestAppendMs, segmentsWithout } from '../../services/log/records/segments.ts'
+import { dataOf } from '../client/cluster-client.ts'
+import { isProblemWith } from '../client/errors.ts'
+import { CommandError, EXIT } from '../process/errors.ts'
+import { durationText, printable } from '../process/text.ts'
+import type { RecordBlock, SavedPartition } from './format.ts'
+import type { SavingJob } from './job.ts'
+import { COPY, readBounds, type PartitionName } from './records.ts'
+
+type Bounds = Schemas['CopyBounds']
+
+/** Whether a transaction was decided at the cut. Partitions hide the aborted ones themselves. */
+export type IsDecided = (producerId: number, serial: number) => boolean
+
+/** Where a pass begins for a partition that did not exist before its cut. */
+const UNBORN: Bounds = {
+  logStart: 0,
+  end: 0,
+  logEnd: 0,
+  rewrite: 0,
+  copiedBelow: 0,
+  markedCount: 0,
+  open: [],
+}
+const BLOCK_BYTES = 8 * 1024 * 1024
+/** A smaller last block is written again with the new records, so that frequent backups do not pile up tiny files. */
+const SHORT_BLOCK_BYTES = 1024 * 1024
+const CATCH_UPS_MAX = 10
+const MARKER_POLL_MS = 50
+const LOST_HISTORY = 'lost the end of its log'
+
+/** Saves one partition. Each pass calls `beforeCut`, `afterCut` and `save`, and builds on the blocks of the pass before it. */
+export class PartitionSaver {
+  /** What the last pass has saved, or else the last backup. */
+  saved: SavedPartition | undefined
+  /** Why the records of the last pass do not fit its cut. It continues the name of the partition. */
+  fault: string | undefined
+  /** Records were trimmed before a pass could read them. */
+  wasTrimmed = false
+  readonly #job: SavingJob
+  readonly #topic: Schemas['TopicSummary']
+  readonly #path: PartitionName
+  /** When this backup began to collect the blocks in `saved`, by the monotonic clock. */
+  #sinceMs: number | undefined
+  #before: Bounds | undefined
+  #latest = UNBORN
+  #isDecided: IsDecided = () => false
+  #start = 0
+  #blocks: RecordBlock[] = []
+
+  constructor(
+    job: SavingJob,
+    topic: Schemas['TopicSummary'],
+    partition: number,
+    earlier: SavedPartition | undefined,
+  ) {
+    this.#job = job
+    this.#topic = topic
+    this.#path = { topic: topic.name, partition }
+    this.saved = earlier
+  }
+
+  get name(): string {
+    return `${this.#path.topic}/${this.#path.partition}`
+  }
+
+  /** A round of compaction can spoil its pass, so it should be read right after the cut. */
+  get isUrgent(): boolean {
+    return this.fault !== undefined || isCompacted(this.#topic.config)
+  }
+
+  /** The number of offsets that the pass covers, roughly. */
+  get offsetCount(): number {
+    return this.#latest.logEnd - this.#latest.logStart
+  }
+
+  /** Every record that is there now belongs to the backup, unless its transaction is still open at the cut. */
+  async beforeCut(): Promise<void> {
+    const { saved } = this
+    const startMs = performance.now()
+    const bounds =
+      (this.#before =
+      this.#latest =
+        await readBounds(this.#job.cluster, this.#path, saved?.history))
+    const isOwn = this.#sinceMs !== undefined
+    const isReusable = isOwn
+      ? bounds.hasHistory !== false
+      : bounds.hasHistory === true && bounds.rewrite === saved?.rewrite
+    if (!isReusable || this.#mayLackTombstones(bounds)) this.#forget(bounds)
+    this.#sinceMs ??= startMs
+  }
+
+  /** Waits until the partition knows the outcome of each transaction of the cut. Errors: `tryAgain`, which names the transaction. */
+  async afterCut(isDecided: IsDecided): Promise<void> {
+    this.#isDecided = isDecided
+    this.fault = undefined
+    this.#sinceMs ??= performance.now()
+    for (const deadlineMs = performance.now() + this.#job.patienceMs; ; await sleep(MARKER_POLL_MS)) {
+      const { open } = await this.#lookAgain()
+      const awaited = open.find(({ producerId, serial }) => isDecided(producerId, serial))
+      if (awaited === undefined) return
+      if (performance.now() >= deadlineMs) throw await this.#unmarkedError(awaited)
+    }
+  }
+
+  async save(): Promise<void> {
+    const before = this.#before ?? UNBORN
+    const old = this.saved
+    this.#start = before.logStart
+    this.#blocks = []
+    const end = await this.#endOfCut()
+    const isWorthKeeping = ({ next, plainBytes, isPartial }: RecordBlock) =>
+      isPartial !== true &&
+      next <= end &&
+      (next < old!.end || next === end || plainBytes >= SHORT_BLOCK_BYTES)
+    await this.#saveUpTo(end, old?.blocks.filter(isWorthKeeping) ?? [])
+    await this.#followRounds(before)
+    const { history, copiedBelow } = this.#latest
+    // Blocks from before a round keep its number, so that the next backup replaces them.
+    const rewrite = old !== undefined && old.blocks.length > 0 ? old.rewrite : before.rewrite
+    const { forkedAt } = this.saved ?? {}
+    this.saved = {
+      start: this.#start,
+      end: this.#next,
+      blocks: this.#blocks,
+      rewrite,
+      history,
+      copiedBelow,
+      forkedAt,
+    }
+    if (this.fault === LOST_HISTORY) this.#forget(this.#latest)
+    else if (this.#mayLackTombstones(this.#latest)) this.fault = 'lost tombstones to compaction'
+  }
+
+  get #next(): number {
+    return this.#blocks.at(-1)?.next ?? this.#start
+  }
+
+  async #lookAgain(): Promise<Bounds> {
+    this.#latest = await readBounds(this.#job.cluster, this.#path, this.#latest.history)
+    if (this.#latest.hasHistory === false) this.fault = LOST_HISTORY
+    return this.#latest
+  }
+
+  #forget({ hasHistory }: Bounds): void {
+    const isForked = hasHistory === false || this.fault === LOST_HISTORY
+    this.saved &&= { ...this.saved, blocks: [], ...(isForked && { forkedAt: this.#job.createdAt }) }
+    this.#sinceMs = undefined
+  }
+
+  /** A block from before a round may have a key whose tombstone was gone when the later blocks were read. */
+  #mayLackTombstones({ rewrite }: Bounds): boolean {
+    const { config } = this.#topic
+    const isLong = performance.now() - (this.#sinceMs ?? Infinity) >= config.tombstoneMs
+    return isLong && isCompacted(config) && rewrite !== this.saved?.rewrite
+  }
+
+  /** The end lies as early as the transactions of the cut allow, so that few open ones leave gaps before it. */
+  async #endOfCut(): Promise<number> {
+    const { logStart, logEnd } = this.#latest
+    let end = this.#before?.logEnd ?? logEnd
+    const hasNews = this.#latest.markedCount !== this.#before?.markedCount
+    for (let next = Math.max(end, logStart); hasNews && next < logEnd;) {
+      try {
+        const page = await this.#readPage(next, logEnd)
+        end =
+          page.spans.findLast(([, , producerId, serial]) => this.#isDecided(producerId, serial))?.[1] ?? end
+        next = page.next
+      } catch (error) {
+        next = startAfter(error, next)
+      }
+    }
+    return end
+  }
+
+  /**
+   * A round may have removed a key's record before it was read, in favour of one beyond the end. The partition can move its own end
+   * forward, unless a transaction has ended meanwhile: the round has then made it impossible to tell its records from others.
+   */
+  async #followRounds(before: Bounds): Promise<void> {
+    for (let [count, seen] = [0, before]; ; count++) {
+      const now = await this.#lookAgain()
+      if (now.rewrite === seen.rewrite || now.copiedBelow <= before.end) return
+      if (now.markedCount === before.markedCount && now.copiedBelow <= this.#next) return
+      if (now.markedCount !== before.markedCount || count === CATCH_UPS_MAX)
+        return void (this.fault ??= 'was compacted or erased')
+      await this.#saveUpTo(now.copiedBelow, [])
+      seen = now
+    }
+  }
+
+  /** A block that begins with trimmed records is not reused, so the backup holds none of them. */
+  async #saveUpTo(end: number, reusable: readonly RecordBlock[]): Promise<void> {
+    let index = 0
+    while (this.#next < end) {
+      const from = this.#next
+      while ((reusable[index]?.from ?? end) < from) index++
+      const old = reusable[index]
+      try {
+        if (old?.from === from) this.#job.reporter.advance(old.next - from, old.count)
+        this.#blocks.push(old?.from === from ? old : await this.#writeBlock(from, old?.from ?? end))
+      } catch (error) {
+        this.#start = startAfter(error, from)
+        this.#blocks = []
+        this.wasTrimmed = true
+      }
+    }
+  }
+
+  async #writeBlock(from: number, until: number): Promise<RecordBlock> {
+    const { writer, reporter } = this.#job
+    const parts: Buffer[] = []
+    const spans: TransactionSpan[] = []
+    let [next, size, count, latestMs, isPartial] = [from, 0, 0, 0, false]
+    while (next < until && size < BLOCK_BYTES) {
+      const page = await this.#readPage(next, until)
+      const undecided: TransactionSpan[] = []
+      for (const span of page.spans) (this.#isDecided(span[2], span[3]) ? spans : undecided).push(span)
+      isPartial ||= undecided.length > 0
+      for (const segment of segmentsWithout(page.segments, undecided)) {
+        reporter.advance(segment.next - segment.from, segment.recordCount)
+        parts.push(segment.bytes)
+        size += segment.bytes.length
+        count += segment.recordCount
+        latestMs = Math.max(latestMs, latestAppendMs(segment))
+      }
+      next = page.next
+    }
+    return {
+      from,
+      next,
+      latestMs,
+      ...(await writer.write(Buffer.concat(parts.splice(0)), count)),
+      ...(spans.length > 0 && {
+        spans: await writer.write(Buffer.from(JSON.stringify(spans)), spans.length),
+      }),
+      ...(isPartial && { isPartial: true }),
+    }
+  }
+
+  async #readPage(
+    from: number,
+    until: number,
+  ): Promise<{ segments: Segment[]; spans: TransactionSpan[]; next: number }> {
+    const params = { path: this.#path, query: { from, until, transactions: true } }
+    const { data, response } = await this.#job.cluster.api.GET(COPY, { params, parseAs: 'arrayBuffer' })
+    const [next, at] = ['copy-next', 'copy-segments-at'].map((name) =>
+      Number(response.headers.get(name)),
+    ) as [number, number]
+    if (next <= from)
+      throw new CommandError(EXIT.tryAgain, `${this.name} ends at ${from}, not at ${until}.`, {
+        hint: 'Take the backup again.',
+      })
+    const body = Buffer.from(data!)
+    const spans = JSON.parse(body.toString('utf8', 0, at)) as TransactionSpan[]
+    return { segments: segmentsOf(body.subarray(at)), spans, next }
+  }
+
+  /** The transactional id is what people know, but the caller may not be allowed to see it. */
+  async #unmarkedError(transaction: TransactionRef): Promise<CommandError> {
+    const { cluster, patienceMs } = this.#job
+    const name = transactionName(transaction)
+    const query = { topic: this.#path.topic, limit: 1_000 }
+    const listed = await dataOf(cluster.api.GET('/v1/transactions', { params: { query } })).catch(
+      () => undefined,
+    )
+    const id = listed?.items.find((each) => each.name === name)?.transactionalId
+    return new CommandError(
+      EXIT.tryAgain,
+      `The transaction ${name}${id === undefined ? '' : ` of ${printable(id)}`} has ended, but ${this.name} has not learned how within ${durationText(patienceMs)}. The backup would hold only a part of it, so none was taken.`,
+      {
+        hint: '`synod doctor` shows what is wrong with the cluster. When the transaction is gone, take the backup again.',
+      },
+    )
+  }
+}
+
+/** Where the log begins, if the error says that this offset was trimmed. Throws any other error. */
+function startAfter(error: unknown, offset: number): number {
+  if (!isProblemWith(error, 'offset-trimmed')) throw error
+  return Math.max(offset + 1, Number(error.problem['logStart']))
+}
