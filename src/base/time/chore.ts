@@ -86,6 +86,10 @@ export class Chore {
     return this.#state === 'running' || this.#state === 'pausing'
   }
 
+  get isStopped(): boolean {
+    return this.#state === 'stopped'
+  }
+
   get isRunning(): boolean {
     return this.#state === 'running'
   }

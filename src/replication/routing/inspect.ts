@@ -4,6 +4,7 @@ import { groupId, type BrokerId, type GroupId } from '../../base/ids.ts'
 import type { PaxosState } from '../../base/status.ts'
 import { formatBallot } from '../../consensus/paxos/ballot.ts'
 import type { Registry } from '../hosting/registry.ts'
+import type { LogStore } from '../storage/log-store.ts'
 import { jsonCodec, type Call } from './call.ts'
 import type { RoutedGroup, Router } from './router.ts'
 
@@ -13,6 +14,8 @@ export interface PaxosGroupState extends PaxosState {
   readonly configuration: number
   /** This replica was elected leader in that configuration, so the former voters are no longer needed. */
   readonly isElected: boolean
+  /** Of this replica's log on its disk. */
+  readonly sizeBytes: number
 }
 
 const STATE_TIMEOUT_MS = 1_000
@@ -23,6 +26,7 @@ interface InspectorOptions {
   readonly registry: Registry
   readonly router: Router
   readonly clock: Clock
+  readonly store: Pick<LogStore, 'groupBytes'>
 }
 
 /** Reports the leader of a group and the progress of its replicas. */
@@ -45,7 +49,7 @@ export class Inspector {
 
   /** The state of the local replica, if there is one. */
   #here(group: GroupId): PaxosGroupState | undefined {
-    const { registry, router, clock } = this.#options
+    const { registry, router, clock, store } = this.#options
     const replica = registry.replica(group)
     if (replica === undefined) return undefined
     const { paxos } = replica
@@ -56,6 +60,7 @@ export class Inspector {
       configuration: paxos.configuration.number,
       voters: paxos.configuration.voters,
       isElected: paxos.role === 'leader' && paxos.ballot.config === paxos.configuration.number,
+      sizeBytes: store.groupBytes(group),
       leader: router.reachesLeader(group) ? paxos.leader : undefined,
       role: paxos.role,
       promised: formatBallot(paxos.promised),

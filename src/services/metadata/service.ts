@@ -43,8 +43,9 @@ export function metadataService(node: Node<Metadata>, { config, requireWritable 
     const ownController = new Controller({ ...node, group: metadataGroup })
     const controller = new ControllerCalls(metadataGroup, ownController, node.router, node.newId)
     const directory = new TopicDirectory(metadataGroup, controller, requireWritable)
-    const operations = new Operations(metadataGroup, controller, registeredHealth(node.peers))
     const [admin, inspector] = [new GroupAdmin(node), new Inspector(node)]
+    const room = { inspector, diskRoom: node.diskRoom }
+    const operations = new Operations(metadataGroup, controller, registeredHealth(node.peers), room)
     // Every broker runs these loops, but they act only while it is the controller.
     const parts = {
       ...node,

@@ -1,16 +1,15 @@
-import { ignoreExpected } from '../../base/errors.ts'
 import type { GroupId } from '../../base/ids.ts'
 import { invariant } from '../../base/invariant.ts'
-import { sleep } from '../../base/time/clock.ts'
+import type { Chore } from '../../base/time/chore.ts'
 import { notLeader } from '../../replication/errors.ts'
-import type { HostedGroup } from '../../replication/hosting/group-kind.ts'
+import { partitionName, type HostedGroup } from '../../replication/hosting/group-kind.ts'
 import type { Node } from '../../replication/node.ts'
 import { jsonCodec, type Call } from '../../replication/routing/call.ts'
 import type { Marker, Participant } from '../log/port/transaction.ts'
 
 const MARKERS_PER_CALL = 1_000
 const CALL_MS = 5_000
-const RETRY_MS = 200
+const RETRY_MS = { min: 200, max: 200 }
 
 interface Queued {
   readonly marker: Marker
@@ -31,7 +30,7 @@ export class MarkerSender {
   readonly #catchUp: () => Promise<void>
   readonly #call: Call<readonly Marker[], true>
   /** A participant is present while its calls run. */
-  readonly #queues = new Map<GroupId, Queued[]>()
+  readonly #queues = new Map<GroupId, { markers: Queued[]; readonly chore: Chore }>()
   #isStopped = false
 
   /** `catchUp` resolves when the metadata includes everything that was committed before the call. */
@@ -63,28 +62,42 @@ export class MarkerSender {
       if (--missing === 0) done()
     }
     for (const participant of participants) {
-      const isIdle = !this.#queues.has(participant)
-      if (isIdle) this.#queues.set(participant, [])
-      this.#queues.get(participant)!.push({ marker, isWanted, applied })
-      // This runs inside the turn of the shard's replica, whose other entries may add more markers.
-      if (isIdle) queueMicrotask(() => void this.#drain(participant))
+      const queue = this.#queues.get(participant) ?? this.#openQueue(participant)
+      queue.markers.push({ marker, isWanted, applied })
     }
   }
 
   stop(): void {
     this.#isStopped = true
+    for (const { chore } of this.#queues.values()) chore.stop()
   }
 
-  async #drain(participant: GroupId): Promise<void> {
-    for (;;) {
-      const queue = this.#queues.get(participant)!.filter(({ isWanted }) => isWanted())
-      if (queue.length === 0 || this.#isStopped) return void this.#queues.delete(participant)
-      this.#queues.set(participant, queue)
-      const markers = queue.slice(0, MARKERS_PER_CALL).map(({ marker }) => marker)
-      if (await this.#deliver(participant, markers).catch(ignoreExpected))
-        for (const { applied } of queue.splice(0, markers.length)) applied()
-      else await sleep(this.#node.clock, RETRY_MS)
+  #openQueue(participant: GroupId) {
+    const { chores, metadata } = this.#node
+    const chore = chores.add({
+      subject: () => `The end of transactions in ${partitionName(metadata, participant)}`,
+      run: () => this.#sendNext(participant),
+      pauseMs: RETRY_MS,
+      onFree: () => chore.wake(),
+    })
+    const queue = { markers: [] as Queued[], chore }
+    this.#queues.set(participant, queue)
+    // This runs inside the turn of the shard's replica, whose other entries may add more markers.
+    queueMicrotask(() => chore.wake())
+    return queue
+  }
+
+  #sendNext(participant: GroupId): Promise<void> | undefined {
+    const queue = this.#queues.get(participant)!
+    queue.markers = queue.markers.filter(({ isWanted }) => isWanted())
+    if (queue.markers.length === 0 || this.#isStopped) {
+      this.#queues.delete(participant)
+      return undefined
     }
+    const markers = queue.markers.slice(0, MARKERS_PER_CALL).map(({ marker }) => marker)
+    return this.#deliver(participant, markers).then(() => {
+      for (const { applied } of queue.markers.splice(0, markers.length)) applied()
+    })
   }
 
   async #deliver(participant: GroupId, markers: readonly Marker[]): Promise<true> {

@@ -2,7 +2,6 @@ import { ignoreExpected } from '../../base/errors.ts'
 import type { Metrics } from '../../base/observability/metrics.ts'
 import { sleep } from '../../base/time/clock.ts'
 import { sharedRun } from '../../base/time/shared-run.ts'
-import { Ticker } from '../../base/time/ticker.ts'
 import type { InternalTopic } from '../../replication/hosting/group-kind.ts'
 import type { Node, RunningService } from '../../replication/node.ts'
 import type { Owners } from '../access/owner.ts'
@@ -73,12 +72,17 @@ export function transactionsService(node: Node<Metadata>, { config, requireWrita
       if (aborts.length === 0) return undefined
       return Promise.race([Promise.all(aborts), sleep(clock, ABORTS_WAIT_MS)]).then(() => {})
     })
-    const sweeps = new Ticker(clock, config.overrides?.transactionSweepMs ?? SWEEP_MS, () => {
-      for (const { leadership } of ownShards()) leadership?.forgetIdleIds()
-      void abortForbidden()
-      return inquiries.sweep()
+    const sweepMs = config.overrides?.transactionSweepMs ?? SWEEP_MS
+    const sweeps = node.chores.add({
+      subject: () => 'The search for stray transactions',
+      async run() {
+        for (const { leadership } of ownShards()) leadership?.forgetIdleIds()
+        void abortForbidden()
+        await inquiries.sweep()
+        sweeps.wake(sweepMs)
+      },
     })
-    directory.watch(topic.name, () => sweeps.start())
+    directory.watch(topic.name, () => sweeps.wake(sweepMs))
     const outcomes = { committed: 0, aborted: 0, 'timed-out': 0 }
     const markers = new MarkerSender(node, catchUp)
     setTools({

@@ -1,4 +1,4 @@
-// Rounds of compaction and erasure on disks and in topics that are nearly full.
+// Rounds of compaction and erasure, and moves, on disks and in topics that are nearly full.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Topic } from '../../../src/base/topic.ts'
@@ -127,6 +127,26 @@ test('a log of mostly replaced records is compacted on a disk that is full', asy
   setRoom(cluster, leader, -MIB)
   await cluster.until(() => assert.ok(partitionOn(cluster, leader, topic).compactionSlot > 0))
   assert.equal(await keysAt(cluster, leader, topic), '4:k0 5:k1')
+})
+
+test('a partition does not move to a disk that cannot hold it', async (t) => {
+  const { cluster, topic } = await withTopic(t, { size: 4 })
+  await fill(cluster, topic, 12)
+  const { replicas } = topic.partitions[0]!
+  const spare = cluster.brokers.find(({ id }) => !replicas.includes(id))!.id
+  setRoom(cluster, spare, MARGIN + MIB)
+  const { operations } = cluster.services(1)
+  const why = new RegExp(
+    `Partition 0 of 'orders' cannot move. It needs room for a copy of 2 MiB, and the disk of broker ${spare} lacks`,
+  )
+  const moving = operations.moveReplicas(topic, 0, [spare, ...replicas.slice(1)])
+  assert.match((await cluster.refused(moving, 'not-enough-brokers')).message, why)
+  const { id } = await cluster.finish(operations.drain(replicas[0]!))
+  const drain = () => operations.list().find((each) => each.id === id)!
+  await cluster.until(() => assert.match(drain().problem ?? '', why))
+  assert.equal(cluster.broker(spare).partition(topic.partitions[0]!.group), undefined)
+  setRoom(cluster, spare, MARGIN + 2 * MIB)
+  await cluster.until(() => assert.deepEqual([drain().state, drain().problem], ['done', undefined]))
 })
 
 const SMALL = { cleanup: 'compact', onFull: 'reject', retentionBytes: MIB } as const

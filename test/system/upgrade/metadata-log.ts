@@ -100,7 +100,7 @@ export const SAMPLE_LOG = [
     startedAtMs: 9,
     by: BY_KEY,
   },
-  { kind: 'reportErasure', operation: 'op6', stepsDone: 1, recordCount: 3, problem: 'It is waiting.' },
+  { kind: 'reportProgress', operation: 'op6', stepsDone: 1, recordCount: 3, problem: 'It is waiting.' },
   {
     kind: 'putWebhook',
     ...WEBHOOK,

@@ -1,4 +1,4 @@
-import { Ticker } from '../../../base/time/ticker.ts'
+import type { Chore } from '../../../base/time/chore.ts'
 import { retryNextRound } from '../operations/reconciler-host.ts'
 import { ErasureRun, type ErasureHost } from './erasure-run.ts'
 
@@ -8,29 +8,28 @@ const PARTITIONS_PER_ROUND = 64
 /** Drives the running erasures while this broker is the controller. */
 export class Eraser {
   readonly #host: ErasureHost
-  readonly #ticker: Ticker
+  readonly #chore: Chore
   readonly #retryNextRound: (error: unknown) => void
   #runs = new Map<string, ErasureRun>()
 
   constructor(host: ErasureHost) {
     this.#host = host
     this.#retryNextRound = retryNextRound(host)
-    this.#ticker = new Ticker(host.clock, Infinity, () => this.#round(), host.fatal)
+    this.#chore = host.chores.add({ subject: () => 'The work on erasures', run: () => this.#round() })
   }
 
   /** Call it while an erasure runs. Without one, no timer is set. */
   wake(): void {
-    if (this.#ticker.intervalMs === Infinity) this.#ticker.runNow()
+    if (this.#runs.size === 0) this.#chore.wake()
   }
 
   stop(): void {
-    this.#ticker.stop()
+    this.#chore.stop()
   }
 
   async #round(): Promise<void> {
     const { metadata, metadataGroup } = this.#host
     const erasures = metadataGroup.isController ? metadata.erasures() : []
-    this.#ticker.intervalMs = erasures.length > 0 ? ROUND_MS : Infinity
     const before = this.#runs
     this.#runs = new Map()
     const budget = { partitions: PARTITIONS_PER_ROUND }
@@ -41,5 +40,6 @@ export class Eraser {
         return run.advance(operation, budget).catch(this.#retryNextRound)
       }),
     )
+    if (erasures.length > 0) this.#chore.wake(ROUND_MS)
   }
 }

@@ -75,7 +75,7 @@ export class ErasureRun {
     const stepsDone = Math.min(done, operation.stepsTotal - 1)
     if (hasCounted || stepsDone !== operation.stepsDone || problem !== operation.problem)
       await metadataGroup.submit({
-        kind: 'reportErasure',
+        kind: 'reportProgress',
         operation: this.#id,
         stepsDone,
         recordCount,

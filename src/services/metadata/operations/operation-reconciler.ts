@@ -1,4 +1,5 @@
-import { Ticker } from '../../../base/time/ticker.ts'
+import { hasCode } from '../../../base/errors.ts'
+import type { Chore } from '../../../base/time/chore.ts'
 import type { BrokerId, ReplicaId } from '../../../base/ids.ts'
 import { invariant } from '../../../base/invariant.ts'
 import { machineOf } from '../../../base/topic.ts'
@@ -20,6 +21,7 @@ import {
   startAutomatic,
   type ReconcilerHost,
 } from './reconciler-host.ts'
+import { releaseMove, renewMove, reserveMove } from './move-room.ts'
 import { planRebalance } from './rebalance-plan.ts'
 import { StoreReplacer } from './store-replacer.ts'
 import { isReplacement } from '../machine/store-replacement.ts'
@@ -44,7 +46,7 @@ export class OperationReconciler {
   readonly #downBrokers: DownBrokerTracker
   readonly #replacements: StoreReplacer
   readonly #downLearners = new DownBrokerTracker(ABANDON_AFTER_MS)
-  readonly #ticker: Ticker
+  readonly #chore: Chore
   readonly #poller: PartitionPoller
   readonly #levels: LevelRaiser
   readonly #retryNextRound: (error: unknown) => void
@@ -52,7 +54,7 @@ export class OperationReconciler {
   constructor(host: ReconcilerHost) {
     this.#host = host
     this.#retryNextRound = retryNextRound(host)
-    this.#ticker = new Ticker(host.clock, IDLE_MS, () => this.#tick(), host.fatal)
+    this.#chore = host.chores.add({ subject: () => 'The work on operations', run: () => this.#tick() })
     this.#downBrokers = new DownBrokerTracker(host.config.replaceAfterMs)
     this.#replacements = new StoreReplacer(host)
     this.#poller = new PartitionPoller(host)
@@ -60,16 +62,16 @@ export class OperationReconciler {
   }
 
   start(): void {
-    this.#ticker.start()
+    this.#chore.wake(IDLE_MS)
   }
 
   stop(): void {
-    this.#ticker.stop()
+    this.#chore.stop()
   }
 
   async #tick(): Promise<void> {
     await this.#round()
-    this.#ticker.intervalMs = this.#isBusy ? ROUND_MS : IDLE_MS
+    this.#chore.wake(this.#isBusy ? ROUND_MS : IDLE_MS)
   }
 
   get #isBusy(): boolean {
@@ -99,7 +101,7 @@ export class OperationReconciler {
   }
 
   async #attempt(step: () => Promise<void>): Promise<void> {
-    if (this.#ticker.isStopped || !this.#host.metadataGroup.isController) return
+    if (this.#chore.isStopped || !this.#host.metadataGroup.isController) return
     await step().catch(this.#retryNextRound)
   }
 
@@ -147,8 +149,12 @@ export class OperationReconciler {
       if (!newBrokersOf(placement).every((broker) => peers.isVoting(broker))) return
       if (change.phase === 'switching')
         await admin.reconfigure(routed, votersOnRecord(placement, change.target, metadata), configuration)
-      else if (learners.every((broker) => isCaughtUp(state, broker)))
+      else if (!learners.every((broker) => isCaughtUp(state, broker)))
+        await renewMove(this.#host, placement, state)
+      else {
         await metadataGroup.submit({ kind: 'switchReplicas', operation: change.operation, group })
+        await releaseMove(this.#host, placement)
+      }
     })
   }
 
@@ -207,11 +213,25 @@ export class OperationReconciler {
     logger.info({ operation: id, kind: subject.kind }, 'Finished an operation.')
   }
 
+  /** Begins the moves that fit on their new brokers. The operation shows why another one waits. */
   async #begin(operation: string, planned: readonly PlannedChange[]): Promise<void> {
-    const { metadataGroup } = this.#host
-    await Promise.all(
-      planned.map((change) => metadataGroup.submit({ kind: 'changeReplicas', operation, ...change })),
-    )
+    const { metadata, metadataGroup } = this.#host
+    const obstacles = planned.map(async (change) => {
+      const { topic, placement } = metadata.partition(change.group)!
+      try {
+        await reserveMove(this.#host, topic.name, placement, change.target)
+      } catch (error) {
+        if (!hasCode(error, 'not-enough-brokers')) throw error
+        return `The operation is waiting. ${error.message} ${error.hint}`
+      }
+      // The plan is only good for the replicas that it has seen.
+      if (metadata.partition(change.group)?.placement.configuration === placement.configuration)
+        await metadataGroup.submit({ kind: 'changeReplicas', operation, ...change })
+      return undefined
+    })
+    const problem = (await Promise.all(obstacles)).find((text) => text !== undefined)
+    if (problem !== metadata.operation(operation)?.problem)
+      await metadataGroup.submit({ kind: 'reportProgress', operation, stepsDone: 0, recordCount: 0, problem })
   }
 
   #isMoving(operation: string): boolean {

@@ -8,6 +8,7 @@ import type { MetadataGroup } from '../machine/metadata-group.ts'
 import { liveViewOf, whyWaiting, type LiveView, type BrokerConditions } from './operation-obstacles.ts'
 import { checkAdmission } from './operation-admission.ts'
 import { snapshotOf } from './operation-plan.ts'
+import { reserveMove, type MoveRoomParts } from './move-room.ts'
 import { planRebalance } from './rebalance-plan.ts'
 import type { CommandOf, CommandRequest } from '../machine/commands.ts'
 import type { OperationSpec } from '../machine/commands/definition.ts'
@@ -17,8 +18,10 @@ export class Operations {
   readonly #group: MetadataGroup
   readonly #calls: ControllerCalls
   readonly #health: BrokerConditions
+  readonly #room: MoveRoomParts
 
-  constructor(group: MetadataGroup, calls: ControllerCalls, health: BrokerConditions) {
+  constructor(group: MetadataGroup, calls: ControllerCalls, health: BrokerConditions, room: MoveRoomParts) {
+    this.#room = room
     this.#group = group
     this.#calls = calls
     this.#health = health
@@ -40,12 +43,21 @@ export class Operations {
     return withLiveStatus(operation, liveViewOf(this.#group.metadata, this.#health))
   }
 
-  moveReplicas(
+  async moveReplicas(
     topic: Topic,
     partition: number,
     target: readonly BrokerId[],
     by?: Author,
   ): Promise<Operation> {
+    const placement = this.#group.metadata.topic(topic.name)?.partitions[partition]
+    // The controller rejects the other cases, and says why.
+    if (placement !== undefined && placement.change === undefined)
+      await reserveMove(
+        this.#room,
+        topic.name,
+        placement,
+        target.filter((broker) => !this.#health.isFull(broker)),
+      )
     return this.#start({ kind: 'move-replicas', topic: topic.name, topicId: topic.id, partition, target }, by)
   }
 

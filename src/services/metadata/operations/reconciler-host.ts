@@ -4,12 +4,13 @@ import type { GroupAdmin } from '../../../replication/routing/group-admin.ts'
 import type { MetadataGroup } from '../machine/metadata-group.ts'
 import type { PartitionPlacement } from '../../../base/topic.ts'
 import { SynodError, type ErrorCode } from '../../../base/errors.ts'
-import type { PaxosGroupState, Inspector } from '../../../replication/routing/inspect.ts'
+import type { PaxosGroupState } from '../../../replication/routing/inspect.ts'
 import type { RoutedGroup } from '../../../replication/routing/router.ts'
 import type { MetadataCommand } from '../machine/commands.ts'
 import type { OperationSpec } from '../machine/commands/definition.ts'
 import type { Metadata } from '../machine/metadata.ts'
 import { assignedBrokers } from '../placement/placement-change.ts'
+import type { MoveRoomParts } from './move-room.ts'
 import type { BrokerConditions } from './operation-obstacles.ts'
 import { recordOf } from './operation-steps.ts'
 
@@ -18,10 +19,8 @@ const PARTITIONS_PER_ROUND = 64
 const LOG_EVERY_MS = 60_000
 
 /** The parts of the broker that the reconciler uses. Their calls reject with a SynodError. */
-export interface ReconcilerHost extends Pick<
-  Node<Metadata>,
-  'self' | 'metadata' | 'clock' | 'wallMs' | 'newId' | 'fatal'
-> {
+export interface ReconcilerHost
+  extends Pick<Node<Metadata>, 'self' | 'metadata' | 'clock' | 'wallMs' | 'newId' | 'chores'>, MoveRoomParts {
   readonly config: {
     /** The replicas of a broker that is down for this long are rebuilt elsewhere; undefined: never. */
     readonly replaceAfterMs?: number | undefined
@@ -33,7 +32,6 @@ export interface ReconcilerHost extends Pick<
     submit(command: MetadataCommand): Promise<unknown>
   }
   readonly admin: Pick<GroupAdmin, 'reconfigure'>
-  readonly inspector: Pick<Inspector, 'leaderState'>
   readonly eraser?: { wake(): void }
 }
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SynodError } from '../../../../src/base/errors.ts'
+import { Chores } from '../../../../src/base/time/chore.ts'
 import { brokerId, storeId, type BrokerId, type GroupId, type ReplicaId } from '../../../../src/base/ids.ts'
 import type { MetadataCommand } from '../../../../src/services/metadata/machine/commands.ts'
 import type { OperationSpec } from '../../../../src/services/metadata/machine/commands/definition.ts'
@@ -80,7 +81,7 @@ class FakeCluster {
         },
         reconfigure: async (next) => void (this.controllerVoters = next),
       },
-      inspector: { leaderState: async ({ group }) => this.#state(group) },
+      inspector: { leaderState: async ({ group }) => this.#state(group), at: async () => undefined },
       admin: { reconfigure: ({ group }, next, after) => this.reconfigure(group, next, after) },
       peers: { isVoting: (broker) => !this.dead.has(broker), isFull: (broker) => this.full.has(broker) },
       clock: this.clock,
@@ -88,7 +89,8 @@ class FakeCluster {
       newId: () => `own${++this.#requests}`,
       config: { replaceAfterMs: this.replaceAfterMs, upgrade: { hold: true, delayMs: 0 } },
       logger: { info: (facts) => void this.logged.push(facts) },
-      fatal: (error) => this.failures.push(error),
+      chores: new Chores(this.clock, { set() {} }, { error: ({ error }) => void this.failures.push(error) }),
+      diskRoom: { reserve: async () => {} },
     })
     rounds.start()
     return rounds
@@ -131,7 +133,7 @@ class FakeCluster {
       inSync: this.hasCaughtUp && !this.dead.has(broker),
       state: 'learner' as const,
     }))
-    const about = { isElected: true, role: 'leader', leader: alive[0]!.broker }
+    const about = { isElected: true, sizeBytes: 0, role: 'leader', leader: alive[0]!.broker }
     return { ...about, configuration, voters, replicas } as unknown as PaxosGroupState
   }
 

@@ -45,9 +45,9 @@ const startErasure = defineCommand({
   },
 })
 
-/** Only the controller knows how far an erasure is and what it waits for. This lets every broker show that. */
-const reportErasure = defineCommand({
-  kind: 'reportErasure',
+/** Only the controller knows how far an erasure is, and what it or a planned move waits for. This lets every broker show that. */
+const reportProgress = defineCommand({
+  kind: 'reportProgress',
   fields: {
     operation: FIELD.operation,
     stepsDone: FIELD.whole,
@@ -56,8 +56,12 @@ const reportErasure = defineCommand({
   },
   apply({ operation: id, stepsDone, recordCount, problem }, { operations }) {
     const entry = operations.get(id)
-    if (entry?.erasure === undefined || entry.operation.subject.kind !== 'erase') return IGNORED
+    if (entry?.operation.state !== 'running') return IGNORED
     const before = entry.operation.subject
+    if (before.kind !== 'erase') {
+      operations.put({ ...entry, operation: { ...entry.operation, problem } })
+      return doneWith({})
+    }
     // A new controller counts from zero.
     const subject = { ...before, recordCount: Math.max(recordCount, before.recordCount ?? 0) }
     operations.put({ ...entry, operation: { ...entry.operation, subject, stepsDone, problem } })
@@ -65,7 +69,7 @@ const reportErasure = defineCommand({
   },
 })
 
-export const ERASURE_COMMANDS = [startErasure, reportErasure]
+export const ERASURE_COMMANDS = [startErasure, reportProgress]
 
 export function erasureLimitProblem(
   all: readonly ErasureScope[],

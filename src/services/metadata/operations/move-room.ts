@@ -1,0 +1,50 @@
+import { hasCode, SynodError } from '../../../base/errors.ts'
+import type { BrokerId } from '../../../base/ids.ts'
+import type { PartitionPlacement } from '../../../base/topic.ts'
+import type { DiskRoom } from '../../../replication/routing/disk-room.ts'
+import type { Inspector, PaxosGroupState } from '../../../replication/routing/inspect.ts'
+
+export interface MoveRoomParts {
+  readonly inspector: Pick<Inspector, 'leaderState' | 'at'>
+  readonly diskRoom: Pick<DiskRoom, 'reserve'>
+}
+
+/** Reserves the size of a partition on the brokers that a move would add to it. Error: 'not-enough-brokers'. */
+export async function reserveMove(
+  { inspector, diskRoom }: MoveRoomParts,
+  topic: string,
+  placement: PartitionPlacement,
+  target: readonly BrokerId[],
+): Promise<void> {
+  const added = target.filter((broker) => !placement.replicas.includes(broker))
+  // Without a leader, nothing can be copied yet.
+  const bytes = added.length === 0 ? 0 : ((await inspector.leaderState(placement))?.sizeBytes ?? 0)
+  if (bytes === 0) return
+  await diskRoom.reserve(added, { name: nameOf(placement), bytes, stage: 'new' }).catch((error: unknown) => {
+    if (!hasCode(error, 'disk-full')) throw error
+    const detail = `Partition ${placement.partition} of '${topic}' cannot move. ${error.message}`
+    throw new SynodError('not-enough-brokers', detail, { hint: error.hint })
+  })
+}
+
+/** Renews the reservation at each learner, with what it has yet to copy. Error: 'disk-full'. */
+export async function renewMove(
+  { inspector, diskRoom }: MoveRoomParts,
+  placement: PartitionPlacement,
+  leader: PaxosGroupState,
+): Promise<void> {
+  for (const learner of placement.learners) {
+    const copiedBytes = (await inspector.at(learner, placement.group))?.sizeBytes ?? 0
+    const bytes = Math.max(0, leader.sizeBytes - copiedBytes)
+    await diskRoom.reserve([learner], { name: nameOf(placement), bytes, stage: 'begun' })
+  }
+}
+
+/** The learners have caught up. A move that is cancelled leaves its reservation to run out. */
+export function releaseMove({ diskRoom }: MoveRoomParts, placement: PartitionPlacement): Promise<void> {
+  return diskRoom.reserve(placement.learners, { name: nameOf(placement), bytes: 0, stage: 'begun' })
+}
+
+function nameOf({ group }: PartitionPlacement): string {
+  return `move ${group}`
+}
