@@ -3,6 +3,7 @@ import { redact } from '../../base/redact.ts'
 import { VERSION } from '../../base/version.ts'
 import { CommandError, EXIT, EXIT_CODES_TEXT, messageOf } from '../process/errors.ts'
 import { errorColors, type Output } from '../process/output.ts'
+import { printable } from '../process/text.ts'
 
 type AddCommand = (program: Command, output: Output) => void
 
@@ -132,9 +133,10 @@ export async function runProgram(args: readonly string[], output: Output): Promi
   } catch (error) {
     // Commander has already printed its message or the help.
     if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.ok : EXIT.usage
-    output.note(`${errorColors.red('synod:')} ${messageOf(error)}`)
+    // A message can quote what another tenant has chosen, or what a file holds.
+    output.note(`${errorColors.red('synod:')} ${printable(messageOf(error))}`)
     if (!(error instanceof CommandError)) return EXIT.internal
-    if (error.hint !== undefined) output.note(error.hint)
+    if (error.hint !== undefined) output.note(printable(error.hint))
     return error.exitCode
   }
 }

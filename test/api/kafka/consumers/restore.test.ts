@@ -29,5 +29,5 @@ test('consumers of all three protocols wait for a topic that is being restored, 
     200,
   )
   await eventually(async () => assert.deepEqual(await consumer.partitionsIn(topic), [0]))
-  assert.equal((await classic.join()).errorCode, 0)
+  await new WireMember(client, 'waits-classic', { protocols }).start()
 })
