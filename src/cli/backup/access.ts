@@ -4,7 +4,7 @@ import { dataOf, type ClusterClient } from '../client/cluster-client.ts'
 import { isProblemWith, withHint } from '../client/errors.ts'
 import { namesText } from '../process/text.ts'
 import type { SavedAccess } from './format.ts'
-import { unlessRefused, type BackupJob } from './job.ts'
+import { isRefusal, unlessRefused, type RestoringJob } from './job.ts'
 
 export const NO_ACCESS: SavedAccess = { keys: [], issuers: [] }
 
@@ -29,18 +29,26 @@ export async function saveAccess({ api }: ClusterClient): Promise<SavedAccess> {
 }
 
 /** Adds the keys and issuers that the cluster lacks, and returns those. The first of them closes an open cluster, so call this last. */
-export async function restoreAccess(job: BackupJob, { keys, issuers }: SavedAccess): Promise<SavedAccess> {
+export async function restoreAccess(job: RestoringJob, { keys, issuers }: SavedAccess): Promise<SavedAccess> {
   const restore = async ({ api }: ClusterClient): Promise<SavedAccess> => {
-    const keptIds = new Set<string>()
+    const [keptIds, addedIds] = [new Set<string>(), new Set<string>()]
+    const post = async (items: Schemas['KeyCopy'][]): Promise<void> => {
+      const { existing, restored } = await dataOf(api.POST('/v1/copy/keys', { body: { items } }))
+      for (const id of existing) keptIds.add(id)
+      for (const id of restored) addedIds.add(id)
+    }
     for (const items of inRequests(keys))
-      for (const id of (await dataOf(api.POST('/v1/copy/keys', { body: { items } }))).existing)
-        keptIds.add(id)
+      await post(items).catch(async (error: unknown) => {
+        if (!isRefusal(error)) throw error
+        // The cluster takes all keys of a request or none.
+        for (const key of items) await unlessRefused(job, { kind: 'key', name: key.name }, post([key]))
+      })
     const keptNames = new Set((await dataOf(api.GET('/v1/issuers'))).items.map(({ name }) => name))
     const added: SavedAccess['issuers'][number][] = []
     for (const issuer of issuers.filter(({ name }) => !keptNames.has(name))) {
       const { name, ...body } = issuer
       const putting = api.PUT('/v1/issuers/{issuer}', { params: { path: { issuer: name } }, body })
-      if (await unlessRefused(job, `The issuer ${name}`, putting)) added.push(issuer)
+      if (await unlessRefused(job, { kind: 'issuer', name }, putting)) added.push(issuer)
     }
     const kept = [
       ...keys.filter(({ id }) => keptIds.has(id)),
@@ -50,13 +58,13 @@ export async function restoreAccess(job: BackupJob, { keys, issuers }: SavedAcce
       job.reporter.warn(
         `The cluster already has ${namesText(kept.map(({ name }) => name))}, and keeps its own version.`,
       )
-    return { keys: keys.filter(({ id }) => !keptIds.has(id)), issuers: added }
+    return { keys: keys.filter(({ id }) => addedIds.has(id)), issuers: added }
   }
   if (keys.length + issuers.length === 0) return NO_ACCESS
   const { isOpen } = await dataOf(job.cluster.api.GET('/v1/whoami'))
   if (!isOpen) return restore(job.cluster)
   const restored = await withTemporaryKey(job.cluster, restore)
-  if (restored.issuers.length > 0 || keys.some(({ hash }) => hash !== undefined))
+  if (restored.issuers.length > 0 || restored.keys.some(({ hash }) => hash !== undefined))
     job.reporter.warn('The cluster was open to all callers. From now on, each needs a key or a token.')
   return restored
 }

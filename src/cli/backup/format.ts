@@ -44,7 +44,8 @@ export interface SavedPartition {
   readonly forkedAt?: string | undefined
 }
 
-export type ListName = 'groups' | 'schedules' | 'webhooks'
+export const LIST_NAMES = ['groups', 'schedules', 'webhooks'] as const
+export type ListName = (typeof LIST_NAMES)[number]
 
 export interface SavedTopic extends Pick<Schemas['TopicSummary'], 'name' | 'id' | 'terms' | 'config'> {
   /** Undefined if the topic had the cluster's default. */
@@ -126,18 +127,17 @@ export async function readManifest(store: BackupStore, id: string): Promise<Mani
     throw new DamagedBackupError(name, 'does not match its checksum')
   if (format !== FORMAT)
     throw new CommandError(EXIT.usage, `${name} was written by a newer version of Synod. Use that version.`)
-  // Any writer of the target can compute the checksum, so the names are not trusted.
-  if (!namesOnlyBlocks(backup)) throw new DamagedBackupError(name, 'names a file that is not a block')
+  await checkShape(name, 'manifest', backup)
+  if (!backup.topics.flatMap(blocksOf).every((block) => BLOCK_FILE.test(block.file)))
+    throw new DamagedBackupError(name, 'names a file that is not a block')
   return backup
 }
 
-function namesOnlyBlocks({ topics }: Manifest): boolean {
-  try {
-    return topics.flatMap(blocksOf).every((block) => BLOCK_FILE.test(block.file))
-  } catch {
-    // It does not have the shape of a manifest.
-    return false
-  }
+/** Errors: DamagedBackupError. */
+export async function checkShape(file: string, kind: 'manifest' | ListName, content: unknown): Promise<void> {
+  // The schemas need a large library, which would slow down the start of all other commands.
+  const problem = (await import('./schemas.ts')).shapeProblem(kind, content)
+  if (problem !== undefined) throw new DamagedBackupError(file, problem)
 }
 
 export function blocksOf({ partitions, lists }: SavedTopic): Block[] {
@@ -181,11 +181,17 @@ export class BlockWriter {
 }
 
 /** The content of a block. Errors: DamagedBackupError. */
-export async function readBlock(store: BackupStore, { file, sha256 }: Block): Promise<Buffer> {
+export async function readBlock(store: BackupStore, { file, sha256, plainBytes }: Block): Promise<Buffer> {
   const packed = await store.get(file)
   if (packed === undefined) throw new DamagedBackupError(file, 'is missing')
   if (sha256Of(packed) !== sha256) throw new DamagedBackupError(file, 'does not match its checksum')
-  return promisify(gunzip)(packed, { maxOutputLength: PLAIN_BYTES_MAX, chunkSize: 1024 * 1024 }).catch(() => {
+  const plain = await promisify(gunzip)(packed, {
+    maxOutputLength: PLAIN_BYTES_MAX,
+    chunkSize: 1024 * 1024,
+  }).catch(() => {
     throw new DamagedBackupError(file, 'cannot be decompressed')
   })
+  if (plain.length !== plainBytes)
+    throw new DamagedBackupError(file, 'does not have the size that its manifest gives')
+  return plain
 }

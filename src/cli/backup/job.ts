@@ -1,5 +1,5 @@
 import type { ClusterClient } from '../client/cluster-client.ts'
-import { isProblemWith } from '../client/errors.ts'
+import { ProblemError } from '../client/errors.ts'
 import type { BlockWriter } from './format.ts'
 import type { BackupStore } from './stores/store.ts'
 
@@ -30,29 +30,44 @@ export interface SavingJob extends BackupJob {
   readonly patienceMs: number
 }
 
-const REFUSALS = [
-  'invalid-config',
-  'invalid-field',
-  'record-too-large',
-  'key-required',
-  'key-misplaced',
-] as const
+/** A part of a backup that a restore does not bring back, although it goes on. */
+export interface LeftOut {
+  readonly kind: 'group' | 'schedule' | 'webhook' | 'key' | 'issuer'
+  readonly name: string
+  /** By its name in the cluster. */
+  readonly topic?: string
+  readonly reason: string
+}
 
-/**
- * An issuer or a webhook depends on the surroundings of a cluster, and a schedule on settings that may have changed after it was put.
- * One that this cluster refuses must not keep the records from their users.
- */
+/** What a restore works with. */
+export interface RestoringJob extends BackupJob {
+  readonly reporter: BackupReporter & { leaveOut(item: LeftOut): void }
+  /** Whether schedules go back to the keys that owned them. Otherwise the caller owns them. */
+  readonly keepsOwners: boolean
+}
+
+/** These errors are about the topic, the cluster's room or a proxy, so the same item may be accepted later. */
+const NOT_ABOUT_ITEM = /^(?:topic-|too-many-schedules$|unexpected-response$)/
+
+/** Whether the cluster objects to the content of a request. It does not if it lacks rights, or fails only for the moment. */
+export function isRefusal(error: unknown): error is ProblemError {
+  if (!(error instanceof ProblemError)) return false
+  const { code, status, retryable } = error.problem
+  return !retryable && status < 500 && status !== 401 && status !== 403 && !NOT_ABOUT_ITEM.test(code)
+}
+
+/** An item that this cluster refuses must not keep the records from their users. Any other error drops nothing, and is thrown. */
 export async function unlessRefused(
-  { reporter }: BackupJob,
-  what: string,
+  { reporter }: RestoringJob,
+  item: Omit<LeftOut, 'reason'>,
   request: Promise<unknown>,
 ): Promise<boolean> {
   try {
     await request
     return true
   } catch (error) {
-    if (!isProblemWith(error, ...REFUSALS)) throw error
-    reporter.warn(`${what} is NOT restored. ${error.message}`)
+    if (!isRefusal(error)) throw error
+    reporter.leaveOut({ ...item, reason: error.message })
     return false
   }
 }

@@ -2,7 +2,8 @@
 import type { Schemas } from '../../../clients/typescript/src/api.ts'
 import { COPY_SEGMENTS_MAX, COPY_TYPE, segmentsOf } from '../../services/log/port/copy.ts'
 import { dataOf, given, type ClusterClient } from '../client/cluster-client.ts'
-import { readBlock, type SavedPartition } from './format.ts'
+import { readRecordBlock } from './checks.ts'
+import { type SavedPartition } from './format.ts'
 import type { BackupJob } from './job.ts'
 
 export interface PartitionName {
@@ -45,7 +46,7 @@ export async function restorePartition(
       reporter.advance(block.plainBytes, block.count)
       continue
     }
-    for (const bytes of requestsOf(await readBlock(store, block))) {
+    for (const bytes of requestsOf(await readRecordBlock(store, block))) {
       const { recordCount, isCut } = await post(bytes, given({ before: until }))
       storedCount += recordCount
       reporter.advance(bytes.length, recordCount)

@@ -4,21 +4,24 @@ import type { Schemas } from '../../../clients/typescript/src/api.ts'
 import { majority } from '../../base/majority.ts'
 import { isCompacted } from '../../base/topic-settings.ts'
 import { isInternalTopic, REPLICATION_FACTOR_DEFAULT } from '../../base/topic.ts'
-import { COPY_OFFSET_MAX } from '../../services/log/port/copy.ts'
 import { checkedSegment, listTopics } from '../client/calls.ts'
 import { dataOf } from '../client/cluster-client.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
+import { sideBySide } from '../process/side-by-side.ts'
 import { countText, durationText, namesText } from '../process/text.ts'
 import { contentsOf, isTopicChosen } from './catalog.ts'
+import { readList, topicProblem } from './checks.ts'
 import {
   blocksOf,
   DamagedBackupError,
+  LIST_NAMES,
   sha256Of,
   storedBlocks,
+  type Block,
   type Manifest,
   type SavedTopic,
 } from './format.ts'
-import type { BackupJob } from './job.ts'
+import { BLOCKS_AT_ONCE, type BackupJob } from './job.ts'
 
 export interface RestoreWishes {
   /** Patterns of the names in the backup. Undefined for all. */
@@ -38,20 +41,25 @@ export interface PlannedTopic {
   readonly replicationFactor: number
   /** Its settings after the restore. */
   readonly config: Schemas['TopicConfig']
+  /** Its setting `origin` until it is whole. It names what the topic is filled from. */
+  readonly origin: string
+  /** The dead-letter topics of its groups: their names in the cluster, by those in the backup. Groups lose any other. */
+  readonly deadLetterTopics: ReadonlyMap<string, string>
+  /** Why it cannot be restored. The other topics can. */
+  readonly error: CommandError | undefined
   /** How far an interrupted run of the same restore has come. */
   readonly state: 'missing' | 'created' | 'finished'
 }
 
 export interface RestorePlan {
-  /** The setting `origin` of the topics until they are complete. It identifies this restore. */
-  readonly origin: string
   /** The options that choose the same backup and time again later. */
   readonly options: string
   readonly until: string | undefined
-  /** The last one is created last and finished last. */
   readonly topics: readonly PlannedTopic[]
-  readonly nameOf: (topic: string) => string
 }
+
+/** Any caller that creates a topic can choose its origin, so only this form is repeated in a hint. */
+const RESTORE_ORIGIN = /^restore (--backup [\w-]+(?: --until [\w:.+-]+)?) \(/
 
 export async function planRestore(
   job: BackupJob,
@@ -61,29 +69,27 @@ export async function planRestore(
   const { until, schedules = true, rename = new Map<string, string>() } = wishes
   const saved = backup.topics
     .filter(({ name }) => isTopicChosen(name, wishes.topics))
-    .filter((topic) => fitsOffsets(job, topic))
     .map((topic) => (schedules ? topic : { ...topic, lists: { ...topic.lists, schedules: [] } }))
   const nameOf = (name: string): string => rename.get(name) ?? name
   checkNames(saved, rename)
-  const identity = JSON.stringify([until, saved.map(({ name }) => [name, nameOf(name)])])
   const options = sh`--backup ${backup.id} ${until === undefined ? [] : ['--until', until]}`
-  const origin = `restore ${options} (${sha256Of(identity).slice(0, 8)})`
+  const originOf = ({ name }: SavedTopic) => `restore ${options} (${sha256Of(name).slice(0, 8)})`
   const existing = new Map((await listTopics(job.cluster)).map((topic) => [topic.name, topic]))
-  const states = statesOf(
-    saved.map(({ name }) => nameOf(name)),
-    existing,
-    origin,
-  )
-  checkDeadLetterTopics(saved, nameOf, existing)
+  const wanted = saved.map((topic) => ({ saved: topic, name: nameOf(topic.name), origin: originOf(topic) }))
+  const states = statesOf(wanted, existing, until)
+  const planned = new Set(saved.map(({ name }) => name))
   const { brokerCount } = await dataOf(job.cluster.api.GET('/v1/cluster'))
   if ((wishes.replicationFactor ?? 0) > brokerCount)
     throw new CommandError(EXIT.usage, `The cluster has only ${countText(brokerCount, 'broker')}.`, {
       hint: 'Lower --replication-factor, or leave it out.',
     })
   const isStored = await storedBlocks(job.store)
-  const missing = saved.flatMap(blocksOf).find((block) => !isStored(block))
-  if (missing !== undefined) throw new DamagedBackupError(missing.file, 'is missing or has the wrong size')
-  checkRetention(saved, backup, wishes)
+  const errors = await sideBySide(saved, BLOCKS_AT_ONCE, (topic) => errorOf(job, topic, isStored))
+  checkRetention(
+    saved.filter((_, index) => errors[index] === undefined),
+    backup,
+    wishes,
+  )
   const topics = saved.map((topic, index) => {
     const wanted = wishes.replicationFactor ?? topic.replicationFactor ?? REPLICATION_FACTOR_DEFAULT
     const replicationFactor = Math.min(wanted, brokerCount)
@@ -96,24 +102,50 @@ export async function planRestore(
           : null,
       retentionMs: wishes.retention === 'off' ? null : retentionMs,
     }
-    return { saved: topic, name: nameOf(topic.name), replicationFactor, config, state: states[index]! }
+    const [state, error] = [states[index]!, errors[index]]
+    const isDue = state !== 'finished' && error === undefined
+    const deadLetterTopics = isDue ? planDeadLetters(job, topic, { nameOf, planned, existing }) : new Map()
+    const name = nameOf(topic.name)
+    return {
+      saved: topic,
+      name,
+      replicationFactor,
+      config,
+      origin: originOf(topic),
+      deadLetterTopics,
+      error,
+      state,
+    }
   })
   warnOfDifferences(job, topics, backup, wishes)
-  return { origin, options, until, topics, nameOf }
+  return { options, until, topics }
 }
 
-/** A caller that manages one topic can give it such offsets, and must not prevent the restore of the others. */
-function fitsOffsets({ reporter }: BackupJob, { name, partitions }: SavedTopic): boolean {
-  if (partitions.every(({ end }) => end <= COPY_OFFSET_MAX)) return true
-  reporter.warn(`${name} is NOT restored, because it has offsets beyond 2^47.`)
-  return false
+/** Reads the lists of the topic, but not its records. */
+async function errorOf(
+  { store }: BackupJob,
+  topic: SavedTopic,
+  isStored: (block: Block) => boolean,
+): Promise<CommandError | undefined> {
+  const problem = topicProblem(topic)
+  if (problem !== undefined) return new CommandError(EXIT.dataFolder, `It ${problem}.`)
+  const missing = blocksOf(topic).find((block) => !isStored(block))
+  if (missing !== undefined) return new DamagedBackupError(missing.file, 'is missing or has the wrong size')
+  try {
+    for (const kind of LIST_NAMES) for (const block of topic.lists[kind]) await readList(store, kind, block)
+    return undefined
+  } catch (error) {
+    if (error instanceof DamagedBackupError) return error
+    throw error
+  }
 }
 
 function checkNames(saved: readonly SavedTopic[], rename: ReadonlyMap<string, string>): void {
   const names = new Set<string>()
   for (const { name: old } of saved) {
     const name = checkedSegment(rename.get(old) ?? old)
-    if (isInternalTopic(name)) throw new CommandError(EXIT.usage, `The name ${name} is reserved.`)
+    if (name !== old && isInternalTopic(name))
+      throw new CommandError(EXIT.usage, `The name ${name} is reserved.`)
     if (names.has(name)) throw new CommandError(EXIT.usage, `Two topics would get the name ${name}.`)
     names.add(name)
   }
@@ -122,22 +154,35 @@ function checkNames(saved: readonly SavedTopic[], rename: ReadonlyMap<string, st
     throw new CommandError(EXIT.usage, `--rename names ${unknown}, which is not among the topics to restore.`)
 }
 
-/** While the last topic has this origin, the restore has created all the others before it. Those without an origin are then finished. */
+type WantedTopic = Pick<PlannedTopic, 'saved' | 'name' | 'origin'>
+type ExistingTopics = ReadonlyMap<string, Schemas['TopicSummary']>
+
+/** Errors: `refused` if a name is taken, or if there is nothing left to do. */
 function statesOf(
-  names: readonly string[],
-  existing: ReadonlyMap<string, Schemas['TopicSummary']>,
-  origin: string,
+  wanted: readonly WantedTopic[],
+  existing: ExistingTopics,
+  until: string | undefined,
 ): PlannedTopic['state'][] {
-  const origins = new Map([...existing].map(([name, { config }]) => [name, config.origin]))
-  const last = existing.get(names.at(-1) ?? '')
-  const isOwn = (name: string) =>
-    last?.config.origin === origin && existing.get(name)!.createdAt <= last.createdAt
-  const foreign = names.filter((name) => ![undefined, null, origin].includes(origins.get(name)))
+  const originOf = ({ name }: WantedTopic) => existing.get(name)?.config.origin
+  const foreign = wanted.filter((each) => ![undefined, null, each.origin].includes(originOf(each)))
   if (foreign.length > 0)
-    throw new CommandError(EXIT.refused, `Another restore has begun to fill ${namesText(foreign)}.`, {
-      hint: `To finish it, repeat its options, with ${/--.*(?= \()/.exec(origins.get(foreign[0]!)!)?.[0] ?? 'the same backup'}. To give it up, delete its topics.`,
-    })
-  const taken = names.filter((name) => origins.get(name) === null && !isOwn(name))
+    throw new CommandError(
+      EXIT.refused,
+      `Another restore has begun to fill ${namesText(foreign.map(({ name }) => name))}.`,
+      {
+        hint: `To finish it, repeat its options, with ${RESTORE_ORIGIN.exec(originOf(foreign[0]!)!)?.[1] ?? 'the same backup'}. To give it up, delete its topics.`,
+      },
+    )
+  const open = wanted.filter((each) => originOf(each) === null)
+  const isInterrupted = wanted.some((each) => originOf(each) === each.origin)
+  const isFinished = ({ saved, name }: WantedTopic): boolean => {
+    const ends = restoredEnds(existing.get(name)!, saved)
+    if (until !== undefined) return ends !== undefined && isInterrupted
+    return saved.partitions.every(({ end }, partition) => ends?.[partition] === end)
+  }
+  const taken = open
+    .filter((each) => open.length === wanted.length || !isFinished(each))
+    .map(({ name }) => name)
   if (taken.length > 0)
     throw new CommandError(
       EXIT.refused,
@@ -146,23 +191,40 @@ function statesOf(
         hint: sh`A restore never overwrites a topic. Delete it first, choose others with --topics, or add --rename ${taken[0]!}=NAME.`,
       },
     )
-  return names.map((name) =>
-    origins.has(name) ? (origins.get(name) === null ? 'finished' : 'created') : 'missing',
+  return wanted.map((each) =>
+    open.includes(each) ? 'finished' : existing.has(each.name) ? 'created' : 'missing',
   )
 }
 
-function checkDeadLetterTopics(
-  saved: readonly SavedTopic[],
-  nameOf: (topic: string) => string,
-  existing: ReadonlyMap<string, unknown>,
-): void {
-  const planned = new Set(saved.map(({ name }) => nameOf(name)))
-  for (const { name, deadLetterTopics } of saved)
-    for (const needed of deadLetterTopics.map(nameOf))
-      if (!planned.has(needed) && !existing.has(needed))
-        throw new CommandError(EXIT.refused, `A group of ${name} needs the dead-letter topic ${needed}.`, {
-          hint: sh`Restore it too, or create an empty one: synod topic create ${needed}`,
-        })
+/** Where the restored records of each partition end. Undefined unless the topic was restored from the saved one. */
+function restoredEnds({ id, terms }: Schemas['TopicSummary'], saved: SavedTopic) {
+  const own = terms.findIndex((term) => term.id === id)
+  return terms[own - 1]?.id === saved.terms.at(-1)!.id ? terms[own]!.starts : undefined
+}
+
+/** A renamed topic is usually a copy beside its original, whose dead-letter topic must not get the failures of the copy. */
+function planDeadLetters(
+  { reporter }: BackupJob,
+  { name, deadLetterTopics }: SavedTopic,
+  restore: { nameOf: (topic: string) => string; planned: ReadonlySet<string>; existing: ExistingTopics },
+): Map<string, string> {
+  const { nameOf, planned, existing } = restore
+  const kept = new Map<string, string>()
+  for (const target of deadLetterTopics) {
+    if (!planned.has(target) && nameOf(name) !== name) {
+      const command = sh`synod group set ${nameOf(name)} GROUP deadLetterTopic=${target}`
+      reporter.warn(
+        `The groups of ${nameOf(name)} keep their parked records, because their dead-letter topic ${target} is not restored with them. To use it: ${command}`,
+      )
+      continue
+    }
+    kept.set(target, nameOf(target))
+    if (!planned.has(target) && !existing.has(target))
+      reporter.warn(
+        `The dead-letter topic ${target} of ${name} is missing, so failed records stay parked. Restore it too, or run: ${sh`synod topic create ${target}`}`,
+      )
+  }
+  return kept
 }
 
 /** How old a record of this topic may be. */
@@ -203,6 +265,10 @@ function warnOfDifferences(
   warn(
     ({ saved, config }) => config.minInSync !== saved.config.minInSync,
     (names) => `minInSync of ${names} is adjusted to the new number of replicas.`,
+  )
+  warn(
+    ({ saved }) => saved.config.origin !== null,
+    (names) => `The backup was taken during a restore of ${names}, so it may lack records and groups.`,
   )
   if (until === undefined) return
   if (until > createdAt)

@@ -1,9 +1,11 @@
 import { resolveOffset } from '../client/calls.ts'
+import { isWorthRetrying } from '../client/errors.ts'
+import { CommandError } from '../process/errors.ts'
 import { sideBySide } from '../process/side-by-side.ts'
 import { countText, durationText } from '../process/text.ts'
 import { contentsOf, type TopicContents } from './catalog.ts'
 import { totalOf } from './format.ts'
-import { BLOCKS_AT_ONCE, type BackupJob } from './job.ts'
+import { BLOCKS_AT_ONCE, type BackupJob, type RestoringJob } from './job.ts'
 import { readBounds, restorePartition } from './records.ts'
 import { retentionMsOf, type PlannedTopic, type RestorePlan } from './restore-plan.ts'
 import { restoreLists } from './topic-lists.ts'
@@ -14,61 +16,134 @@ export interface RestoredTopic extends Omit<TopicContents, 'bytes'> {
   readonly replicationFactor: number
 }
 
+export interface FailedTopic {
+  readonly name: string
+  readonly error: CommandError
+}
+
+export interface RestoreOutcome {
+  /** Both lack the topics that an earlier run has finished. */
+  readonly restored: readonly RestoredTopic[]
+  readonly failed: readonly FailedTopic[]
+}
+
 const TOPIC = '/v1/topics/{topic}'
+/** After this many temporary failures in a row, the cluster is probably down. Each further topic would only wait for the same error. */
+const FAILURES_IN_A_ROW_MAX = 2 * BLOCKS_AT_ONCE
+
+/** Keeps the failure of a topic from the others. */
+class TopicFailures {
+  readonly #errors = new Map<PlannedTopic, CommandError>()
+  #inARow: CommandError[] = []
+
+  /** Skips the work if the topic has failed. */
+  async attempt<Result>(topic: PlannedTopic, work: () => Promise<Result>): Promise<Result | undefined> {
+    if (this.of(topic) !== undefined) return undefined
+    try {
+      if (this.#inARow.length >= FAILURES_IN_A_ROW_MAX) throw this.#inARow[0]
+      const result = await work()
+      this.#inARow = []
+      return result
+    } catch (error) {
+      if (!(error instanceof CommandError)) throw error
+      if (isWorthRetrying(error)) this.#inARow.push(error)
+      this.#errors.set(topic, error)
+      return undefined
+    }
+  }
+
+  of(topic: PlannedTopic): CommandError | undefined {
+    return topic.error ?? this.#errors.get(topic)
+  }
+}
 
 /**
- * Creates the topics read-only, fills them, and then opens them. Each step can be repeated, and the topics themselves show how far a
- * restore has come. The result lacks the topics that an earlier run has finished.
+ * Creates the topics read-only, fills them, and opens those that are whole. Each step can be repeated, and the topics themselves show
+ * how far a restore has come.
  */
-export async function restoreTopics(job: BackupJob, plan: RestorePlan): Promise<RestoredTopic[]> {
-  const { api } = job.cluster
-  await withLastAlone(plan.topics, async ({ name: topic, saved, replicationFactor, config, state }) => {
-    if (state !== 'missing') return
-    const readOnly = { ...config, origin: plan.origin, closed: false }
-    const body = { partitions: saved.partitions.length, replicationFactor, config: readOnly }
-    await api.PUT(TOPIC, { params: { path: { topic } }, body })
-  })
+export async function restoreTopics(job: RestoringJob, plan: RestorePlan): Promise<RestoreOutcome> {
+  const failures = new TopicFailures()
   const unfinished = plan.topics.filter(({ state }) => state !== 'finished')
-  const storedCounts = await restoreRecords(job, unfinished, plan.until)
-  const restored = await sideBySide(unfinished, BLOCKS_AT_ONCE, async (topic) => {
-    const body = { inherited: topic.saved.terms }
-    await api.POST(`${TOPIC}/terms`, { params: { path: { topic: topic.name } }, body })
-    const listCounts = await restoreLists(job, topic, plan)
-    await warnOfExpiry(job, topic)
-    const [whole, recordCount] = [whenRestored(topic), storedCounts.get(topic.name)!]
-    if (recordCount === 0 && whole.recordCount > 0)
-      job.reporter.warn(
-        `${topic.name} is empty, because the backup has no record of it from before ${plan.until}.`,
-      )
-    return { ...whole, recordCount, ...listCounts }
+  // All names are taken first, so that no producer creates a topic of its own under one of them.
+  await sideBySide(
+    unfinished.filter(({ state }) => state === 'missing'),
+    BLOCKS_AT_ONCE,
+    (topic) => failures.attempt(topic, () => createReadOnly(job, topic)),
+  )
+  const storedCounts = await restoreRecords(job, unfinished, plan.until, failures)
+  const restored = await sideBySide(unfinished, BLOCKS_AT_ONCE, (topic) =>
+    failures.attempt(topic, () => complete(job, topic, storedCounts.get(topic.name)!, plan.until)),
+  )
+  return {
+    restored: restored.filter((each) => each !== undefined),
+    failed: failedAmong(unfinished, failures),
+  }
+}
+
+/** What `restoreTopics` would do, as far as the plan shows. */
+export function expectedOutcome({ topics }: RestorePlan): RestoreOutcome {
+  const unfinished = topics.filter(({ state }) => state !== 'finished')
+  return {
+    restored: unfinished.filter(({ error }) => error === undefined).map(whenRestored),
+    failed: failedAmong(unfinished, new TopicFailures()),
+  }
+}
+
+function failedAmong(topics: readonly PlannedTopic[], failures: TopicFailures): FailedTopic[] {
+  return topics.flatMap((topic) => {
+    const error = failures.of(topic)
+    return error === undefined ? [] : { name: topic.name, error }
   })
-  await withLastAlone(unfinished, async ({ name: topic, config: { closed, retentionMs } }) => {
-    await api.PATCH(TOPIC, {
-      params: { path: { topic } },
-      body: { config: { origin: null, closed, retentionMs } },
-    })
-  })
-  return restored
+}
+
+async function createReadOnly({ cluster }: BackupJob, planned: PlannedTopic): Promise<void> {
+  const { name: topic, saved, replicationFactor, config, origin } = planned
+  const readOnly = { ...config, origin, closed: false }
+  const body = { partitions: saved.partitions.length, replicationFactor, config: readOnly }
+  await cluster.api.PUT(TOPIC, { params: { path: { topic } }, body })
+}
+
+/** Adds everything else to a topic that has its records, and opens it. */
+async function complete(
+  job: RestoringJob,
+  topic: PlannedTopic,
+  recordCount: number,
+  until: string | undefined,
+): Promise<RestoredTopic> {
+  const { api } = job.cluster
+  const params = { path: { topic: topic.name } }
+  await api.POST(`${TOPIC}/terms`, { params, body: { inherited: topic.saved.terms } })
+  const listCounts = await restoreLists(job, topic)
+  await warnOfExpiry(job, topic)
+  const whole = whenRestored(topic)
+  if (recordCount === 0 && whole.recordCount > 0)
+    job.reporter.warn(`${topic.name} is empty, because the backup has no record of it from before ${until}.`)
+  const { closed, retentionMs } = topic.config
+  await api.PATCH(TOPIC, { params, body: { config: { origin: null, closed, retentionMs } } })
+  return { ...whole, recordCount, ...listCounts }
 }
 
 /** With all records of the backup. */
-export function whenRestored({ saved, name, replicationFactor }: PlannedTopic): RestoredTopic {
+function whenRestored({ saved, name, replicationFactor }: PlannedTopic): RestoredTopic {
   const { bytes: _, ...contents } = contentsOf(saved)
   return { ...contents, name, formerName: saved.name, replicationFactor }
-}
-
-async function withLastAlone(topics: readonly PlannedTopic[], work: (topic: PlannedTopic) => Promise<void>) {
-  for (const some of [topics.slice(0, -1), topics.slice(-1)]) await sideBySide(some, BLOCKS_AT_ONCE, work)
 }
 
 async function restoreRecords(
   job: BackupJob,
   topics: readonly PlannedTopic[],
   until: string | undefined,
+  failures: TopicFailures,
 ): Promise<Map<string, number>> {
-  const tasks = topics.flatMap(({ name: topic, saved }) =>
-    saved.partitions.map((each, partition) => ({ path: { topic, partition }, saved: each })),
-  )
+  const tasks = topics
+    .filter((topic) => failures.of(topic) === undefined)
+    .flatMap((topic) =>
+      topic.saved.partitions.map((saved, partition) => ({
+        topic,
+        path: { topic: topic.name, partition },
+        saved,
+      })),
+    )
   job.reporter.begin(
     totalOf(
       tasks.flatMap(({ saved }) => saved.blocks),
@@ -76,9 +151,9 @@ async function restoreRecords(
     ),
   )
   const counts = new Map<string, number>()
-  await sideBySide(tasks, BLOCKS_AT_ONCE, async ({ path, saved }) => {
-    const count = await restorePartition(job, path, saved, until)
-    counts.set(path.topic, count + (counts.get(path.topic) ?? 0))
+  await sideBySide(tasks, BLOCKS_AT_ONCE, async ({ topic, path, saved }) => {
+    const count = await failures.attempt(topic, () => restorePartition(job, path, saved, until))
+    counts.set(path.topic, (count ?? 0) + (counts.get(path.topic) ?? 0))
   })
   return counts
 }

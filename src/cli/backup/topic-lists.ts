@@ -1,95 +1,132 @@
-// What belongs to a topic besides its records. Each page of such a list becomes a block, so memory stays bounded.
-import type { Schemas } from '../../../clients/typescript/src/api.ts'
+// Restores what belongs to a topic besides its records: its groups, schedules and webhooks.
+import { randomUUID } from 'node:crypto'
 import { sh } from '../../base/codec/shell-word.ts'
-import { isWebhookGroup } from '../../services/groups/port/name.ts'
+import { isWebhookGroup, webhookGroup } from '../../services/groups/port/name.ts'
+import { given } from '../client/cluster-client.ts'
 import { withHint } from '../client/errors.ts'
 import { sideBySide } from '../process/side-by-side.ts'
 import { countText } from '../process/text.ts'
-import { readBlock, sha256Of, type Block } from './format.ts'
-import { unlessRefused, type BackupJob } from './job.ts'
-import type { PlannedTopic, RestorePlan } from './restore-plan.ts'
-import type { BackupStore } from './stores/store.ts'
-
-type SavedWebhook = Pick<Schemas['Webhook'], 'name' | 'url' | 'headerNames' | 'selection'>
+import { readList, type ListItems } from './checks.ts'
+import type { ListName } from './format.ts'
+import { unlessRefused, type RestoringJob } from './job.ts'
+import type { PlannedTopic } from './restore-plan.ts'
 
 /** Requests that run at once share their writes to disk. */
 const SCHEDULE_REQUESTS_MAX = 16
+const KEY_OWNER = /^key:[0-9A-Za-z]{12}$/
 
 /** Call it when the records are stored, and the topic is still read-only. Counts what the cluster has accepted. */
-export async function restoreLists(job: BackupJob, topic: PlannedTopic, plan: RestorePlan) {
-  await restoreGroups(job, topic, plan)
-  const scheduleCount = await restoreSchedules(job, topic, plan)
-  return { scheduleCount, webhookCount: await restoreWebhooks(job, topic) }
+export async function restoreLists(job: RestoringJob, topic: PlannedTopic) {
+  const groups = await restoreGroups(job, topic)
+  const scheduleCount = await restoreSchedules(job, topic)
+  return { groupCount: groups.size, scheduleCount, webhookCount: await restoreWebhooks(job, topic, groups) }
 }
 
-async function restoreGroups(
-  { cluster, store }: BackupJob,
-  { name: topic, saved }: PlannedTopic,
-  { nameOf }: RestorePlan,
-): Promise<void> {
-  for await (const groups of pagesOf<Schemas['GroupCopy'] & { name: string }>(store, saved.lists.groups))
+/** Returns the names of those that the cluster has accepted. */
+async function restoreGroups(job: RestoringJob, planned: PlannedTopic): Promise<Set<string>> {
+  const { name: topic, deadLetterTopics } = planned
+  const restored = new Set<string>()
+  for await (const groups of pagesOf(job, planned, 'groups'))
     for (const group of groups) {
-      const former = group.config?.deadLetterTopic ?? null
-      const config = { ...group.config, deadLetterTopic: former === null ? null : nameOf(former) }
-      // With another secret, a webhook would only use up the attempts of its records.
+      const deadLetterTopic = deadLetterTopics.get(group.config?.deadLetterTopic ?? '') ?? null
+      // Nothing may leave the cluster before the operator says so.
       const paused = group.paused === true || isWebhookGroup(group.name)
-      const params = { path: { topic, group: group.name } }
-      await cluster.api.PUT('/v1/topics/{topic}/copy/groups/{group}', {
-        params,
-        body: { ...group, config, paused },
+      const putting = job.cluster.api.PUT('/v1/topics/{topic}/copy/groups/{group}', {
+        params: { path: { topic, group: group.name } },
+        body: { ...group, config: { ...group.config, deadLetterTopic }, paused },
       })
+      if (await unlessRefused(job, { kind: 'group', name: group.name, topic }, putting))
+        restored.add(group.name)
     }
+  return restored
 }
 
-/** None fires before the topic opens. If a name is listed twice, the later page wins. */
-async function restoreSchedules(
-  job: BackupJob,
-  { name: topic, saved }: PlannedTopic,
-  { origin }: RestorePlan,
-): Promise<number> {
+/**
+ * None fires before the topic opens. Those with the same due time fire in the order of their last changes, so they are put one after
+ * the other. A resumed restore puts all of them again, which gives the same order.
+ */
+async function restoreSchedules(job: RestoringJob, planned: PlannedTopic): Promise<number> {
   let [count, dueCount] = [0, 0]
-  for await (const schedules of pagesOf<Schemas['Schedule']>(job.store, saved.lists.schedules))
-    await sideBySide(
-      schedules,
-      SCHEDULE_REQUESTS_MAX,
-      async ({ name, owner: _owner, problem: _problem, ...body }) => {
-        const header = { 'idempotency-key': sha256Of(`${origin} ${name} ${JSON.stringify(body)}`) }
-        const putting = job.cluster.api
-          .PUT('/v1/topics/{topic}/schedules/{schedule}', {
-            params: { path: { topic, schedule: name }, header },
-            body,
-          })
-          .catch((error: unknown) => {
-            throw withHint(error, {
-              forbidden: `Its schedules need the grant produce:${topic}. Use another key, or add --no-schedules.`,
-            })
-          })
-        if (!(await unlessRefused(job, `The schedule ${name} of ${topic}`, putting))) return
+  for await (const schedules of pagesOf(job, planned, 'schedules')) {
+    const byTime = new Map<number, typeof schedules>()
+    for (const schedule of schedules) {
+      const dueMs = Date.parse(schedule.at)
+      if (!byTime.has(dueMs)) byTime.set(dueMs, [])
+      byTime.get(dueMs)!.push(schedule)
+    }
+    await sideBySide([...byTime], SCHEDULE_REQUESTS_MAX, async ([dueMs, simultaneous]) => {
+      for (const schedule of simultaneous) {
+        if (!(await putSchedule(job, planned.name, schedule))) continue
         count++
-        if (Date.parse(body.at) <= Date.now()) dueCount++
-      },
-    )
+        if (dueMs <= Date.now()) dueCount++
+      }
+    })
+  }
   if (dueCount > 0)
     job.reporter.warn(
-      `${countText(dueCount, 'schedule')} of ${topic} came due since the backup, and will fire now.`,
+      `${countText(dueCount, 'schedule')} of ${planned.name} came due since the backup, and will fire now.`,
     )
   return count
 }
 
-/** Each adopts its restored group. */
-async function restoreWebhooks(job: BackupJob, { name: topic, saved }: PlannedTopic): Promise<number> {
+async function putSchedule(
+  job: RestoringJob,
+  topic: string,
+  schedule: ListItems['schedules'],
+): Promise<boolean> {
+  const { name, at, cron, timeZone, encoded, owner, problem } = schedule
+  const item = { kind: 'schedule', name, topic } as const
+  const keepsOwner = job.keepsOwners && KEY_OWNER.test(owner)
+  if (problem !== undefined && !keepsOwner) {
+    job.reporter.leaveOut({
+      ...item,
+      reason: `It would fire again under a new owner, but was stopped. ${problem}`,
+    })
+    return false
+  }
+  // The key keeps a delayed copy of this request from moving the schedule behind later ones.
+  const params = { path: { topic, schedule: name }, header: { 'idempotency-key': randomUUID() } }
+  const body = given({ at, cron, timeZone, encoded, owner: keepsOwner ? owner : undefined })
+  const putting = job.cluster.api
+    .PUT('/v1/topics/{topic}/schedules/{schedule}', { params, body })
+    .catch((error: unknown) => {
+      throw withHint(error, {
+        forbidden: `Its schedules need the grant produce:${topic}. Use another key, or add --no-schedules.`,
+        'too-many-schedules': 'Cancel other schedules, or add --no-schedules.',
+      })
+    })
+  return unlessRefused(job, item, putting)
+}
+
+/** Each adopts its restored group, which is paused. */
+async function restoreWebhooks(
+  job: RestoringJob,
+  planned: PlannedTopic,
+  groups: ReadonlySet<string>,
+): Promise<number> {
+  const topic = planned.name
   let count = 0
-  for await (const webhooks of pagesOf<SavedWebhook>(job.store, saved.lists.webhooks))
-    for (const { name, headerNames, ...body } of webhooks) {
-      const params = { path: { topic, webhook: name } }
-      const putting = job.cluster.api.PUT('/v1/topics/{topic}/webhooks/{webhook}', { params, body })
-      if (!(await unlessRefused(job, `The webhook ${name} of ${topic}`, putting))) continue
+  for await (const webhooks of pagesOf(job, planned, 'webhooks'))
+    for (const { name, headerNames, url, selection } of webhooks) {
+      const item = { kind: 'webhook', name, topic } as const
+      if (!groups.has(webhookGroup(name))) {
+        job.reporter.leaveOut({
+          ...item,
+          reason: 'Its consumer group is missing, so its position is unknown.',
+        })
+        continue
+      }
+      const putting = job.cluster.api.PUT('/v1/topics/{topic}/webhooks/{webhook}', {
+        params: { path: { topic, webhook: name } },
+        body: { url, ...given({ selection }) },
+      })
+      if (!(await unlessRefused(job, item, putting))) continue
       count++
       const headers = headerNames.flatMap((header) => ['--header', `${header}: …`])
       job.reporter.warn(
         [
           `The webhook ${name} of ${topic} is paused, because a backup lacks its secret${headers.length === 0 ? '' : ' and headers'}. Run:`,
-          sh`  SYNOD_WEBHOOK_SECRET=… synod webhook put ${topic} ${name} ${body.url} ${headers}`,
+          sh`  SYNOD_WEBHOOK_SECRET=… synod webhook put ${topic} ${name} ${url} ${headers}`,
           sh`  synod webhook test ${topic} ${name}`,
           sh`  synod webhook resume ${topic} ${name}`,
         ].join('\n'),
@@ -98,6 +135,17 @@ async function restoreWebhooks(job: BackupJob, { name: topic, saved }: PlannedTo
   return count
 }
 
-async function* pagesOf<Item>(store: BackupStore, blocks: readonly Block[]): AsyncGenerator<Item[]> {
-  for (const block of blocks) yield JSON.parse((await readBlock(store, block)).toString()) as Item[]
+/** An item that changed during the backup is listed twice. Only the later one counts, at its own place. */
+async function* pagesOf<Kind extends ListName>(
+  { store }: RestoringJob,
+  { saved }: PlannedTopic,
+  kind: Kind,
+): AsyncGenerator<ListItems[Kind][]> {
+  const lastPlaces = new Map<string, number>()
+  let place = 0
+  for (const block of saved.lists[kind])
+    for (const { name } of await readList(store, kind, block)) lastPlaces.set(name, place++)
+  place = 0
+  for (const block of saved.lists[kind])
+    yield (await readList(store, kind, block)).filter(({ name }) => lastPlaces.get(name) === place++)
 }

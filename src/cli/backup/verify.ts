@@ -1,6 +1,17 @@
 import { sideBySide } from '../process/side-by-side.ts'
-import { blocksOf, DamagedBackupError, readBlock, readManifest, totalOf, type Block } from './format.ts'
+import { readList, readRecordBlock, topicProblem } from './checks.ts'
+import {
+  blocksOf,
+  DamagedBackupError,
+  readBlock,
+  readManifest,
+  totalOf,
+  LIST_NAMES,
+  type Block,
+  type SavedTopic,
+} from './format.ts'
 import { BLOCKS_AT_ONCE, type BackupJob } from './job.ts'
+import type { BackupStore } from './stores/store.ts'
 
 export interface BackupVerdict {
   readonly id: string
@@ -17,8 +28,8 @@ export async function verifyBackups(
 ): Promise<BackupVerdict[]> {
   const verdicts: BackupVerdict[] = []
   const problems = new Map<string, string | undefined>()
-  const check = async (block: Block): Promise<void> => {
-    problems.set(block.file, await readBlock(store, block).then(() => undefined, problemOf))
+  const check = async ([block, read]: BlockCheck): Promise<void> => {
+    problems.set(keyOf(block), await read().then(() => undefined, problemOf))
     reporter.advance(block.bytes, block.count)
   }
   for (const id of ids) {
@@ -27,17 +38,47 @@ export async function verifyBackups(
       verdicts.push({ id, blockCount: 0, bytes: 0, damage: [{ problem: manifest }] })
     if (typeof manifest !== 'object') continue
     const blocks = manifest.topics.flatMap(blocksOf)
-    const unread = blocks.filter(({ file }) => !problems.has(file))
-    reporter.begin(totalOf(unread, 'bytes'))
-    await sideBySide(unread, BLOCKS_AT_ONCE, check)
-    const damage = manifest.topics.flatMap((topic) =>
-      blocksOf(topic)
-        .flatMap(({ file }) => problems.get(file) ?? [])
-        .map((problem) => ({ topic: topic.name, problem })),
+    const unread = manifest.topics
+      .flatMap((topic) => checksOf(store, topic))
+      .filter(([block]) => !problems.has(keyOf(block)))
+    reporter.begin(
+      totalOf(
+        unread.map(([block]) => block),
+        'bytes',
+      ),
     )
+    await sideBySide(unread, BLOCKS_AT_ONCE, check)
+    const damage = manifest.topics.flatMap((topic) => {
+      const own = topicProblem(topic)
+      return [
+        ...(own === undefined ? [] : [`${topic.name} ${own}, so it cannot be restored.`]),
+        ...blocksOf(topic).flatMap((block) => problems.get(keyOf(block)) ?? []),
+      ].map((problem) => ({ topic: topic.name, problem }))
+    })
     verdicts.push({ id, blockCount: blocks.length, bytes: totalOf(blocks, 'bytes'), damage })
   }
   return verdicts
+}
+
+type BlockCheck = readonly [block: Block, read: () => Promise<unknown>]
+
+/** Each block is read as a restore reads it. */
+function checksOf(store: BackupStore, { partitions, lists }: SavedTopic): BlockCheck[] {
+  const records = partitions.flatMap(({ blocks }) => blocks)
+  return [
+    ...records.map((block): BlockCheck => [block, () => readRecordBlock(store, block)]),
+    ...records
+      .flatMap(({ spans }) => spans ?? [])
+      .map((block): BlockCheck => [block, () => readBlock(store, block)]),
+    ...LIST_NAMES.flatMap((kind) =>
+      lists[kind].map((block): BlockCheck => [block, () => readList(store, kind, block)]),
+    ),
+  ]
+}
+
+/** Two manifests can say different things about one file. */
+function keyOf(block: Block): string {
+  return JSON.stringify(block)
 }
 
 function problemOf(error: unknown): string {

@@ -71,3 +71,26 @@ test('keys and issuers return only by choice, and revoked ones are marked', asyn
   assert.match((await restore(open, '', '--topics orders --rename orders=again')).out, /No key was restored/)
   assert.equal(await open.direct('topic list'), 'again\norders')
 })
+
+test('a schedule returns to its key, so one whose key was revoked stays stopped', async (t) => {
+  const { source, fresh, folder } = await startBackupScene(t)
+  await source.topic('mails', 0)
+  const ops = (await synod(source, '', 'key create ops --grant admin')).out.trim()
+  const app = (await synod(source, ops, 'key create app --grant produce:mails')).out.trim()
+  await synod(source, app, 'schedule put mails later hello --delay 1h')
+  const schedule = async ({ url }: Site, topic: string) => {
+    const headers = { authorization: `Bearer ${ops}` }
+    const response = await fetch(`${url}/v1/topics/${topic}/schedules/later`, { headers })
+    return (await response.json()) as { owner: string; problem?: string }
+  }
+  const before = await schedule(source, 'mails')
+  await synod(source, ops, `backup create ${folder}`)
+  await synod(fresh, '', `backup restore ${folder} --keys all`)
+  assert.deepEqual(await schedule(fresh, 'mails'), before)
+
+  await synod(source, ops, 'key revoke app')
+  await synod(source, ops, `backup restore ${folder} --topics mails --rename mails=again`)
+  const { owner, problem } = await schedule(source, 'again')
+  assert.equal(owner, before.owner)
+  assert.match(problem ?? '', /lost all rights/)
+})

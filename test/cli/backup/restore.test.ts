@@ -4,7 +4,6 @@ import { writeManifest } from '../../../src/cli/backup/format.ts'
 import { FolderStore } from '../../../src/cli/backup/stores/folder-store.ts'
 import { getGroup, getTopic } from '../../../src/cli/client/calls.ts'
 import { dataOf } from '../../../src/cli/client/cluster-client.ts'
-import { COPY_OFFSET_MAX } from '../../../src/services/log/port/copy.ts'
 import { eventually } from '../../support/eventually.ts'
 import { pluck } from '../../support/lists.ts'
 import { NO_QUORUM } from '../faulty-proxy.ts'
@@ -72,7 +71,7 @@ test('a restore checks names and dead-letter topics before it writes anything', 
   await fresh.topic('other', 0)
   await backUp()
   await assert.rejects(restore(), { exitCode: 1, message: /already has other/, hint: /--rename other=/ })
-  await assert.rejects(restore('--topics jobs'), /needs the dead-letter topic dead/)
+  assert.match(await restore('--topics jobs --dry-run'), /dead-letter topic dead of jobs is missing/)
   await assert.rejects(restore('--topics jobs,missing'), /no backup that has jobs and missing/)
   await assert.rejects(restore('--rename other=jobs'), /Two topics would get the name jobs/)
   await assert.rejects(restore('--rename other=..'), /not a valid name/)
@@ -88,6 +87,15 @@ test('a restore checks names and dead-letter topics before it writes anything', 
   assert.equal(
     (await getGroup(source.cluster, { topic: 'jobs2', name: 'mailer' })).config.deadLetterTopic,
     'dead2',
+  )
+  // A copy beside its original must not write into the live dead-letter topic.
+  assert.match(
+    await restore('--topics jobs --rename jobs=trial', source),
+    /groups of trial keep their parked/,
+  )
+  assert.equal(
+    (await getGroup(source.cluster, { topic: 'trial', name: 'mailer' })).config.deadLetterTopic,
+    null,
   )
 })
 
@@ -109,12 +117,12 @@ test('a restore continues after an interruption at any of its writes', async (t)
     fresh.proxy.fault = () => {}
     if (stopCount === 2) {
       await assert.rejects(fresh.put('a', { text: 'too early' }), /origin|restor/)
-      await assert.rejects(restore('--topics a'), {
+      await assert.rejects(restore('--topics a --until 1s'), {
         message: /Another restore has begun to fill a/,
         hint: /with --backup [\w-]+\. /,
       })
     }
-    if (!isWhole) assert.match(await restore(), /\nb +1 +1 +2/)
+    if (!isWhole) assert.match(await restore(), /\n[ab] +1 +1 +2/)
     for (const name of ['a', 'b']) {
       assert.equal(await fresh.exported(name), await source.exported(name))
       await fresh.put(name, { text: 'open' })
@@ -187,21 +195,6 @@ test('a restore does not take a topic that someone has created meanwhile for its
   await fresh.direct('topic delete a --yes')
   await fresh.topic('a', 5)
   await assert.rejects(restore(), /already has a,/)
-})
-
-test('a topic or a schedule that a cluster refuses spoils neither the backup nor the restore', async (t) => {
-  const { source, fresh, backUp, restore } = await startBackupScene(t)
-  await source.topic('far', 0, '--config origin=x')
-  await fetch(`${source.url}/v1/topics/far/partitions/0/copy?start=${COPY_OFFSET_MAX}`, { method: 'POST' })
-  await source.direct('topic set far origin=null')
-  await source.put('far', { text: 'beyond' })
-  await source.topic('mails', 1)
-  await source.direct(`schedule put mails long ${'x'.repeat(999)} --delay 1h`)
-  await source.direct('schedule put mails short x --delay 1h')
-  await source.direct('topic set mails recordBytesMax=500')
-  await backUp()
-  assert.match(await restore(), /1 topic, 1 record, 2 schedules .*far is NOT restored/s)
-  await fresh.put('mails', { text: 'open' })
 })
 
 test('--backup takes a day or yesterday, and records that have expired need --retention', async (t) => {

@@ -5,7 +5,7 @@ import { dataOf } from '../../../src/cli/client/cluster-client.ts'
 import { sideBySide } from '../../../src/cli/process/side-by-side.ts'
 import { within } from '../../support/eventually.ts'
 import { startHttpServer } from '../../support/http-server.ts'
-import { upTo } from '../../support/lists.ts'
+import { pluck, upTo } from '../../support/lists.ts'
 import { NO_QUORUM } from '../faulty-proxy.ts'
 import { startBackupScene, startSite, type Site } from './backup-scene.ts'
 
@@ -49,6 +49,31 @@ test('schedules return, and one that came due fires once, also if the restore is
   )
 })
 
+test('schedules with the same due time keep their order, also after an interruption', async (t) => {
+  const { source, fresh, backUp, restore } = await startBackupScene(t)
+  const path = { topic: 'prices' }
+  const names = async ({ api }: Site) =>
+    pluck((await dataOf(api.GET(SCHEDULES, { params: { path } }))).items, 'name')
+  await source.topic('prices', 0)
+  const nowMs = Date.now()
+  for (const index of upTo(24)) {
+    const body = { at: new Date(nowMs + 3_600_000 + (index % 2)).toISOString(), text: String(index) }
+    await source.api.PUT(`${SCHEDULES}/{schedule}`, {
+      params: { path: { ...path, schedule: `s${index}` } },
+      body,
+    })
+  }
+  await backUp()
+  fresh.proxy.fault = (request) => (request.path.endsWith('/s6') ? NO_QUORUM : undefined)
+  await assert.rejects(restore('--retry-seconds 0'), { exitCode: 75 })
+  // The retry of this request arrives long after the requests that were sent with it.
+  let failureCount = 0
+  fresh.proxy.fault = (request) =>
+    request.path.endsWith('/s3') && failureCount++ === 0 ? NO_QUORUM : undefined
+  await restore()
+  assert.deepEqual(await names(fresh), await names(source))
+})
+
 test('a webhook returns paused at its position, and one that the cluster refuses is named', async (t) => {
   const flags = { 'webhooks.allow': '127.0.0.1' }
   const { source, fresh, backUp, restore } = await startBackupScene(t, { flags })
@@ -64,10 +89,13 @@ test('a webhook returns paused at its position, and one that the cluster refuses
   await within(60_000, async () =>
     assert.equal((await getGroup(source.cluster, group)).partitions[0]!.nextOffset, 1),
   )
+  await source.direct(`webhook put orders odd ${url} --header x'\`id\`':a --filter total>9`)
   await backUp()
   offsets.clear()
 
-  assert.match(await restore(), /1 webhook.*shop of orders is paused.*--header 'token: …'/is)
+  const text = await restore()
+  assert.match(text, /2 webhooks.*shop of orders is paused.*--header 'token: …'/is)
+  assert.ok(text.includes("--header 'x'\\''`id`'\\'': …'"), text)
   assert.ok((await getGroup(fresh.cluster, group)).paused)
   await fresh.put('orders', { value: { total: 0 } }, { value: { total: 2 } })
   await fresh.direct(`webhook put orders shop ${url} --header Token:hidden`)
@@ -76,6 +104,6 @@ test('a webhook returns paused at its position, and one that the cluster refuses
 
   assert.match(
     await restore('', await startSite(t)),
-    /1 record, 1 group in.*The webhook shop of orders is NOT restored/s,
+    /1 record, 2 groups in.*The webhook shop of orders is NOT restored/s,
   )
 })

@@ -2,7 +2,7 @@ import { mkdir, open, readdir, readFile, rm, rmdir, stat } from 'node:fs/promise
 import { dirname, join, resolve } from 'node:path'
 import { codeOf, CommandError, EXIT, messageOf } from '../../process/errors.ts'
 import { replacePrivateFile } from '../../process/private-file.ts'
-import type { BackupStore, StoredFile } from './store.ts'
+import { FILE_BYTES_MAX, type BackupStore, type StoredFile } from './store.ts'
 
 export class FolderStore implements BackupStore {
   readonly target: string
@@ -23,7 +23,14 @@ export class FolderStore implements BackupStore {
   }
 
   get(name: string): Promise<Buffer | undefined> {
-    return this.#explained('read', () => readFile(join(this.target, name)).catch(unlessMissing))
+    return this.#explained('read', async () => {
+      const path = join(this.target, name)
+      const stats = await stat(path).catch(unlessMissing)
+      // A link to a device or a pipe would never end.
+      if (stats !== undefined && (!stats.isFile() || stats.size > FILE_BYTES_MAX))
+        throw new Error(`${name} is too large, or not a regular file`)
+      return readFile(path).catch(unlessMissing)
+    })
   }
 
   list(folder: string): Promise<StoredFile[]> {

@@ -5,7 +5,7 @@ import { variable } from '../../client/credentials.ts'
 import { keepTrying, type RetryPolicy } from '../../client/patience.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
 import { printable } from '../../process/text.ts'
-import type { BackupStore, StoredFile } from './store.ts'
+import { FILE_BYTES_MAX, type BackupStore, type StoredFile } from './store.ts'
 
 /** Enough for a block over a slow link. */
 const REQUEST_MS = 300_000
@@ -110,8 +110,13 @@ export class S3Store implements BackupStore {
 async function exchange(request: Request): Promise<{ status: number; bytes: Buffer }> {
   try {
     const response = await fetch(request, { redirect: 'manual', signal: AbortSignal.timeout(REQUEST_MS) })
+    if (Number(response.headers.get('content-length')) > FILE_BYTES_MAX) {
+      await response.body?.cancel()
+      throw new CommandError(EXIT.dataFolder, `${request.url} is too large for a file of a backup.`)
+    }
     return { status: response.status, bytes: Buffer.from(await response.arrayBuffer()) }
   } catch (cause) {
+    if (cause instanceof CommandError) throw cause
     const { origin } = new URL(request.url)
     throw new CommandError(EXIT.tryAgain, `S3 does not respond at ${origin}: ${reasonOf(cause)}.`, {
       hint: 'Check AWS_ENDPOINT_URL and AWS_REGION. For a private CA, set NODE_EXTRA_CA_CERTS.',

@@ -1,3 +1,6 @@
+/** No file of a backup is larger. A manifest of this size names a million blocks. */
+export const FILE_BYTES_MAX = 256 * 1024 * 1024
+
 export interface StoredFile {
   /** Relative to the target, such as `blocks/ID/7.gz`. */
   readonly name: string
@@ -12,7 +15,7 @@ export interface BackupStore {
   readonly target: string
   /** Creates or replaces a file. It appears whole or not at all, and is durable when the call returns. */
   put(name: string, bytes: Uint8Array<ArrayBuffer>): Promise<void>
-  /** Returns undefined if the file does not exist. */
+  /** Returns undefined if the file does not exist. It fails beyond `FILE_BYTES_MAX`. */
   get(name: string): Promise<Buffer | undefined>
   /** All files below a folder, at any depth. */
   list(folder: string): Promise<StoredFile[]>

@@ -1,3 +1,4 @@
+import { pages } from '../../../../clients/typescript/src/api.ts'
 import { sh } from '../../../base/codec/shell-word.ts'
 import { NO_ACCESS, restoreAccess } from '../../backup/access.ts'
 import {
@@ -7,18 +8,19 @@ import {
   type BackupSummary,
   type BackupWish,
 } from '../../backup/catalog.ts'
-import {
-  DamagedBackupError,
-  readManifest,
-  type Manifest,
-  type SavedAccess,
-  type SavedTopic,
-} from '../../backup/format.ts'
+import { readManifest, type Manifest, type SavedAccess, type SavedTopic } from '../../backup/format.ts'
+import type { BackupJob } from '../../backup/job.ts'
 import { isSameSeries } from '../../backup/prune.ts'
-import { planRestore, type RestoreWishes } from '../../backup/restore-plan.ts'
-import { restoreTopics, whenRestored, type RestoredTopic } from '../../backup/restore.ts'
+import { planRestore, type RestorePlan, type RestoreWishes } from '../../backup/restore-plan.ts'
+import {
+  expectedOutcome,
+  restoreTopics,
+  type FailedTopic,
+  type RestoreOutcome,
+} from '../../backup/restore.ts'
 import { checkedSegment } from '../../client/calls.ts'
 import { dataOf } from '../../client/cluster-client.ts'
+import { isWorthRetrying } from '../../client/errors.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
 import type { Output } from '../../process/output.ts'
 import { namesText } from '../../process/text.ts'
@@ -40,41 +42,75 @@ export async function restoreBackup(target: string, options: RestoreOptions, out
   const plan = await planRestore(job, backup, options.onlyKeys === true ? { topics: [] } : options)
   const series = catalog.backups.filter((each) => isSameSeries(each, backup))
   const wanted = chosenAccess(run, backup, series.at(-1)!, options)
-  if (wanted.keys.length + wanted.issuers.length > 0)
-    checkAdministrator(await dataOf(job.cluster.api.GET('/v1/whoami')))
+  const caller = await dataOf(job.cluster.api.GET('/v1/whoami'))
+  if (wanted.keys.length + wanted.issuers.length > 0) checkAdministrator(caller)
   await warnOfLaterLosses(run, series, backup, options)
   const finished = plan.topics.filter(({ state }) => state === 'finished').map(({ name }) => name)
   if (plan.topics.some(({ state }) => state !== 'missing'))
     run.note(
       `Continuing an interrupted restore${finished.length === 0 ? '' : `, which has finished ${namesText(finished)}`}.`,
     )
-  const print = (topics: readonly RestoredTopic[], access: SavedAccess): void => {
+  const print = ({ restored: topics, failed }: RestoreOutcome, access: SavedAccess): void => {
     const result = {
       id: backup.id,
       until: plan.until,
       isDryRun: options.dryRun === true,
       topics,
+      failed: failed.map(({ name, error }) => ({ name, reason: error.message })),
+      leftOut: run.leftOut,
       keys: access.keys.map(({ id, name, grants, expiresAt }) => ({ id, name, grants, expiresAt })),
       issuers: access.issuers.map(({ name }) => name),
     }
     run.print(result, restoredText(result, access, run.elapsedMs))
+    if (failed.length > 0) throw failureOf(failed, plan, options)
   }
-  if (options.dryRun === true) return print(plan.topics.map(whenRestored), wanted)
-  const topics = await run.withProgress(restoreTopics(job, plan)).catch((error: unknown) => {
-    const next = error instanceof DamagedBackupError ? 'Delete them, or repair the file and' : 'To continue,'
-    throw withAdvice(
-      error,
-      `Unfinished topics take no writes. ${next} run the command again with ${plan.options}${options.schedules === false ? ' --no-schedules' : ''}`,
-    )
-  })
-  const access = await restoreAccess(job, wanted).catch((error: unknown) => {
+  if (options.dryRun === true) return print(expectedOutcome(plan), wanted)
+  const keepsOwners = caller.grants.includes('admin') && (await knowsOwners(job, backup, wanted))
+  const restoring = { ...job, reporter: run, keepsOwners }
+  const outcome = await run.withProgress(restoreTopics(restoring, plan))
+  // The first key closes an open cluster, so the same command could no longer continue.
+  if (outcome.failed.some(({ error }) => isWorthRetrying(error))) return print(outcome, NO_ACCESS)
+  const access = await restoreAccess(restoring, wanted).catch((error: unknown) => {
     const again = sh`synod backup restore ${target} --backup ${backup.id} --only-keys`
+    const failed = namesText(outcome.failed.map(({ name }) => name))
     throw withAdvice(
       error,
-      `The topics are restored. For the keys, run this with --config if need be: ${again}`,
+      `The topics are restored${outcome.failed.length === 0 ? '' : `, except ${failed}`}. For the keys, run this with --config if need be: ${again}`,
     )
   })
-  print(topics, access)
+  print(outcome, access)
+}
+
+/** Whether a key that the cluster lacks was revoked or passed over, so that its schedules must not fire. */
+async function knowsOwners({ cluster }: BackupJob, backup: Manifest, wanted: SavedAccess): Promise<boolean> {
+  if (wanted.keys.length > 0 || (await dataOf(cluster.api.GET('/v1/cluster'))).id === backup.cluster.id)
+    return true
+  const saved = new Set(backup.keys.flatMap(({ id, hash }) => (hash === undefined ? [] : id)))
+  const load = (query: object) => dataOf(cluster.api.GET('/v1/keys', { params: { query } }))
+  for await (const { items } of pages(load)) if (items.some(({ id }) => saved.has(id))) return true
+  return false
+}
+
+/** The exit code says "try again" only if that may restore all topics. */
+function failureOf(failed: readonly FailedTopic[], plan: RestorePlan, options: RestoreOptions): CommandError {
+  const namesByReason = new Map<string, string[]>()
+  for (const { name, error } of failed)
+    namesByReason.set(error.message, [...(namesByReason.get(error.message) ?? []), name])
+  const lines = [...namesByReason].map(
+    ([reason, names]) =>
+      `${namesText(names)} ${names.length === 1 ? 'is' : 'are'} NOT restored. ${reason.replaceAll('\n', ' ')}`,
+  )
+  const errors = failed.map(({ error }) => error)
+  const hints = new Set(errors.flatMap(({ hint }) => hint ?? []))
+  if (options.dryRun !== true)
+    hints.add(
+      `An unfinished topic takes no writes and no workers. Delete it, or remove the cause and run the command again with ${plan.options}${options.schedules === false ? ' --no-schedules' : ''}`,
+    )
+  const cause = errors.find((error): boolean => !isWorthRetrying(error)) ?? errors[0]!
+  return new CommandError(cause.exitCode, lines.join('\n'), {
+    hint: [...hints].join('\n') || undefined,
+    cause,
+  })
 }
 
 /** `synod topic import --from`. It takes the topic of that name, or else the only one that the target has. */

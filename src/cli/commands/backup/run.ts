@@ -1,5 +1,5 @@
 import type { SingleBar } from 'cli-progress'
-import type { BackupJob, BackupReporter } from '../../backup/job.ts'
+import type { BackupJob, BackupReporter, LeftOut } from '../../backup/job.ts'
 import { storeAt } from '../../backup/stores/open-store.ts'
 import type { BackupStore } from '../../backup/stores/store.ts'
 import type { ClusterClient } from '../../client/cluster-client.ts'
@@ -22,6 +22,7 @@ export interface ClusterRunOptions extends RunOptions {
 /** One backup command: its target, its progress bar, its warnings and its result. */
 export class BackupRun implements BackupReporter {
   readonly store: BackupStore
+  readonly leftOut: LeftOut[] = []
   readonly #output: Output
   readonly #isJson: boolean
   readonly #retry: RetryPolicy
@@ -67,6 +68,14 @@ export class BackupRun implements BackupReporter {
   warn(sentence: string): void {
     this.#warnings.push(sentence)
     this.note(warningText(printable(sentence)))
+  }
+
+  leaveOut(item: LeftOut): void {
+    const { kind, name, topic, reason } = item
+    this.leftOut.push(item)
+    // A line of its own could pass for a suggested command.
+    const sentence = `The ${kind} ${name}${topic === undefined ? '' : ` of ${topic}`} is NOT restored. ${reason}`
+    this.warn(sentence.replaceAll('\n', ' '))
   }
 
   /** Concurrent requests report the same outage, which is printed once. */

@@ -2,6 +2,7 @@
 import type { BackupSummary, TopicContents } from '../../backup/catalog.ts'
 import type { CreatedBackup } from '../../backup/create.ts'
 import type { SavedAccess } from '../../backup/format.ts'
+import type { LeftOut } from '../../backup/job.ts'
 import type { RestoredTopic } from '../../backup/restore.ts'
 import type { BackupVerdict } from '../../backup/verify.ts'
 import { outColors } from '../../process/output.ts'
@@ -111,7 +112,7 @@ export function integrityText({ id, blockCount, bytes, damage }: BackupVerdict):
   const more = damage.length - PROBLEMS_SHOWN
   return [
     `${id} is ${outColors.red('damaged')}${topics.length === 0 ? '' : printable(` in ${namesText(topics)}`)}:`,
-    ...damage.slice(0, PROBLEMS_SHOWN).map(({ problem }) => `  ${problem}`),
+    ...damage.slice(0, PROBLEMS_SHOWN).map(({ problem }) => `  ${printable(problem)}`),
     ...(more > 0 ? [`  … and ${countText(more, 'more block')}, which --json lists.`] : []),
   ].join('\n')
 }
@@ -130,7 +131,12 @@ export function accessText(
     grants.join(' ') || 'none',
     note(id, expiry(expiresAt)),
   ])
-  const issuerRows = issuers.map(({ name, kind, issuer = '' }) => [name, kind, issuer, note(name, '')])
+  const issuerRows = issuers.map(({ name, kind, issuer = '', jwksUrl }) => [
+    name,
+    kind,
+    issuer,
+    note(name, jwksUrl === undefined ? '' : `keys from ${jwksUrl}`),
+  ])
   const tableOf = (header: string[], rows: string[][]) =>
     rows.length === 0
       ? []
@@ -150,10 +156,12 @@ interface RestoreResult {
   readonly topics: readonly RestoredTopic[]
   readonly until: string | undefined
   readonly isDryRun: boolean
+  readonly failed: readonly unknown[]
+  readonly leftOut: readonly LeftOut[]
 }
 
 export function restoredText(
-  { topics, until, isDryRun }: RestoreResult,
+  { topics, until, isDryRun, failed, leftOut }: RestoreResult,
   access: SavedAccess,
   elapsedMs: number,
 ): string {
@@ -162,10 +170,17 @@ export function restoredText(
   const named = topics.map((each) =>
     each.name === each.formerName ? each : { ...each, name: `${each.name} (was ${each.formerName})` },
   )
+  const lacking = [
+    ...(failed.length === 0 ? [] : [countText(failed.length, 'topic')]),
+    ...[...new Set(leftOut.map(({ kind }) => kind))].map((kind) =>
+      countText(leftOut.filter((each) => each.kind === kind).length, kind),
+    ),
+  ]
   const sentences = [
     isDryRun
       ? `Would restore ${until === undefined ? '' : 'up to '}${contents}. Nothing was changed.`
       : `Restored ${contents} in ${elapsedText(elapsedMs)}.`,
+    lacking.length > 0 && outColors.red(`NOT restored: ${lacking.join(', ')}.`),
     until !== undefined && `The records end before ${until}.`,
     until !== undefined &&
       isDryRun &&

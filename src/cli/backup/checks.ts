@@ -1,0 +1,79 @@
+// What a topic of a backup must meet to be restored. A restore, its dry run and `verify` all ask here.
+import type { Schemas } from '../../../clients/typescript/src/api.ts'
+import { topicSettings } from '../../base/topic-settings.ts'
+import { isInternalTopic } from '../../base/topic.ts'
+import { COPY_OFFSET_MAX, segmentsOf, type Segment } from '../../services/log/port/copy.ts'
+import {
+  checkShape,
+  DamagedBackupError,
+  readBlock,
+  type Block,
+  type ListName,
+  type RecordBlock,
+  type SavedPartition,
+  type SavedTopic,
+} from './format.ts'
+import type { BackupStore } from './stores/store.ts'
+
+export interface ListItems {
+  readonly groups: Schemas['GroupCopy'] & { readonly name: string }
+  readonly schedules: Schemas['Schedule']
+  readonly webhooks: Pick<Schemas['Webhook'], 'name' | 'url' | 'headerNames' | 'selection'>
+}
+
+/** Why no cluster can restore the topic, as far as the manifest shows. It continues a sentence that begins with the topic. */
+export function topicProblem({ name, config, partitions, terms }: SavedTopic): string | undefined {
+  if (isInternalTopic(name)) return 'has a reserved name'
+  const lacking = topicSettings.names.find((setting) => config[setting] === undefined)
+  if (lacking !== undefined) return `lacks the setting ${lacking}`
+  if (Object.keys(config).length > topicSettings.names.length)
+    return 'has a setting that this version does not know'
+  const invalid = topicSettings.boundsProblem(config)
+  if (invalid !== undefined) return `has an invalid ${invalid.field}`
+  if (new Set(terms.map(({ id }) => id)).size < terms.length) return 'has two terms with the same id'
+  // A caller that manages one topic can give it such offsets.
+  if (partitions.some(({ end }) => end > COPY_OFFSET_MAX)) return 'has offsets beyond 2^47'
+  const broken = partitions.findIndex((partition) => !isCovered(partition))
+  return broken === -1 ? undefined : `has blocks that do not cover the offsets of partition ${broken}`
+}
+
+function isCovered({ start, end, blocks }: SavedPartition): boolean {
+  const isChained = blocks.every(
+    ({ from, next }, at) => from === (blocks[at - 1]?.next ?? start) && from < next,
+  )
+  return isChained && (blocks.at(-1)?.next ?? start) === end
+}
+
+/** The items of one page of a list. Errors: DamagedBackupError. */
+export async function readList<Kind extends ListName>(
+  store: BackupStore,
+  kind: Kind,
+  block: Block,
+): Promise<ListItems[Kind][]> {
+  const text = (await readBlock(store, block)).toString()
+  let items: ListItems[Kind][]
+  try {
+    items = JSON.parse(text) as typeof items
+  } catch {
+    throw new DamagedBackupError(block.file, 'is not JSON')
+  }
+  await checkShape(block.file, kind, items)
+  if (items.length !== block.count)
+    throw new DamagedBackupError(block.file, `has ${items.length} items instead of ${block.count}`)
+  return items
+}
+
+/** The segments of a block. The brokers check the records in them. Errors: DamagedBackupError. */
+export async function readRecordBlock(store: BackupStore, block: RecordBlock): Promise<Buffer> {
+  const bytes = await readBlock(store, block)
+  let segments: Segment[]
+  try {
+    segments = segmentsOf(bytes)
+  } catch {
+    throw new DamagedBackupError(block.file, 'is not a series of segments')
+  }
+  const count = segments.reduce((sum, { recordCount }) => sum + recordCount, 0)
+  if (segments[0]?.from !== block.from || segments.at(-1)!.next !== block.next || count !== block.count)
+    throw new DamagedBackupError(block.file, 'does not have the records that its manifest gives')
+  return bytes
+}
