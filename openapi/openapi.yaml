@@ -3034,6 +3034,28 @@ components:
       required:
         - partition
         - replicas
+    HeldBack:
+      type: object
+      properties:
+        transaction:
+          type: string
+          description: The name of the oldest one, as in `GET /v1/transactions`.
+        since:
+          type: string
+          format: date-time
+          description: When its first record was appended.
+          example: 2026-01-31T12:00:00.000Z
+        count:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The offsets from `highWatermark` to the end of the log.
+          format: int64
+      required:
+        - transaction
+        - since
+        - count
+      description: Present while open transactions keep records from readers.
     TopicSpec:
       type: object
       properties:
@@ -4597,6 +4619,7 @@ components:
             - stuck
             - blocked
             - failing
+            - held-back
             - stalled
             - no-workers
             - falling-behind

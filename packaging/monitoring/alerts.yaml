@@ -66,7 +66,7 @@ groups:
           summary: '{{ $labels.instance }} is fenced and does not vote.'
           runbook: 'Run `synod doctor`, which says whether to restart the broker or to wait.'
       - alert: SynodBackgroundWorkStuck
-        expr: synod_condition{name=~"background-work-waiting|background-work-failing"} > 0
+        expr: synod_condition{name=~"background-work-waiting|background-work-failing|schedules-waiting"} > 0
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -133,6 +133,12 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} had an unexpected error.'
           runbook: 'Find the error in its log, and report it as a bug.'
+      - alert: SynodTransactionHoldsReaders
+        expr: synod_held_back_seconds > 300
+        labels: { severity: warning }
+        annotations:
+          summary: 'A transaction has kept records at {{ $labels.instance }} from all readers for {{ $value | humanizeDuration }}.'
+          runbook: 'Run `synod transaction list` to find its producer. If that is gone, abort the transaction.'
       - alert: SynodGroupLags
         expr: max by (job, topic, group) (synod_group_lag_seconds) > 600
         for: 5m

@@ -519,6 +519,7 @@ const (
 	GroupVerdictStateCatchingUp    GroupVerdictState = "catching-up"
 	GroupVerdictStateFailing       GroupVerdictState = "failing"
 	GroupVerdictStateFallingBehind GroupVerdictState = "falling-behind"
+	GroupVerdictStateHeldBack      GroupVerdictState = "held-back"
 	GroupVerdictStateLimited       GroupVerdictState = "limited"
 	GroupVerdictStateLongRunning   GroupVerdictState = "long-running"
 	GroupVerdictStateNoWorkers     GroupVerdictState = "no-workers"
@@ -545,6 +546,8 @@ func (e GroupVerdictState) Valid() bool {
 	case GroupVerdictStateFailing:
 		return true
 	case GroupVerdictStateFallingBehind:
+		return true
+	case GroupVerdictStateHeldBack:
 		return true
 	case GroupVerdictStateLimited:
 		return true
@@ -3182,6 +3185,18 @@ type HealthReport struct {
 	Unheard []string `json:"unheard"`
 }
 
+// HeldBack Present while open transactions keep records from readers.
+type HeldBack struct {
+	// Count The offsets from `highWatermark` to the end of the log.
+	Count int64 `json:"count"`
+
+	// Since When its first record was appended.
+	Since time.Time `json:"since"`
+
+	// Transaction The name of the oldest one, as in `GET /v1/transactions`.
+	Transaction string `json:"transaction"`
+}
+
 // Histogram defines model for Histogram.
 type Histogram struct {
 	// BucketMs The length of a bucket.
@@ -3802,6 +3817,9 @@ type Page struct {
 type Partition struct {
 	// HasGaps True if compaction, an erasure or a transaction may have left offsets without a record. Otherwise omitted.
 	HasGaps *bool `json:"hasGaps,omitempty"`
+
+	// HeldBack Present while open transactions keep records from readers.
+	HeldBack *HeldBack `json:"heldBack,omitempty"`
 
 	// HighWatermark The first offset that is not yet readable.
 	HighWatermark *int64 `json:"highWatermark,omitempty"`

@@ -44,6 +44,11 @@ export const CONDITIONS = {
     advice: 'Start any missing brokers and wait for the replicas to catch up.',
     ended: 'This broker no longer leads a partition with a replica that is out of sync.',
   },
+  'transaction-open': {
+    level: 'warning',
+    advice: 'Check its producer. To see its owner, or to abort it: synod transaction list',
+    ended: 'This broker no longer leads a partition that a transaction has held back for long.',
+  },
   'schedules-waiting': {
     level: 'problem',
     advice: 'No record is lost. Remove the cause, and they are appended: synod schedule list TOPIC',

@@ -74,6 +74,10 @@ const COMMANDS: Readonly<
     summary: 'put, list, show, run and cancel records for later',
     load: async () => (await light()).addSchedule,
   },
+  transaction: {
+    summary: 'list and abort open transactions',
+    load: async () => (await light()).addTransaction,
+  },
   tail: { summary: 'print records as they arrive', load: async () => (await import('./tail.ts')).addTail },
   value: {
     summary: 'get, put, delete and list the latest values of record keys',

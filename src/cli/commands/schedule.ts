@@ -100,7 +100,7 @@ async function list(
   } while (page.nextPageToken !== undefined && sources.length < limit)
   if (json === true) sources.forEach((source) => output.line(source))
   else if (page.total === 0) output.line(`Topic ${topic} has no schedules.`)
-  else output.line(table(['NAME', 'DUE', '', 'REPEATS', 'KEY', 'VALUE'], sources.map(rowOf)))
+  else output.line(table(['NAME', 'DUE', '', 'REPEATS', 'OWNER', 'KEY', 'VALUE'], sources.map(rowOf)))
   if (page.nextPageToken !== undefined)
     output.note(
       `These are the first ${sources.length} of ${countText(page.total, 'schedule')}. --limit shows more.`,
@@ -110,17 +110,25 @@ async function list(
 }
 
 function rowOf(source: string): string[] {
-  const { name, at, repeats, key, value } = textsOf(source)
+  const { name, at, repeats, owner, stopped, key, value } = textsOf(source)
   const cell = (text = '-') => {
     const line = printable(text.slice(0, 2 * CELL_LENGTH)).replaceAll(/\s+/g, ' ')
     return line.length > CELL_LENGTH ? `${line.slice(0, CELL_LENGTH - 1)}…` : line
   }
-  return [name, wholeSeconds(at), distanceText(at), repeats ?? '-', cell(key), cell(value)]
+  return [
+    name,
+    wholeSeconds(at),
+    stopped === undefined ? distanceText(at) : 'stopped',
+    repeats ?? '-',
+    cell(owner),
+    cell(key),
+    cell(value),
+  ]
 }
 
 /** A JSON value is taken from the source, because parsing rounds long numbers. A caller that may not read gets none. */
 function textsOf(source: string) {
-  const { name, at, cron, timeZone, headers, partition, ...record } = JSON.parse(
+  const { name, at, cron, timeZone, headers, partition, owner, problem, ...record } = JSON.parse(
     source,
   ) as Schemas['Schedule']
   const binary = (base64: string | undefined) => base64 && `base64:${base64}`
@@ -128,6 +136,8 @@ function textsOf(source: string) {
     name,
     at,
     repeats: cron && `${cron} (${timeZone})`,
+    owner,
+    stopped: problem,
     partition: partition?.toString(),
     key: record.key ?? binary(record.keyBase64),
     headers: headers && JSON.stringify(headers),

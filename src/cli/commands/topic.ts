@@ -7,7 +7,7 @@ import { withSelectionOptions } from '../client/selection.ts'
 import { collectValues, parseWhole, retrySecondsOption, setting } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import type { Output } from '../process/output.ts'
-import { bytesText, countText, settingsText, table } from '../process/text.ts'
+import { bytesText, countText, durationText, settingsText, table } from '../process/text.ts'
 import { exportTopic, type ExportOptions } from '../transfer/export.ts'
 import { importTopic, type ImportOptions } from '../transfer/import.ts'
 import { retentionOption, takeBackup } from './backup/backup.ts'
@@ -151,6 +151,17 @@ async function show(name: string, options: ClientOptions, output: Output): Promi
       'Compaction, erasure or transactions may have left gaps, so there can be fewer records than offsets.',
     )
   for (const { problem } of topic.partitions) if (problem !== undefined) output.line(problem)
+  const held = topic.partitions.flatMap(({ partition, heldBack }) =>
+    heldBack ? { partition, ...heldBack } : [],
+  )
+  for (const { partition, transaction, since, count } of held)
+    output.line(
+      `Transaction ${transaction} has held back the last ${countText(count, 'record')} of partition ${partition} for ${durationText(Math.max(0, Date.now() - Date.parse(since)))}.`,
+    )
+  if (held.length > 0)
+    output.line(
+      sh`Readers, retention and compaction wait for that. See: synod transaction list ${topic.name}`,
+    )
   output.line(`\n${settingsText(topic.config)}`)
   if (hasKeyIndex(topic.config) && !topic.config.keyIndex)
     output.line('\nThe topic has a key index despite keyIndex=false, because it is compacted.')

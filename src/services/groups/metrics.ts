@@ -14,7 +14,7 @@ interface Reported {
   readonly coordinator: Coordinator
   readonly group: ConsumerGroup
   readonly topic: Topic
-  readonly lag: number
+  lag: number
   /** Undefined if it is not known. */
   lagMs?: number
 }
@@ -88,6 +88,7 @@ async function addAges(reported: readonly Reported[]): Promise<void> {
   const reading = eachOf(reported, async (each) => {
     if (isLate) return
     const { summary, partitions } = await measure(each.coordinator, each.group, each.topic)
+    each.lag = summary.lag
     const isUnread = partitions.some(({ lag, oldestAtMs }) => lag !== 0 && oldestAtMs === undefined)
     if (summary.lagMs > 0 || !isUnread) each.lagMs = summary.lagMs
   })

@@ -7,6 +7,7 @@ import { PARTITIONS_PER_TOPIC_MAX, type PartitionPlacement } from '../../base/to
 import type { AnyReplica } from '../../replication/hosting/group-kind.ts'
 import type { Node } from '../../replication/node.ts'
 import { jsonCodec, type Call } from '../../replication/routing/call.ts'
+import type { HeldBack } from '../log/port/transaction.ts'
 import { Partition } from '../log/replica/partition.ts'
 import { latestRate, intervalAt } from '../log/replica/rate-history.ts'
 import type { Metadata } from '../metadata/machine/metadata.ts'
@@ -37,7 +38,7 @@ type FiguresRow = readonly [
   recentRecords: number,
   completeFromMs: number,
   hasGaps: boolean,
-  problem?: string,
+  waits?: { readonly problem?: string | undefined; readonly heldBack?: HeldBack | undefined },
 ]
 
 /** A replica's statement that it leads. */
@@ -128,10 +129,10 @@ function parseFigures(broker: BrokerId, row: FiguresRow) {
     recentRecords,
     completeFromMs,
     hasGaps,
-    problem,
+    waits,
   ] = row
   const rates = { recordsPerSecond, recentRecords, completeFromMs }
-  return { broker, logStart, highWatermark, sizeBytes, hasGaps, problem, ...rates }
+  return { broker, logStart, highWatermark, sizeBytes, hasGaps, ...waits, ...rates }
 }
 
 /** Undefined asks for the leaders, including that of the metadata, without their figures. */
@@ -202,7 +203,7 @@ export class Survey {
     const partition = registry.get(group, Partition)
     if (partition?.isCurrent !== true) return undefined
     const runs = partition.rates.runs(intervalAt(nowMs))
-    const { problem } = partition
+    const { problem, heldBack } = partition
     return [
       partition.logStart,
       partition.highWatermark,
@@ -211,7 +212,7 @@ export class Survey {
       runs.reduce((sum, { counts }) => counts.reduce((a, b) => a + b, sum), 0),
       partition.rates.completeFromMs,
       partition.compactionSlot > 0 || partition.gapsBelow > partition.logStart,
-      ...(problem === undefined ? ([] as const) : ([problem] as const)),
+      ...((problem ?? heldBack) === undefined ? ([] as const) : ([{ problem, heldBack }] as const)),
     ]
   }
 

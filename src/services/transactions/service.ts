@@ -9,6 +9,7 @@ import type { ControllerCalls } from '../metadata/controller-calls.ts'
 import type { Metadata } from '../metadata/machine/metadata.ts'
 import type { TopicDirectory } from '../metadata/topics.ts'
 import { TransactionCoordinator, type CoordinatorTools } from './coordinator.ts'
+import { describeHeldPartitions, reportHeldPartitions } from './held-back.ts'
 import { Inquiries } from './inquiries.ts'
 import { TransactionMachine } from './machine/transaction-machine.ts'
 import { MarkerSender } from './marker-sender.ts'
@@ -78,6 +79,7 @@ export function transactionsService(node: Node<Metadata>, { config, requireWrita
       async run() {
         for (const { leadership } of ownShards()) leadership?.forgetIdleIds()
         void abortForbidden()
+        reportHeldPartitions(node)
         await inquiries.sweep()
         sweeps.wake(sweepMs)
       },
@@ -103,7 +105,10 @@ export function transactionsService(node: Node<Metadata>, { config, requireWrita
         setTools(undefined)
       },
       pools: () => (placements() === undefined ? [] : router.queues.map(({ places }) => places)),
-      describeMetrics: (metrics) => describeMetrics(metrics, ownShards, outcomes, inquiries),
+      describeMetrics(metrics) {
+        describeMetrics(metrics, ownShards, outcomes, inquiries)
+        describeHeldPartitions(metrics, node)
+      },
     } satisfies RunningService
   }
 }

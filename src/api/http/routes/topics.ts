@@ -74,6 +74,14 @@ const partitionSchema = z
       .describe(
         'What the retention, the compaction or an erasure of the partition waits for. Omitted if nothing waits.',
       ),
+    heldBack: z
+      .object({
+        transaction: z.string().describe('The name of the oldest one, as in `GET /v1/transactions`.'),
+        since: time('When its first record was appended.'),
+        count: count('The offsets from `highWatermark` to the end of the log.'),
+      })
+      .openapi('HeldBack', { description: 'Present while open transactions keep records from readers.' })
+      .optional(),
   })
   .openapi('Partition')
 
@@ -277,6 +285,11 @@ async function describe({ ports }: RequestContext, topic: Topic): Promise<z.infe
     sizeBytes: state.sizeBytes,
     hasGaps: state.hasGaps,
     problem: state.problem,
+    heldBack: state.heldBack && {
+      transaction: state.heldBack.transaction,
+      since: timeText(state.heldBack.sinceMs),
+      count: state.heldBack.count,
+    },
   }))
   const { name, id, config, createdAtMs } = topic
   return { name, id, terms: termsJson(topic), partitions, config, createdAt: timeText(createdAtMs) }

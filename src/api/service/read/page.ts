@@ -140,7 +140,9 @@ export async function readRecord(
         hint: `Read the records after it: GET /v1/topics/${topic.name}/partitions/${partition}/records?from=${offset}`,
       },
     )
-  const reason = isHeldBack() ? ', where an open transaction holds readers back' : ''
+  const reason = isHeldBack()
+    ? `, where an open transaction holds readers back. GET /v1/transactions?topic=${topic.name} names it`
+    : ''
   throw new SynodError(
     'offset-out-of-range',
     `Partition ${partition} ends at ${result.highWatermark}${reason}.`,

@@ -7,11 +7,12 @@ import { CommandError, EXIT, messageOf } from '../../process/errors.ts'
 import { outColors, type Output } from '../../process/output.ts'
 import { printable, table } from '../../process/text.ts'
 import { withAdminOptions, type ClientOptions } from '../options.ts'
+import { warnOfEndedWork } from './owned-work.ts'
 import { hasNoOtherCredentials, relativeText, warnIfBehind, warningText } from './shared.ts'
 
 const ISSUER = '/v1/issuers/{issuer}'
 /** Responses have these fields besides the settings. */
-const REPORTED = ['name', 'keyStatus', 'brokersBehind']
+const REPORTED = ['name', 'keyStatus', 'brokersBehind', 'ended']
 const SET_HELP = `
 The file is YAML or JSON. For example:
   kind: jwt
@@ -64,6 +65,7 @@ async function set(
       `At the issuer, allow the redirect URI ${new URL(`/console/login/${name}`, cluster.url).href}, and the same path at each other address of the console.`,
     )
   if (isFirst) output.note(warningText('From now on, every request needs credentials.'))
+  warnOfEndedWork(issuer.ended, 'anonymous', output)
   warnIfBehind(issuer, 'does not apply the change yet', output)
 }
 
@@ -97,6 +99,7 @@ async function remove(name: string, { cluster, json }: ClientOptions, output: Ou
   const issuer = await dataOf(cluster.api.DELETE(ISSUER, { params: { path: { issuer: name } } }))
   output.line(json === true ? JSON.stringify(issuer) : `Removed the issuer ${outColors.bold(name)}.`)
   if (wasLast) output.note(warningText('No key and no issuer is left. A cluster on loopback is open again.'))
+  warnOfEndedWork(issuer.ended, `issuer:${name}`, output)
   warnIfBehind(issuer, 'still accepts the issuer, so stop it', output)
 }
 

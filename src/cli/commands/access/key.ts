@@ -3,13 +3,14 @@ import { InvalidArgumentError, Option, type Command } from 'commander'
 import type { Schemas } from '../../../../clients/typescript/src/api.ts'
 import { GRANT, GRANT_HINT, withEncodedKey } from '../../../services/access/grants.ts'
 import { KEY_ID, KEY_PREFIX } from '../../../services/access/keys.ts'
-import type { Limits } from '../../../services/access/principal.ts'
+import { ANONYMOUS, CLUSTER_SECRET, type Limits } from '../../../services/access/principal.ts'
 import { dataOf, given } from '../../client/cluster-client.ts'
 import { parseDuration, sizeOf } from '../../process/arguments.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
 import { errorColors, outColors, type Output } from '../../process/output.ts'
 import { table } from '../../process/text.ts'
 import { withAdminOptions, withClientOptions, type ClientOptions } from '../options.ts'
+import { ownedText, ownedWorkOf, warnOfEndedWork } from './owned-work.ts'
 import {
   fieldsText,
   hasNoOtherCredentials,
@@ -39,10 +40,11 @@ Grants:
   produce:TOPICS  append records
   manage:TOPICS   create, change, trim and delete topics
   join:GROUPS     be a member of consumer groups; also needs read
+  transact:IDS    use Kafka's transactional ids, even if another key owns them
   observe         see brokers, operations, metrics and the settings of topics
   operate         observe, move partitions, and drain and remove brokers
   admin           everything, including keys
-TOPICS and GROUPS are a name, or a prefix with an asterisk: 'read:orders-*'.
+TOPICS, GROUPS and IDS are a name, or a prefix with an asterisk: 'read:orders-*'.
 read and produce can be limited to a record key or a prefix, percent-encoded:
   read:orders/ada   'produce:orders/eu.*'   read:orders/ada%40example.com
 
@@ -112,7 +114,14 @@ export function addKey(program: Command, output: Output): void {
     .option('--name <name>', 'rename the key')
     .addHelpText('after', GRANTS_HELP)
     .action((text: string, options: AlterOptions) => alter(text, options, output))
-  subcommand('revoke', 'revoke a key and its tokens, and end its connections')
+  subcommand('take-over', 'give a key the schedules and webhooks of another owner')
+    .argument(...KEY_ARGUMENT)
+    .argument('<owner>', 'another key, or key:ID if it is revoked, issuer:NAME, or anonymous')
+    .action((text: string, owner: string, options: ClientOptions) => takeOver(text, owner, options, output))
+  subcommand(
+    'revoke',
+    'revoke a key and its tokens, and end its connections, transactions, schedules and webhooks',
+  )
     .argument(...KEY_ARGUMENT)
     .option('--yes', 'confirm the revocation of the last key with the grant admin')
     .action((text: string, options: ClientOptions & { yes?: boolean }) => revoke(text, options, output))
@@ -153,6 +162,7 @@ async function create(name: string, options: KeyOptions, output: Output): Promis
   }
   if (isFirst) output.note(warningText('This is the first key. From now on, every request needs one.'))
   if (isFirst && !isAdministrator(created)) output.note(warningText(NO_ADMINISTRATOR))
+  warnOfEndedWork(created.ended, ANONYMOUS, output)
   warnIfBehind(created, 'does not know the key yet', output)
 }
 
@@ -166,9 +176,24 @@ async function list({ cluster, json }: ClientOptions, output: Output): Promise<v
 async function show(text: string, { cluster, json }: ClientOptions, output: Output): Promise<void> {
   const params = { path: { key: findKey(await listKeys(cluster), text).id } }
   const key = await dataOf(cluster.api.GET('/v1/keys/{key}', { params }))
-  output.line(
-    json === true ? JSON.stringify(key) : `${outColors.bold(key.name)}\n${fieldsText(keyFields(key))}`,
-  )
+  if (json === true) return output.line(JSON.stringify(key))
+  const owns = ownedText(await ownedWorkOf(cluster, ownerNameOf(key))) || undefined
+  output.line(`${outColors.bold(key.name)}\n${fieldsText([...keyFields(key), ['owns', owns]])}`)
+}
+
+async function takeOver(text: string, from: string, { cluster, json }: ClientOptions, output: Output) {
+  const keys = await listKeys(cluster)
+  const key = findKey(keys, text)
+  const owner = from.includes(':') || from === CLUSTER_SECRET ? from : ownerNameOf(findKey(keys, from))
+  const request = { params: { path: { owner } }, body: { key: key.id } }
+  const work = await dataOf(cluster.api.POST('/v1/owners/{owner}/transfer', request))
+  if (json === true) output.line(JSON.stringify(work))
+  else if (ownedText(work) === '') output.line(`${owner} owns no schedule and no webhook.`)
+  else output.line(`The key ${outColors.bold(key.name)} has taken over ${ownedText(work)}.`)
+}
+
+function ownerNameOf(key: Key): string {
+  return isRealKey(key) ? `key:${key.id}` : ANONYMOUS
 }
 
 async function alter(text: string, options: AlterOptions, output: Output): Promise<void> {
@@ -220,6 +245,7 @@ async function revoke(
   if (keys.filter(isRealKey).length === 1)
     output.note(warningText('No key is left. A cluster on loopback without an issuer is open again.'))
   else if (isLastAdministrator(found, keys)) output.note(warningText(NO_ADMINISTRATOR))
+  warnOfEndedWork(key.ended, `key:${key.id}`, output)
   warnIfBehind(key, 'still accepts the key, so stop it', output)
 }
 

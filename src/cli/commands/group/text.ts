@@ -100,7 +100,7 @@ function partitionTable({ mode, partitions }: GroupStatus): string {
 }
 
 export function verdictText(verdict: GroupStatus['verdict']): string {
-  return `${COLORS[verdict.level](outColors.bold(`${groupStateText(verdict)}.`))} ${verdict.message}`
+  return `${COLORS[verdict.level](outColors.bold(`${groupStateText(verdict)}.`))} ${printable(verdict.message)}`
 }
 
 /** The verdict, the records behind it, and the commands that help. */

@@ -124,11 +124,12 @@ async function list(
     each.name,
     groupStateText(each.verdict).toLowerCase(),
     ...[each.lag, each.parked].map(numberText),
+    reasonText(each.owner),
     new URL(each.url).origin,
   ])
   if (json === true) output.line(JSON.stringify({ webhooks }))
   else if (rows.length > 0)
-    output.line(table(['topic', 'webhook', 'state', 'lag', 'parked', 'receiver'], rows))
+    output.line(table(['topic', 'webhook', 'state', 'lag', 'parked', 'owner', 'receiver'], rows))
   else output.note(sh`No webhooks found. To create one: synod webhook put ${topic ?? 'TOPIC'} NAME URL`)
 }
 
@@ -138,7 +139,7 @@ async function show(run: GroupRun): Promise<void> {
   const lines = [
     `${outColors.bold(name)}  topic ${topic}  ${url}${selectionLine(webhook)}`,
     headerNames.length > 0 && `Its own headers: ${headerNames.join(', ')}`,
-    `Its group is ${webhook.group}, and it was last put by ${reasonText(webhook.owner)}.`,
+    `Its group is ${webhook.group}, and its owner is ${reasonText(webhook.owner)}.`,
     formerSecretsUntil !== undefined && `Former secrets also sign until ${formerSecretsUntil}.`,
     config !== undefined && settingsText(config),
     `\n${verdictText(webhook.verdict)}`,

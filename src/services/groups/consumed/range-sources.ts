@@ -9,6 +9,7 @@ import type { Router } from '../../../replication/routing/router.ts'
 import type { BrokerId, GroupId } from '../../../base/ids.ts'
 import { InvariantError } from '../../../base/invariant.ts'
 import type { PartitionPlacement } from '../../../base/topic.ts'
+import type { HeldBack } from '../../log/port/transaction.ts'
 
 export interface ReplicaRange {
   readonly start: number
@@ -20,6 +21,7 @@ export interface ReplicaRange {
   readonly compactionSlot?: number | undefined
   /** See `Partition.gapsBelow`. */
   readonly gapsBelow?: number | undefined
+  readonly heldBack?: HeldBack | undefined
 }
 
 interface RangeRequest {
@@ -116,8 +118,24 @@ export class RangeSources {
     return known.map(([log]) => {
       const local = this.local(log)
       if (local === undefined) return null
-      const { logStart: start, highWatermark: end, isCurrent, replica, compactionSlot, gapsBelow } = local
-      return { start, end, leader: replica.paxos.leader, isPartial: !isCurrent, compactionSlot, gapsBelow }
+      const {
+        logStart: start,
+        highWatermark: end,
+        isCurrent,
+        replica,
+        compactionSlot,
+        gapsBelow,
+        heldBack,
+      } = local
+      return {
+        start,
+        end,
+        leader: replica.paxos.leader,
+        isPartial: !isCurrent,
+        compactionSlot,
+        gapsBelow,
+        heldBack,
+      }
     })
   }
 

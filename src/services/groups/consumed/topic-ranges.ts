@@ -3,6 +3,7 @@ import type { Clock } from '../../../base/time/clock.ts'
 import type { BrokerId } from '../../../base/ids.ts'
 import type { PartitionPlacement, Topic } from '../../../base/topic.ts'
 import { sharedRun } from '../../../base/time/shared-run.ts'
+import type { HeldBack } from '../../log/port/transaction.ts'
 import type { LogRange } from '../machine/commands.ts'
 import type { RangeSources, ReplicaRange } from './range-sources.ts'
 
@@ -57,6 +58,17 @@ export class TopicRanges {
     const reported = this.#reported[partition]
     const isWhole = reported !== undefined && reported.isPartial !== true
     return isWhole || this.#sources.local(placement.group)?.isCurrent ? this.#rangeOf(placement) : undefined
+  }
+
+  /** What an open transaction hides at the known end of the log. */
+  heldBack(partition: number): HeldBack | undefined {
+    const placement = this.#placements[partition]
+    const local = placement && this.#sources.local(placement.group)
+    const held = [this.#reported[partition]?.heldBack, local?.heldBack].filter((each) => each !== undefined)
+    // A replica that lags may name a transaction that has ended.
+    return held
+      .filter(({ offset }) => offset === this.of(partition)?.end)
+      .sort((a, b) => b.count - a.count)[0]
   }
 
   /** Undefined if the log had no gaps when its range was last looked up. */
@@ -171,6 +183,7 @@ export class TopicRanges {
         leader: reply.leader,
         isPartial: reply.isPartial,
         compactionSlot: reply.compactionSlot,
+        heldBack: reply.heldBack,
         gapsBelow: Math.max(gapsBelow, reply.gapsBelow ?? 0),
       }
     }

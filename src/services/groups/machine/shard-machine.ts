@@ -147,6 +147,11 @@ export class ShardMachine extends RowMachine<AppliedEntry> {
     return this.#parts.staging.open()
   }
 
+  /** See `Staging.holding`. */
+  transactionIn(group: ConsumerGroup): TransactionRef | undefined {
+    return this.#parts.staging.holding(group)
+  }
+
   /** Predicts a lease at shard time `at`. It ignores keys, and leases that no entry has expired yet. */
   availability(
     group: ConsumerGroup,

@@ -35,6 +35,7 @@ export const GROUP_STATES = {
   stuck: { level: 'problem', title: 'Stuck' },
   blocked: { level: 'problem', title: 'Blocked' },
   failing: { level: 'problem', title: 'Failing' },
+  'held-back': { level: 'warning', title: 'Held back' },
   stalled: { level: 'warning', title: 'Stalled' },
   'no-workers': { level: 'warning', title: 'No workers' },
   'falling-behind': { level: 'warning', title: 'Falling behind' },
@@ -67,7 +68,7 @@ export interface GroupSummary {
   readonly mode: GroupMode
   readonly paused: boolean
   readonly members: number
-  /** Retained records that are neither acknowledged nor parked. */
+  /** Retained records that are neither acknowledged nor parked, including those that a transaction has held back for a while. */
   readonly lag: number
   /** The age of the oldest of them, or 0. */
   readonly lagMs: number

@@ -3,6 +3,7 @@ import { SynodError } from '../../../base/errors.ts'
 import type { Timers } from '../../../base/time/clock.ts'
 import { NO_VALUE } from '../port/keys.ts'
 import type { AppendReceipt, KeyCondition } from '../port/log.ts'
+import { HELD_BACK_HINT, heldBackText } from '../port/transaction.ts'
 import { withExpectedOffset } from '../records/record-batch.ts'
 import { isTombstoneRecord } from '../records/record-codec.ts'
 import type { KeyIndex } from './key-index.ts'
@@ -76,8 +77,11 @@ async function transactionsEnded(
     if (clock.nowMs() < deadlineMs - ANSWER_MS) continue
     throw new SynodError(
       'overloaded',
-      `The condition cannot be checked while the transaction at offset ${partition.highWatermark} is open; nothing was stored.`,
-      { hint: 'Retry. The topic setting `transactions: false` rules this out.', retryAfterMs: 1_000 },
+      `The condition cannot be checked, so nothing was stored. ${heldBackText(partition.heldBack!)}`,
+      {
+        hint: `Retry. The topic setting \`transactions: false\` rules this out. ${HELD_BACK_HINT}`,
+        retryAfterMs: 1_000,
+      },
     )
   }
 }

@@ -15,7 +15,10 @@ import { checkBatch, peekBatch } from '../records/record-batch.ts'
 import { Partition } from '../replica/partition.ts'
 import { appendIf, type ConditionalAppend } from './conditional-append.ts'
 import { indexBehind, KeyIndex } from './key-index.ts'
-import { findInLatest, hasStrays, tablePart } from './lookups.ts'
+import { findInLatest, hasStrays, tablePart, untilKeyIsShown } from './lookups.ts'
+
+/** Most transactions end within milliseconds. */
+const TRANSACTION_WAIT_MS = 2_000
 
 export interface KeyReadCall {
   readonly freshness: Freshness | undefined
@@ -100,6 +103,8 @@ export function defineKeyCalls(
       async run(request, { group }) {
         const index = indexOf(await freshEnough(registry, group, 0, request))
         const key = Buffer.from(request.keyBase64, 'base64')
+        if (request.freshness?.consistency === 'linearizable')
+          await mapDamage(untilKeyIsShown(index, key, TRANSACTION_WAIT_MS, request.holder), what)
         const record = await mapDamage(
           findInLatest(index, [key], (latest) => latest, request.holder),
           what,

@@ -3,6 +3,7 @@ import type { Holder } from '../../../base/pools/holder.ts'
 import type { TableBounds, TablePart } from '../port/keys.ts'
 import type { CommittedBatch } from '../port/record.ts'
 import { matcherOf } from '../port/selection.ts'
+import { HELD_BACK_HINT, heldBackText } from '../port/transaction.ts'
 import { batchBody, encodedRecords, sparseBatch, type EncodedRecord } from '../records/committed-batch.ts'
 import { isTombstoneRecord, keyOfRecord } from '../records/record-codec.ts'
 import { eachKey, keyText } from './batch-keys.ts'
@@ -36,6 +37,33 @@ export function findInLatest<Result>(
     }
     return undefined
   })
+}
+
+/**
+ * For a linearizable read. An open transaction can hide a later record of the key whose producer has its receipt, and the read must
+ * not return the value before that. Errors: 'overloaded' if the record is still hidden after `waitMs`, and as `findInLatest`.
+ */
+export async function untilKeyIsShown(
+  index: KeyIndex,
+  key: Buffer,
+  waitMs: number,
+  holder?: Holder,
+): Promise<void> {
+  const { partition } = index
+  if (partition.heldBack === undefined) return
+  const fromOffset = await look(index, holder, (view) => view.lastHidden(key))
+  if (fromOffset === undefined) return
+  await partition.read({ fromOffset, recordsMax: 1, bytesMax: 1, waitMs, signal: undefined, holder })
+  const held = index.partition.heldBack
+  if (held === undefined || held.offset > fromOffset) return
+  throw new SynodError(
+    'overloaded',
+    `The latest value of the key is not readable yet. ${heldBackText(held)}`,
+    {
+      hint: `Retry, or read without consistency=linearizable. ${HELD_BACK_HINT}`,
+      retryAfterMs: 1_000,
+    },
+  )
 }
 
 /** Whether the partition may hold a key that belongs in another one. Errors: as `findInLatest`. */
@@ -172,6 +200,25 @@ class View {
       bytesMax -= bytesOf(batches)
       from = nextOffset
     }
+  }
+
+  /** The last offset behind an open transaction at which the key has a decided record, or may have one if there are too many to search. */
+  async lastHidden(key: Buffer): Promise<number | undefined> {
+    const { partition } = this.#index
+    const { highWatermark, logEnd } = partition
+    this.isUncommitted = true
+    let last: number | undefined
+    for (let [from, bytesMax] = [highWatermark, UNCOVERED.bytesMax]; from < logEnd;) {
+      if (bytesMax <= 0 || logEnd - from > UNCOVERED.recordsMax) return logEnd - 1
+      const { batches, nextOffset } = await this.scan(from, logEnd)
+      for (const batch of batches.filter((each) => partition.isCertain(each)))
+        eachKey(batchBody(batch), (other, at) => {
+          if (other.equals(key)) last = batch.offsetOf(at)
+        })
+      bytesMax -= bytesOf(batches)
+      from = nextOffset
+    }
+    return last
   }
 
   /** Undefined if the record is gone. Compaction and erasure then have removed the older records of its key too. */

@@ -19,6 +19,26 @@ export function parseTransactionName(name: string): TransactionRef {
   return { producerId: Number.parseInt(producer!, 36), serial: Number(serial) }
 }
 
+/** The end of a partition's log that readers do not get yet. It is plain JSON. */
+export interface HeldBack {
+  /** The name of the oldest open transaction. */
+  readonly transaction: string
+  /** Of its first record. This is the high watermark. */
+  readonly offset: number
+  /** When that record was appended, in epoch milliseconds. */
+  readonly sinceMs: number
+  /** The offsets from there to the end of the log. */
+  readonly count: number
+}
+
+export const HELD_BACK_HINT = 'To see its owner, or to abort it: synod transaction list'
+
+/** The text stays the same while the transaction is open, so a status that contains it does not keep changing. */
+export function heldBackText({ transaction, offset, sinceMs }: HeldBack): string {
+  const since = new Date(sinceMs).toISOString().replace(/\.\d+/, '')
+  return `Transaction ${transaction} has been open since ${since}, and holds back all records from offset ${offset} on.`
+}
+
 /** Tells a participant how a transaction has ended. It may arrive late, more than once, or without any write before it. */
 export interface Marker extends TransactionRef {
   readonly isCommit: boolean

@@ -2,7 +2,7 @@ import { struct, u64 } from '../../../base/codec/layout.ts'
 import { Cell, type StoredState } from '../../../replication/replica/row-machine.ts'
 import { tableByNumber, type Table } from '../../../replication/replica/table.ts'
 import { Participation, type OpenTransaction, type WriteRefusal } from '../port/participation.ts'
-import type { Marker, TransactionRef } from '../port/transaction.ts'
+import { transactionName, type HeldBack, type Marker, type TransactionRef } from '../port/transaction.ts'
 import { firstIndex } from './rounds.ts'
 
 /** At `round`, the leader rewrites the log without the aborted records. At `max`, no transaction can begin until that is done. */
@@ -14,29 +14,35 @@ interface Span {
   readonly end: number
 }
 
+interface Held extends Span {
+  /** The append time of the first record. */
+  readonly sinceMs: number
+}
+
 interface Aborted extends Span {
   readonly producerId: number
 }
 
 // Tags and layouts are stored on disk: do not change them.
 const TAGS = { open: 8, ended: 9, aborted: 10, gaps: 11 }
-const SPAN = struct<Span>({ first: u64, end: u64 })
+const HELD = struct<Held>({ first: u64, end: u64, sinceMs: u64 })
 const ABORTED = struct<Aborted>({ producerId: u64, first: u64, end: u64 })
 
 /** The part of a partition's state machine that knows which records are undecided or aborted (../DESIGN.md#transactions). */
 export class PartitionTransactions {
-  readonly #participation: Participation<Span>
+  readonly #participation: Participation<Held>
   readonly #aborted: Table<number, Aborted>
   /** The same rows. Those of one producer do not overlap, and are in order. */
   readonly #abortedByProducer = new Map<number, Aborted[]>()
   readonly #gapsBelow: Cell<number>
   /** The first offset of the oldest open transaction, or Infinity. Only this class changes it. Every read and append looks at it. */
   firstOpenOffset = Infinity
+  #firstOpen: OpenTransaction<Held> | undefined
 
   constructor(stored: StoredState) {
     this.#participation = new Participation(stored, {
       tags: TAGS,
-      held: SPAN,
+      held: HELD,
       finish: (transaction, isCommit) => this.finish(transaction, isCommit),
     })
     this.#aborted = tableByNumber(stored, TAGS.aborted, ABORTED, ({ first }) => first)
@@ -70,6 +76,12 @@ export class PartitionTransactions {
     return Array.from(this.#participation.open(), ({ producerId, serial }) => ({ producerId, serial }))
   }
 
+  heldBack(logEnd: number): HeldBack | undefined {
+    if (this.#firstOpen === undefined) return undefined
+    const { first: offset, sinceMs } = this.#firstOpen.held
+    return { transaction: transactionName(this.#firstOpen), offset, sinceMs, count: logEnd - offset }
+  }
+
   /** Where the producer's open transaction begins. */
   firstOffsetOf(producerId: number): number | undefined {
     return this.#participation.openOf(producerId)?.held.first
@@ -89,9 +101,13 @@ export class PartitionTransactions {
   }
 
   /** A batch of the transaction has got the offsets from `first` up to `end`. */
-  write(transaction: TransactionRef, first: number, end: number): void {
-    this.#participation.write(transaction, (held) => ({ first: held?.first ?? first, end }))
-    this.firstOpenOffset = Math.min(this.firstOpenOffset, first)
+  write(transaction: TransactionRef, first: number, end: number, appendedAtMs: number): void {
+    this.#participation.write(transaction, (held) => ({
+      first: held?.first ?? first,
+      end,
+      sinceMs: held?.sinceMs ?? appendedAtMs,
+    }))
+    if (this.#firstOpen === undefined) this.#findFirstOpen()
   }
 
   /** Returns whether the marker takes `offset`. */
@@ -105,7 +121,7 @@ export class PartitionTransactions {
   finish({ producerId, held }: OpenTransaction<Span>, isCommit: boolean): void {
     if (held.first === this.firstOpenOffset) this.#findFirstOpen()
     if (isCommit) return
-    const aborted = { producerId, ...held }
+    const aborted = { producerId, first: held.first, end: held.end }
     this.#aborted.set(aborted.first, aborted)
     this.#index(aborted)
     this.#gapsBelow.raise(held.end)
@@ -127,8 +143,10 @@ export class PartitionTransactions {
   }
 
   #findFirstOpen(): void {
-    this.firstOpenOffset = Infinity
-    for (const { held } of this.#participation.open())
-      this.firstOpenOffset = Math.min(this.firstOpenOffset, held.first)
+    let first: OpenTransaction<Held> | undefined
+    for (const open of this.#participation.open())
+      if (open.held.first < (first?.held.first ?? Infinity)) first = open
+    this.#firstOpen = first
+    this.firstOpenOffset = first?.held.first ?? Infinity
   }
 }

@@ -178,7 +178,8 @@ export class RecordMachine extends RowMachine<AppliedBatch> implements Duplicate
     this.#remember(batch, { slot, baseOffset, appendedAtMs })
     this.#nextOffset = baseOffset + recordCount
     this.#location = { slot, baseOffset, recordCount, appendedAtMs }
-    if (transaction !== undefined) this.transactions.write(transaction, baseOffset, this.#nextOffset)
+    if (transaction !== undefined)
+      this.transactions.write(transaction, baseOffset, this.#nextOffset, appendedAtMs)
     if (highestMs !== undefined) {
       const topMs = batch.hasUntimed ? Math.max(highestMs, appendedAtMs) : highestMs
       const times = { highestMs: topMs, leadMs: topMs - appendedAtMs }

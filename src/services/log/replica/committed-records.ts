@@ -106,6 +106,17 @@ export class CommittedRecords {
     return !skipsAborted || !transactions.isAborted(transaction.producerId, batch.baseOffset)
   }
 
+  /** Whether readers will get this batch, although an open transaction before it may hold it back for now. */
+  isCertain(batch: CommittedBatch): boolean {
+    const { transactions } = this.#parts.machine
+    const transaction = transactionOf(batchBody(batch))
+    if (transaction === undefined) return true
+    const isOpen = batch.baseOffset >= (transactions.firstOffsetOf(transaction.producerId) ?? Infinity)
+    return (
+      !isOpen && !isMarker(transaction) && !transactions.isAborted(transaction.producerId, batch.baseOffset)
+    )
+  }
+
   /** Like `findShown`, or undefined if that needs the disk or more than one step. */
   shownInMemory(from: number, limits: ShownLimits): Found | undefined {
     const batches = this.batches.inMemory(from, limits)

@@ -8,9 +8,17 @@ import {
   type ReadBounds,
   type ReadResult,
 } from '../port/log.ts'
-import type { Marker, Participant, TransactionRef } from '../port/transaction.ts'
+import type { CommittedBatch } from '../port/record.ts'
+import {
+  HELD_BACK_HINT,
+  heldBackText,
+  type HeldBack,
+  type Marker,
+  type Participant,
+  type TransactionRef,
+} from '../port/transaction.ts'
 import { cleanupOf, type TopicConfig } from '../../../base/topic-settings.ts'
-import { afterChange, type SynodError } from '../../../base/errors.ts'
+import { afterChange, SynodError } from '../../../base/errors.ts'
 import { DEFAULT_TUNING, type PaxosTuning } from '../../../consensus/paxos/options.ts'
 import { ENTRY_KIND, type Entry } from '../../../consensus/paxos/state.ts'
 import type { BatchLocation } from '../../../replication/storage/log-store.ts'
@@ -182,6 +190,11 @@ export class Partition implements HostedGroup, Participant {
   /** The offset that the next record gets. */
   get logEnd(): number {
     return this.#machine.nextOffset
+  }
+
+  /** Undefined unless a transaction is open. */
+  get heldBack(): HeldBack | undefined {
+    return this.#machine.transactions.heldBack(this.logEnd)
   }
 
   /** From this offset on, only compaction and erasure have left gaps. */
@@ -380,6 +393,11 @@ export class Partition implements HostedGroup, Participant {
     return this.#records.recordAt(timeMs)
   }
 
+  /** See `CommittedRecords.isCertain`. */
+  isCertain(batch: CommittedBatch): boolean {
+    return this.#records.isCertain(batch)
+  }
+
   /** See `CommittedRecords.locations`. */
   locations(offset: number, countMax: number): Promise<readonly BatchLocation[]> {
     return this.#records.locations(offset, countMax)
@@ -387,7 +405,10 @@ export class Partition implements HostedGroup, Participant {
 
   /** Leader only. See `PartitionLog.erase`. */
   erase(erasure: Erasure): Erased | undefined {
-    return this.#compactor.erase(erasure)
+    const [erased, held] = [this.#compactor.erase(erasure), this.heldBack]
+    const { slot, below } = this.#machine.rounds.state.unfinished
+    if (erased !== undefined || held === undefined || slot === 0 || held.offset >= below) return erased
+    throw new SynodError('overloaded', heldBackText(held), { hint: HELD_BACK_HINT })
   }
 
   /**
@@ -395,6 +416,16 @@ export class Partition implements HostedGroup, Participant {
    * Their space is freed in the background. Errors: 'offset-out-of-range', those of `Replica.propose`.
    */
   async trim(beforeOffset: number, timeoutMs: number): Promise<number> {
+    const { heldBack, highWatermark } = this
+    if (heldBack !== undefined && beforeOffset > highWatermark && beforeOffset <= this.logEnd)
+      throw new SynodError(
+        'offset-out-of-range',
+        `These records cannot be trimmed yet. ${heldBackText(heldBack)}`,
+        {
+          hint: HELD_BACK_HINT,
+          facts: { highWatermark },
+        },
+      )
     if (beforeOffset > this.highWatermark) throw outOfRange(beforeOffset, this.highWatermark)
     if (beforeOffset <= this.logStart) return this.logStart
     const start = await this.#records.appendStartOf(beforeOffset)

@@ -8,6 +8,7 @@ import { CheckpointAges, trustedInMs, type RecordTime } from './checkpoint-ages.
 import { onlyDeletes } from '../records/entry-records.ts'
 import type { AppliedBatch, RecordMachine } from '../records/record-machine.ts'
 import type { Replica } from '../../../replication/replica/replica.ts'
+import { heldBackText } from '../port/transaction.ts'
 import {
   ageLimit,
   bytesBelowLimit,
@@ -122,7 +123,9 @@ export class Trimming {
       this.#deletionBytes += batch.length
       return
     }
-    throw new SynodError('topic-full', `The partition holds ${this.#config.retentionBytes} bytes or more.`, {
+    const held = this.#machine.transactions.heldBack(this.#machine.nextOffset)
+    const cause = held === undefined ? '' : ` ${heldBackText(held)} Until it ends, those cannot be removed.`
+    throw new SynodError('topic-full', `The partition holds ${this.#config.retentionBytes} bytes or more.${cause}`, {
       hint: 'Raise retentionBytes, set onFull to "trim", or trim records that you no longer need.',
     })
   }

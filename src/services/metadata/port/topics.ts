@@ -5,6 +5,7 @@ import type { Topic, TopicChange, TopicQuery, TopicSpec } from '../../../base/to
 import type { Episode } from '../../../consensus/trace/event.ts'
 import type { RecentPast } from '../../../consensus/trace/recent-past.ts'
 import type { Author } from '../../access/principal.ts'
+import type { HeldBack } from '../../log/port/transaction.ts'
 
 export interface Topics {
   /**
@@ -81,4 +82,5 @@ export interface PartitionState {
   readonly hasGaps?: boolean
   /** What the retention, the compaction or an erasure of a replica waits for. */
   readonly problem?: string
+  readonly heldBack?: HeldBack
 }

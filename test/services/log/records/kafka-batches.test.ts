@@ -226,8 +226,8 @@ test('with too many aborted transactions no new one begins, but an open one goes
   const transactions = new PartitionTransactions(new StoredState())
   const open = { producerId: 2, serial: 1 }
   for (let serial = 1; serial <= ABORTED_COUNT.max; serial++)
-    transactions.write({ producerId: 1, serial }, serial, serial + 1)
-  transactions.write(open, 1e6, 1e6 + 1)
+    transactions.write({ producerId: 1, serial }, serial, serial + 1, 0)
+  transactions.write(open, 1e6, 1e6 + 1, 0)
   assert.equal(transactions.refusal({ producerId: 3, serial: 1 }), undefined)
   transactions.mark({ producerId: 1, serial: ABORTED_COUNT.max, isCommit: false, takesOffset: false }, 0)
   assert.deepEqual(

@@ -23,6 +23,8 @@ const GLANCE_BYTES = 256 * 1024
 /** A record holds up its ordered partition for more than a moment after this many failures, or with such a delay. */
 const STUCK_FAILURES = 3
 const STUCK_DELAY_MS = 60_000
+/** Most transactions end within milliseconds. */
+const HELD_BACK_MS = 5_000
 
 /** The oldest record of an idle group stays the same, so a scrape need not read it again. */
 const oldestRecords: AppendTimes = new WeakMap()
@@ -114,6 +116,7 @@ export async function measure(
   const { deadLetterTopic } = group.config
   const kafka = kafkaUseOf(leadership, group)
   const sinceDue = (ageMs: number) => Math.max(0, ageMs - (kafka?.commitDelayMs ?? 0))
+  const heldBack = heldPartitions(leadership, topic)
   const verdict = verdictOf({
     ...measured,
     ...work,
@@ -136,8 +139,17 @@ export async function measure(
     backlogMs:
       (overdueMs ?? unreadMs) === undefined ? undefined : Math.max(overdueMs ?? 0, sinceDue(unreadMs ?? 0)),
     idleFetches,
+    heldBack,
+    transaction: leadership.machine.transactionIn(group),
     lately: lagSamples.lately(group),
   })
+  // The verdict keeps these records apart, because no worker could take them. For all others they are lag.
+  for (const { partition, count, sinceMs } of heldBack) {
+    const { lag = 0, oldestAtMs: atMs = sinceMs } = partitions[partition]!
+    partitions[partition] = { ...partitions[partition]!, lag: lag + count, oldestAtMs: atMs }
+    measured.lag += count
+    measured.lagMs = Math.max(measured.lagMs, Math.round(leadership.host.wallMs() - sinceMs))
+  }
   const summary: GroupSummary = { ...measured, verdict }
   return { summary, partitions }
 }
@@ -145,6 +157,16 @@ export async function measure(
 function lookAhead(leadership: ShardLeadership, group: ConsumerGroup, bytesMax: number) {
   const lookahead = lookaheadOf(leadership)
   return lookahead.isNeeded(group) ? lookahead.look(group, bytesMax) : undefined
+}
+
+/** The partitions that a transaction has held back for more than a moment, oldest first. */
+function heldPartitions({ host }: ShardLeadership, topic: Topic) {
+  const ranges = host.ends.of(topic.id)
+  const held = topic.partitions.flatMap(({ partition }) => {
+    const found = ranges.heldBack(partition)
+    return found !== undefined && host.wallMs() - found.sinceMs >= HELD_BACK_MS ? { ...found, partition } : []
+  })
+  return held.sort((a, b) => a.sinceMs - b.sinceMs)
 }
 
 /** Counts the records that run or wait. `overdueMs` is how long a retry has been due without getting a worker. */

@@ -1,4 +1,11 @@
 // The one place that judges a group. The API, the commands and the console only show what it says.
+import {
+  HELD_BACK_HINT,
+  heldBackText,
+  transactionName,
+  type HeldBack,
+  type TransactionRef,
+} from '../../../log/port/transaction.ts'
 import { isWebhookGroup } from '../../port/name.ts'
 import type { GroupConfig } from '../../port/settings.ts'
 import {
@@ -27,6 +34,10 @@ export interface Facts extends Omit<GroupSummary, 'verdict'> {
   readonly kafka?: { readonly hasUnseenWorkers: boolean; readonly isHeld: boolean } | undefined
   /** Partitions with records, in which Kafka's consumers have never committed. */
   readonly undecidedPartitions?: number
+  /** The partitions whose last records an open transaction hides, oldest first. `lag` does not count those records. */
+  readonly heldBack?: readonly (HeldBack & { readonly partition: number })[]
+  /** An open transaction that acknowledges records of the group. */
+  readonly transaction?: TransactionRef | undefined
   readonly partitionCount: number
   readonly lost: number
   /** Retention has deleted unfinished records since the last success. */
@@ -91,6 +102,7 @@ const RULES: readonly Rule[] = [
     (facts) =>
       `The last ${count(facts.failedInARow, 'attempt')} have all failed.${facts.lag === 0 ? ' The next record will show whether that is over.' : ''}`,
   ],
+  ['held-back', ({ heldBack = [] }) => heldBack.length > 0, (facts) => (facts.lag > 0 ? behind(facts) : '')],
   // A worker in the progress group of a redrive would make it skip dead letters.
   [
     'parked',
@@ -200,6 +212,17 @@ function* notes(facts: Facts, state: GroupState): Generator<string> {
     yield `The lag omits ${count(facts.undecidedPartitions, 'partition')} in which no offset has been committed.`
   if (lost > 0)
     yield `${facts.isRewritten ? 'Retention, an erasure or the expiry of tombstones' : 'Retention'} deleted ${count(lost, 'record')} before the group got to them.${facts.hasSelection ? ' Not all of them need have matched its selection.' : ''}`
+  yield* transactionNotes(facts)
+}
+
+function* transactionNotes({ heldBack = [], transaction, topic, lagMs }: Facts): Generator<string> {
+  const [first] = heldBack
+  if (transaction !== undefined && lagMs >= FRESH_MS)
+    yield `Its position moves on when transaction ${transactionName(transaction)} commits.`
+  if (first === undefined) return
+  const total = heldBack.reduce((sum, each) => sum + each.count, 0)
+  const others = heldBack.length > 1 ? ` and ${count(heldBack.length - 1, 'other partition')}` : ''
+  yield `It cannot read the last ${count(total, 'record')} of ${topic}/${first.partition}${others} yet. ${heldBackText(first)} ${HELD_BACK_HINT}`
 }
 
 /**

@@ -82,6 +82,12 @@ export class Staging {
     return this.#transactions.open()
   }
 
+  /** An open transaction that will move this group's position if it commits. */
+  holding(group: ConsumerGroup): TransactionRef | undefined {
+    if (group.partitions.every(({ stagedCount }) => stagedCount === 0)) return undefined
+    return [...this.#transactions.open()].find(({ held }) => held.some((item) => item.group === group.id))
+  }
+
   stage(group: ConsumerGroup, command: StageCommand): ResultOf<'stage'> {
     const { transaction, holder } = command
     const refusal = this.#refusal(transaction)

@@ -1,0 +1,38 @@
+// What the commands for keys and issuers say about the transactions, schedules and webhooks that these own.
+import { sh } from '../../../base/codec/shell-word.ts'
+import type { Schemas } from '../../../../clients/typescript/src/api.ts'
+import { dataOf, type ClusterClient } from '../../client/cluster-client.ts'
+import type { Output } from '../../process/output.ts'
+import { countText, namesText } from '../../process/text.ts'
+import { warningText } from './shared.ts'
+
+type OwnedWork = Schemas['OwnedWork']
+
+export function ownedWorkOf({ api }: ClusterClient, owner: string): Promise<OwnedWork> {
+  return dataOf(api.GET('/v1/owners/{owner}', { params: { path: { owner } } }))
+}
+
+/** Such as '2 schedules (of orders) and 1 webhook (orders/shop)'. Empty if there is nothing. */
+export function ownedText({ transactions, schedules, webhooks, incomplete }: OwnedWork): string {
+  const scheduleCount = schedules.reduce((sum, { count }) => sum + count, 0)
+  const parts = [
+    transactions > 0 && countText(transactions, 'open transaction'),
+    scheduleCount > 0 &&
+      `${countText(scheduleCount, 'schedule')} (of ${namesText(schedules.map(({ topic }) => topic))})`,
+    webhooks.length > 0 &&
+      `${countText(webhooks.length, 'webhook')} (${namesText(webhooks.map(({ topic, name }) => `${topic}/${name}`))})`,
+    incomplete === true && 'any work in the shards that did not respond',
+  ]
+  return namesText(parts.filter((part) => part !== false))
+}
+
+/** `owner` has just lost all its rights. */
+export function warnOfEndedWork(ended: OwnedWork | undefined, owner: string, output: Output): void {
+  if (ended === undefined) return
+  if (ended.transactions > 0)
+    output.note(warningText(`This has aborted ${countText(ended.transactions, 'open transaction')}.`))
+  const stopped = ownedText({ ...ended, transactions: 0 })
+  if (stopped === '') return
+  output.note(warningText(`This has stopped ${stopped}.`))
+  output.note(sh`Nothing is lost. To let another key continue: synod key take-over KEY ${owner}`)
+}

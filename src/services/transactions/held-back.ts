@@ -1,0 +1,50 @@
+import type { Metrics } from '../../base/observability/metrics.ts'
+import type { Node } from '../../replication/node.ts'
+import { heldBackText, type HeldBack } from '../log/port/transaction.ts'
+import { Partition } from '../log/replica/partition.ts'
+
+/** Stream processors keep a transaction open for some seconds as a matter of course. */
+const PATIENCE_MS = 30_000
+
+type Parts = Pick<Node, 'registry' | 'metadata' | 'conditions' | 'wallMs'>
+
+/** Sets the condition for the partitions that this broker leads. They know what holds them back even if its coordinator is down. */
+export function reportHeldPartitions(node: Parts): void {
+  const [first, ...others] = heldPartitions(node).filter(
+    ({ sinceMs }) => node.wallMs() - sinceMs >= PATIENCE_MS,
+  )
+  const more =
+    others.length === 0
+      ? ''
+      : ` Transactions also hold back ${others.length} more of this broker’s partitions.`
+  node.conditions.set(
+    'transaction-open',
+    first &&
+      `The readers, retention and compaction of ${first.topic}/${first.partition} are waiting. ${heldBackText(first)}${more}`,
+  )
+}
+
+export function describeHeldPartitions(metrics: Metrics, node: Parts): void {
+  metrics.gauge(
+    'held_back_records',
+    'Records that open transactions keep from readers, in the partitions that this broker leads.',
+    () => heldPartitions(node).reduce((sum, { count }) => sum + count, 0),
+  )
+  metrics.gauge(
+    'held_back_seconds',
+    'The age of the oldest of those records, or 0.',
+    () => Math.max(0, node.wallMs() - (heldPartitions(node)[0]?.sinceMs ?? Infinity)) / 1_000,
+  )
+}
+
+/** Oldest first. */
+function heldPartitions({ registry, metadata }: Parts) {
+  const found: (HeldBack & { topic: string; partition: number })[] = []
+  for (const hosted of registry.partitions()) {
+    const held = hosted instanceof Partition && hosted.replica.isLeader ? hosted.heldBack : undefined
+    const placed = held && metadata.partition(hosted.replica.group)
+    if (placed !== undefined)
+      found.push({ ...held!, topic: placed.topic.name, partition: placed.placement.partition })
+  }
+  return found.sort((a, b) => a.sinceMs - b.sinceMs)
+}
