@@ -11,6 +11,7 @@ import { clusterNowMs } from '../ui/clock.ts'
 import { CodeLine, Segmented, TextField } from '../ui/controls.tsx'
 import { Confirm, lastingDialog, SecretDialog } from '../ui/dialog.tsx'
 import { Grants, GrantsEditor, NEW_PERMISSION } from './grants.tsx'
+import { EndingWork } from './owned-work.tsx'
 import { grantsOf, type Permission } from './rights.ts'
 import { behindText, firstCommand } from './sentences.ts'
 
@@ -77,6 +78,7 @@ export function CreateKey({ names, onClose }: { names: readonly string[]; onClos
           </div>
         </>
       )}
+      {isFirst && <EndingWork owner="anonymous" />}
     </Confirm>
   )
 }

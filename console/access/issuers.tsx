@@ -11,6 +11,7 @@ import { docsLink } from '../ui/links.ts'
 import { Empty, Loaded } from '../ui/states.tsx'
 import { shortTimeText } from '../ui/time.ts'
 import { Grants } from './grants.tsx'
+import { EndingWork } from './owned-work.tsx'
 import { behindText } from './sentences.ts'
 
 type Issuer = Schemas['Issuer']
@@ -71,6 +72,7 @@ export function Issuers() {
             <b>All of its callers lose their access at once.</b>
             <p>That includes you, if you have logged in through it. Their connections end.</p>
           </div>
+          <EndingWork owner={`issuer:${doomed}`} />
         </Confirm>
       )}
     </div>

@@ -10,6 +10,7 @@ import { Confirm } from '../ui/dialog.tsx'
 import { durationText } from '../ui/format.ts'
 import { ProblemNote, Waiting } from '../ui/states.tsx'
 import { Grants, GrantsEditor } from './grants.tsx'
+import { EndingWork } from './owned-work.tsx'
 import { grantsOf, permissionsOf, type Permission } from './rights.ts'
 import { behindText, lockoutText } from './sentences.ts'
 
@@ -73,6 +74,7 @@ export function RevokeKey({ subject, all, onDone, onClose }: KeyChangeProps) {
         </b>
         <p>The key and its tokens stop working at once, and their connections end. This cannot be undone.</p>
       </div>
+      <EndingWork owner={`key:${id}`} />
       {warning && <p class="note attention">{warning}</p>}
     </Confirm>
   )

@@ -78,13 +78,14 @@ function WebhookTable({ webhooks }: { webhooks: readonly Schemas['Webhook'][] })
         </tr>
       </thead>
       <tbody>
-        {webhooks.map(({ name, topic, group, url, verdict, lag, parked, failure }) => (
+        {webhooks.map(({ name, topic, group, url, owner, verdict, lag, parked, failure }) => (
           <tr key={name}>
             <th scope="row">
               <a class="row-link" href={groupLink(topic, group)}>
                 {name}
               </a>
               <p class="clipped small faint">{url}</p>
+              <p class="clipped small faint">owned by {owner}</p>
             </th>
             <td class="state">
               <StateName verdict={verdict} />

@@ -50,7 +50,7 @@ export function ScheduleTable({ items, ...rest }: TableProps) {
 }
 
 function Row({ schedule, topic, canEdit, onChoose }: Omit<TableProps, 'items'> & { schedule: Scheduled }) {
-  const { name, at, cron, timeZone, record } = schedule
+  const { name, at, cron, timeZone, owner, problem, record } = schedule
   const { key, cells } = rowOf(entryOf(record, [], []), undefined, [])
   const mayRead = may('read', { topic })
   const edit = () => openProduce({ ...draftOf(record), timing: timingOfSchedule(schedule) })
@@ -62,7 +62,13 @@ function Row({ schedule, topic, canEdit, onChoose }: Omit<TableProps, 'items'> &
   return (
     <tr>
       <td class="due">
-        <Due at={at} />
+        {problem ? (
+          <p class="trouble" title={problem}>
+            stopped
+          </p>
+        ) : (
+          <Due at={at} />
+        )}
         <p class="small faint">{secondText(at)}</p>
       </td>
       <th scope="row" class="name">
@@ -73,6 +79,7 @@ function Row({ schedule, topic, canEdit, onChoose }: Omit<TableProps, 'items'> &
           {name}
         </p>
         <p class="small faint">{cron === undefined ? 'once' : [<code>{cron}</code>, ` ${timeZone}`]}</p>
+        <p class="clipped small faint">owned by {owner}</p>
       </th>
       <td class="key">
         <p class="clipped mono">

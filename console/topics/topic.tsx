@@ -15,6 +15,7 @@ import { Loaded } from '../ui/states.tsx'
 import { Partitions } from './partitions.tsx'
 import { stoppedText, summaryOf } from './sentences.ts'
 import { Settings } from './settings.tsx'
+import { OpenTransactions } from './transactions.tsx'
 import { useTopic, type LoadedTopic } from './use-topic.ts'
 
 interface Tab {
@@ -64,6 +65,7 @@ export function Topic({ params: [name = ''] }: ScreenProps) {
       <PageHead title={name} trail={[['Topics', `${ROOT}topics`]]} lead={topic && <Summary topic={topic} />}>
         {topic && <Produce topic={topic} />}
       </PageHead>
+      {topic && <OpenTransactions topic={topic} />}
       {topic && (
         <nav class="tabs topic-tabs" aria-label="Views of this topic">
           {tabs.map(({ id, title, short = title }) => (

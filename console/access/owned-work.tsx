@@ -1,0 +1,23 @@
+import { api, body } from '../api/client.ts'
+import { useQuery } from '../api/hooks.ts'
+import { docsLink } from '../ui/links.ts'
+import { plural } from '../ui/format.ts'
+
+/** Says what ends when this owner loses its rights. It is empty only if that is known to be nothing. */
+export function EndingWork({ owner }: { owner: string }) {
+  const { data } = useQuery(owner, (signal) =>
+    body(api.GET('/v1/owners/{owner}', { params: { path: { owner } }, signal })),
+  )
+  let text = 'This also ends any open transactions, schedules and webhooks.'
+  if (data && !data.incomplete) {
+    const { transactions, schedules, webhooks } = data
+    const scheduleCount = schedules.reduce((sum, { count }) => sum + count, 0)
+    if (transactions + scheduleCount + webhooks.length === 0) return null
+    text = `This aborts ${plural(transactions, 'open transaction')}, and stops ${plural(scheduleCount, 'schedule')} and ${plural(webhooks.length, 'webhook')}.`
+  }
+  return (
+    <p class="note attention">
+      {text} <a href={docsLink('owners')}>A key can take over what stops.</a>
+    </p>
+  )
+}
