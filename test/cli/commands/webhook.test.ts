@@ -22,7 +22,10 @@ test('synod webhook takes a webhook through its life', async (t) => {
   await shows(
     /Parked records\..*\nWhy requests have failed: Status 500: out of stock\n.*--state parked\n.*webhook replay t1 shop/,
   )
-  assert.match(await synod('webhook list t1'), /^t1 +shop +parked records +0 +1 +http:\/\/127.0.0.1:\d+$/m)
+  assert.match(
+    await synod('webhook list t1'),
+    /^t1 +shop +parked records +0 +1 +anonymous +http:\/\/127.0.0.1:\d+$/m,
+  )
   await assert.rejects(synod('webhook test t1 shop'), /The test has failed. Status 500/)
 
   receiver.respond = () => 200

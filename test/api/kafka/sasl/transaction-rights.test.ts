@@ -10,7 +10,7 @@ const ID_DENIED = KAFKA_ERROR.TRANSACTIONAL_ID_AUTHORIZATION_FAILED
 
 const connect = async (...grants: string[]) => connectWith(cluster, (await newKey(cluster, grants)).text)
 
-test('a transactional id needs join on its name, and enlists only what its caller may write', async () => {
+test('a transactional id belongs to its first producer, and enlists only what its caller may write', async () => {
   const [own, foreign] = [await cluster.topic('invoices'), await cluster.topic('salaries')]
   const owner = await WireProducer.start(await connect('join:billing-*', 'produce:invoices'), 'billing-1', 2)
   const skipped = KAFKA_ERROR.OPERATION_NOT_ATTEMPTED
@@ -21,19 +21,24 @@ test('a transactional id needs join on its name, and enlists only what its calle
   assert.equal(await owner.commitOffset('billing-1', foreign, 1), TOPIC_AUTHORIZATION_FAILED)
   assert.equal(await owner.send(own, 'a'), 0)
 
-  const thief = new WireProducer(await connect('join:other', 'produce:*', 'read:*'), owner.fields, 2)
-  const init = await thief.client.call('InitProducerId', {
-    transactionalId: 'billing-1',
-    transactionTimeoutMs: 1,
-  })
-  const stolen = [
-    init.errorCode,
-    ...(await thief.add(['invoices', 0])),
-    await thief.send(own, 'b'),
-    await thief.commitOffset('other', own, 1),
-    await thief.end(false),
-  ]
-  assert.deepEqual(stolen, Array(5).fill(ID_DENIED))
+  for (const grants of [['join:other', 'produce:*'], ['join:*', 'produce:*'], ['join:*']]) {
+    const thief = new WireProducer(await connect(...grants, 'read:*'), owner.fields, 2)
+    const init = await thief.client.call('InitProducerId', {
+      transactionalId: 'billing-1',
+      transactionTimeoutMs: 1,
+    })
+    const stolen = [
+      init.errorCode,
+      await thief.commitOffset('other', own, 1),
+      await thief.end(true),
+      await thief.end(false),
+    ]
+    if (grants.includes('produce:*'))
+      stolen.push(...(await thief.add(['invoices', 0])), await thief.send(own, 'b'))
+    assert.deepEqual(new Set(stolen), new Set([ID_DENIED]), grants.join())
+  }
+  const sharer = await connect('transact:billing-*', 'produce:invoices')
+  assert.equal(await new WireProducer(sharer, owner.fields, 2).end(true), ID_DENIED)
 
   const seenBy = async (...grants: string[]) => {
     const client = await connect(...grants)
@@ -47,7 +52,11 @@ test('a transactional id needs join on its name, and enlists only what its calle
     ]
   }
   assert.deepEqual(await seenBy('join:other'), [ID_DENIED, 0, 0])
-  assert.deepEqual(await seenBy('join:billing-1'), [0, 0, 1])
+  assert.deepEqual(await seenBy('join:*', 'produce:*'), [ID_DENIED, 0, 0])
+  assert.deepEqual(await seenBy('transact:billing-1'), [0, 0, 1])
   assert.deepEqual(await seenBy('observe'), [0, 1, 1])
   assert.equal(await owner.end(true), 0)
+
+  await WireProducer.start(sharer, 'billing-1', 2)
+  assert.equal(await owner.end(false), KAFKA_ERROR.PRODUCER_FENCED)
 })

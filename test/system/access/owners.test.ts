@@ -1,0 +1,229 @@
+import assert from 'node:assert/strict'
+import { test, type TestContext } from 'node:test'
+import request from 'supertest'
+import { KAFKA_ERROR } from '../../../src/api/kafka/wire/errors.ts'
+import { startKafkaCluster } from '../../api/kafka/support/kafka-cluster.ts'
+import { connectWith, newKey } from '../../api/kafka/support/logins.ts'
+import { WireProducer } from '../../api/kafka/support/wire-producer.ts'
+import { runHere } from '../../cli/run-command.ts'
+import { startReceiver } from '../../services/webhooks/receiver.ts'
+import { within } from '../../support/eventually.ts'
+import { BY_OPERATOR } from '../../support/operator.ts'
+
+async function scene(t: TestContext) {
+  const cluster = await startKafkaCluster(t, 1, { 'webhooks.allow': 'loopback' })
+  const keyWith = async (grants: string[], limits = {}) => {
+    const key = await newKey(cluster, grants, { limits })
+    const api = request.agent(cluster.url).set('authorization', `Bearer ${key.text}`)
+    const synod = (...args: string[]) => runHere([...args, '--url', cluster.url], { SYNOD_KEY: key.text })
+    return { ...key, api, synod, connect: () => connectWith(cluster, key.text) }
+  }
+  return { cluster, keyWith }
+}
+
+async function textsOf(api: request.Agent, topic: string): Promise<string[]> {
+  const { body } = await api.get(`/v1/topics/${topic}/records?from=earliest`).expect(200)
+  return body.records.map(({ text }: { text: string }) => text)
+}
+
+test('work that outlives its request has an owner', async (t) => {
+  const { cluster, keyWith } = await scene(t)
+  const admin = await keyWith(['admin'])
+
+  await t.test(
+    'a revocation says what it ends and ends it, and another key takes the rest over',
+    async () => {
+      const [topic, receiver] = [await cluster.topic('mails'), await startReceiver(t)]
+      const grants = ['produce:mails', 'read:mails', 'manage:mails', 'join:mailer']
+      const [old, successor, weak] = [
+        await keyWith(grants),
+        await keyWith(grants),
+        await keyWith(['produce:*']),
+      ]
+      const [hook, schedule] = ['/v1/topics/mails/webhooks/out', '/v1/topics/mails/schedules/later']
+      await old.api.put(hook).send({ url: receiver.url }).expect(201)
+      await old.api.put(schedule).send({ delay: '1h', text: 'scheduled' }).expect(201)
+      const producer = await WireProducer.start(await old.connect(), 'mailer', 2)
+      assert.equal(await producer.send(topic, 'undecided'), 0)
+      await admin.api.post('/v1/topics/mails/records').type('text').send('plain').expect(200)
+      const owned = '1 schedule (of mails) and 1 webhook (mails/out)'
+      assert.ok((await admin.synod('key', 'show', old.id)).out.includes(`1 open transaction, ${owned}`))
+
+      const { err } = await admin.synod('key', 'revoke', old.id)
+      assert.ok(err.includes('aborted 1 open transaction') && err.includes(`stopped ${owned}`), err)
+      await within(10_000, async () => assert.deepEqual(await textsOf(admin.api, 'mails'), ['plain']))
+      const stopped = (await admin.api.get(hook).expect(200)).body
+      assert.deepEqual([stopped.verdict.state, stopped.lag > 0], ['blocked', true])
+      assert.match((await admin.api.get(schedule).expect(200)).body.problem, /was revoked/)
+      await admin.api.post(`${schedule}/run`).expect(403)
+      await WireProducer.start(await successor.connect(), 'mailer', 2)
+      assert.deepEqual(receiver.bodies(), [])
+
+      assert.match((await admin.synod('key', 'take-over', weak.id, `key:${old.id}`)).err, /lacks read:mails/)
+      assert.ok((await admin.synod('key', 'take-over', successor.id, `key:${old.id}`)).out.includes(owned))
+      assert.equal((await admin.api.get(schedule).expect(200)).body.owner, `key:${successor.id}`)
+      await admin.api.post(`${schedule}/run`).expect(202)
+      await receiver.request(2)
+      assert.deepEqual(receiver.bodies().sort(), ['plain', 'scheduled'])
+    },
+  )
+
+  await t.test('a transaction is aborted when its owner loses the grant for one of its topics', async () => {
+    const topic = await cluster.topic('ledger')
+    const key = await keyWith(['produce:ledger', 'produce:other', 'join:*'])
+    const producer = await WireProducer.start(await key.connect(), 'ledger', 2)
+    assert.equal(await producer.send(topic, 'undecided'), 0)
+    await admin.api
+      .patch(`/v1/keys/${key.id}`)
+      .send({ grants: ['produce:other', 'join:*'] })
+      .expect(200)
+    assert.equal(await producer.end(true), KAFKA_ERROR.PRODUCER_FENCED)
+    assert.deepEqual(await textsOf(admin.api, 'ledger'), [])
+  })
+
+  await t.test(
+    'running a schedule counts against the limit of the caller, also if another owns it',
+    async () => {
+      const path = '/v1/topics/reports/schedules/big'
+      await cluster.topic('reports')
+      await admin.api
+        .put(path)
+        .send({ cron: '0 0 1 1 *', text: 'x'.repeat(100_000) })
+        .expect(201)
+      const limited = await keyWith(['produce:reports'], { produceBytesPerSecond: 100 })
+      await limited.api.post(`${path}/run`).expect(202)
+      await limited.api.post(`${path}/run`).expect(429)
+    },
+  )
+
+  await t.test('manage alone cannot change which records a webhook or a dead-letter topic gets', async () => {
+    await Promise.all([cluster.topic('orders'), cluster.topic('failed')])
+    const [manager, receiver] = [await keyWith(['manage:orders', 'read:failed']), await startReceiver(t)]
+    const kafka = await manager.connect()
+    await admin.api.put('/v1/topics/orders/webhooks/ada').send({ url: receiver.url }).expect(201)
+    const copying = { mode: 'queue', config: { deadLetterTopic: 'failed' } }
+    await admin.api.put('/v1/topics/orders/groups/copying').send(copying).expect(201)
+    for (const groupId of ['_synod.webhook.ada', 'copying']) {
+      const group = `/v1/topics/orders/groups/${groupId}`
+      await manager.api.post(`${group}/seek`).send({ to: 'earliest' }).expect(403)
+      await manager.api
+        .patch(group)
+        .send({ config: { attemptsMax: 1 } })
+        .expect(403)
+      await manager.api.post(`${group}/records`).send({ action: 'park', state: 'leased' }).expect(403)
+      const topics = [{ topicName: 'orders', partitions: [{ partitionIndex: 0, startOffset: 0 }] }]
+      await manager.api.patch(group).send({ paused: true }).expect(200)
+      const { errorCode, responses } = await kafka.call('AlterShareGroupOffsets', { groupId, topics })
+      assert.notEqual(errorCode || responses[0]!.partitions[0]!.errorCode, 0)
+    }
+    await manager.api.delete('/v1/topics/orders/groups/_synod.webhook.ada').expect(204)
+    await manager.api.put('/v1/topics/orders/groups/_synod.webhook.ada').send({ mode: 'queue' }).expect(403)
+    await manager.api.put('/v1/topics/orders/groups/plain').expect(201)
+    await manager.api.post('/v1/topics/orders/groups/plain/seek').send({ to: 'earliest' }).expect(200)
+  })
+
+  await t.test(
+    'the subject of an issuer owns work beyond its certificate, while the rules allow it',
+    async () => {
+      const { access } = cluster.ports
+      const spec = {
+        kind: 'certificate',
+        rules: [{ claim: 'dns', value: 'shop.*', grants: ['produce:a'] }],
+        blocked: [],
+      } as const
+      const put = (change: object) => access.putIssuer('corp', { ...spec, ...change }, undefined, BY_OPERATOR)
+      await put({})
+      const claims = { cn: 'shop', dns: ['shop.example', 'www.example'] }
+      const statement = { subject: 'shop', claims, issuedAtMs: 5, expiresAtMs: Date.now() + 60_000 }
+      const owner = access.ownerOf(access.resolve({ kind: 'certificate', issuerName: 'corp', ...statement }))
+      const rights = () => JSON.stringify(access.rightsOf(JSON.parse(JSON.stringify(owner))))
+      assert.match(rights(), /produce:a/)
+      const changes = [
+        [{ rules: [{ ...spec.rules[0], grants: ['produce:b'] }] }, /\["produce:b"\]/],
+        [{ blocked: ['www.example'] }, /blocked/],
+        [{ issuedAfterMs: 6 }, /issued after/],
+      ] as const
+      for (const [change, expected] of changes) assert.match(await put(change).then(rights), expected)
+      const { body } = await admin.api.delete('/v1/issuers/corp').expect(200)
+      assert.deepEqual(body.ended, { transactions: 0, schedules: [], webhooks: [] })
+      assert.match(rights(), /was removed/)
+    },
+  )
+})
+
+test('the first key stops the work of anonymous callers, and says so', async (t) => {
+  const { cluster } = await scene(t)
+  await cluster.topic('mails')
+  const path = '/v1/topics/mails/schedules/later'
+  await request(cluster.url).put(path).send({ delay: '1h', text: 'a' }).expect(201)
+  const { out, err } = await runHere(['key', 'create', 'ops', '--grant', 'admin', '--url', cluster.url])
+  assert.match(err, /stopped 1 schedule \(of mails\)\.\n.*synod key take-over KEY anonymous/)
+  const problem = async () =>
+    (await request(cluster.url).get(path).set('authorization', `Bearer ${out.trim()}`).expect(200)).body
+      .problem
+  assert.match(await problem(), /anonymous no longer has produce:mails/)
+  await runHere(['key', 'take-over', 'ops', 'anonymous', '--url', cluster.url], { SYNOD_KEY: out.trim() })
+  assert.equal(await problem(), undefined)
+})
+
+test('whatever waits for an open transaction names it, until an operator aborts it', async (t) => {
+  const { cluster, keyWith } = await scene(t)
+  const topic = await cluster.topic('orders', 1, { keyIndex: true })
+  const [admin, writer] = [await keyWith(['admin']), await keyWith(['produce:orders', 'join:*'])]
+  const { api } = admin
+  await api.put('/v1/topics/orders/groups/billing').send({ mode: 'queue' }).expect(201)
+  const group = async () => (await api.get('/v1/topics/orders/groups/billing').expect(200)).body
+  const producer = await WireProducer.start(await writer.connect(), 'checkout', 2, 600_000)
+  assert.equal(await producer.send(topic, 'undecided'), 0)
+  await api.put('/v1/topics/orders/keys/ada').type('text').send('hidden').expect(200)
+
+  const listedFor = async (caller: typeof admin) =>
+    (await caller.api.get('/v1/transactions').expect(200)).body.items
+  const [{ name, transactionalId, owner, partitions }] = await listedFor(admin)
+  assert.deepEqual(
+    [transactionalId, owner, partitions],
+    ['checkout', `key:${writer.id}`, [{ topic: 'orders', partition: 0 }]],
+  )
+  const [reader, observer] = [await keyWith(['read:*', 'join:*']), await keyWith(['observe'])]
+  const manager = await keyWith(['manage:orders'])
+  const counts = await Promise.all(
+    [writer, manager, observer, reader].map(async (each) => (await listedFor(each)).length),
+  )
+  assert.deepEqual(counts, [1, 1, 1, 0])
+  await reader.api.post(`/v1/transactions/${name}/abort`).expect(404)
+  await observer.api.post(`/v1/transactions/${name}/abort`).expect(403)
+
+  const erasure = (
+    await api
+      .post('/v1/topics/orders/erase')
+      .send({ keys: ['ada'] })
+      .expect(202)
+  ).body.id
+  await api.get('/v1/topics/orders/keys/eve?consistency=linearizable').expect(404)
+  const refused = await Promise.all([
+    api.get('/v1/topics/orders/keys/ada?consistency=linearizable').expect(503),
+    api.put('/v1/topics/orders/keys/eve').set('if-none-match', '*').type('text').send('a').expect(503),
+    api.post('/v1/topics/orders/partitions/0/trim').send({ beforeOffset: 2 }),
+  ])
+  for (const { body } of refused) assert.ok(body.detail.includes(name), body.detail)
+  await within(30_000, async () => {
+    const { verdict, lag } = await group()
+    assert.deepEqual([verdict.state, lag, verdict.message.includes(name)], ['held-back', 2, true])
+    assert.ok((await api.get(`/v1/operations/${erasure}`)).body.problem.includes(name))
+  })
+  assert.match((await api.get('/metrics')).text, /^synod_held_back_records 2$/m)
+  assert.ok((await admin.synod('topic', 'show', 'orders')).out.includes(name))
+  assert.match(
+    (await admin.synod('transaction', 'list', 'orders')).out,
+    new RegExp(`^${name} +checkout +key:`, 'm'),
+  )
+
+  assert.equal((await manager.synod('transaction', 'abort', name)).code, 64)
+  assert.equal((await manager.synod('transaction', 'abort', name, '--yes')).code, 0)
+  assert.equal(await producer.end(true), KAFKA_ERROR.PRODUCER_FENCED)
+  await within(30_000, async () => {
+    assert.notEqual((await group()).verdict.state, 'held-back')
+    assert.equal((await api.get(`/v1/operations/${erasure}`)).body.state, 'done')
+    assert.deepEqual(await listedFor(admin), [])
+  })
+})
