@@ -21,6 +21,14 @@ const OPTIONS = {
   logLevel: 'warning',
 }
 
+/** Calls of `createElement` need no property `children`, so they are smaller than those that tsconfig.json asks for. */
+const CLASSIC_JSX = {
+  tsconfigRaw: {
+    compilerOptions: { jsx: 'react', jsxFactory: 'createElement', jsxFragmentFactory: 'Fragment' },
+  },
+  inject: ['preact'],
+}
+
 /** Writes everything into one JSON `file`, which src/api/http/docs/built-files.ts describes. Returns the paths of its sources. */
 export async function bundleConsole(file) {
   const scripts = bundleScripts()
@@ -89,6 +97,7 @@ async function bundleScripts() {
         entryPoints: [entry],
         format: 'esm',
         splitting: true,
+        ...CLASSIC_JSX,
         define: { WORKER_PATH: JSON.stringify(urlOf(parts, 'worker')) },
       }),
     ),

@@ -3031,6 +3031,8 @@ components:
         problem:
           type: string
           description: What the retention, the compaction or an erasure of the partition waits for. Omitted if nothing waits.
+        heldBack:
+          $ref: "#/components/schemas/HeldBack"
       required:
         - partition
         - replicas
@@ -6829,12 +6831,12 @@ components:
             $ref: "#/components/schemas/OwnedWebhook"
         incomplete:
           type: boolean
-          description: True if a shard did not respond, so there may be more.
+          description: "True if there may be more: a shard did not respond, or a change has stopped only some schedules of a topic."
       required:
         - transactions
         - schedules
         - webhooks
-      description: When an owner loses its rights, its open transactions are aborted. Its schedules and webhooks stop, and keep their data.
+      description: When an owner loses its rights, its open transactions are aborted. Its schedules and webhooks stop, and keep their data. A change of credentials has this as `ended`, unless it ends nothing.
     OwnedSchedules:
       type: object
       properties:
@@ -7202,6 +7204,8 @@ components:
             description: The id of a broker.
             example: "1"
           description: The change holds at all brokers except these, which are down or did not confirm it in time.
+        ended:
+          $ref: "#/components/schemas/OwnedWork"
       required:
         - restored
         - existing

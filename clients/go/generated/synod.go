@@ -2395,7 +2395,7 @@ type ChangedIssuer struct {
 	// Ca The certificate of a private CA for fetching the keys, in PEM.
 	Ca *string `json:"ca,omitempty"`
 
-	// Ended When an owner loses its rights, its open transactions are aborted. Its schedules and webhooks stop, and keep their data.
+	// Ended When an owner loses its rights, its open transactions are aborted. Its schedules and webhooks stop, and keep their data. A change of credentials has this as `ended`, unless it ends nothing.
 	Ended *OwnedWork `json:"ended,omitempty"`
 
 	// IssuedAfter Credentials that were issued earlier are rejected.
@@ -2434,7 +2434,7 @@ type ChangedKey struct {
 	// CreatedAt When the key was created.
 	CreatedAt *time.Time `json:"createdAt,omitempty"`
 
-	// Ended When an owner loses its rights, its open transactions are aborted. Its schedules and webhooks stop, and keep their data.
+	// Ended When an owner loses its rights, its open transactions are aborted. Its schedules and webhooks stop, and keep their data. A change of credentials has this as `ended`, unless it ends nothing.
 	Ended *OwnedWork `json:"ended,omitempty"`
 
 	// ExpiresAt When the key expires.
@@ -2570,7 +2570,7 @@ type CreatedKey struct {
 	// CreatedAt When the key was created.
 	CreatedAt *time.Time `json:"createdAt,omitempty"`
 
-	// Ended When an owner loses its rights, its open transactions are aborted. Its schedules and webhooks stop, and keep their data.
+	// Ended When an owner loses its rights, its open transactions are aborted. Its schedules and webhooks stop, and keep their data. A change of credentials has this as `ended`, unless it ends nothing.
 	Ended *OwnedWork `json:"ended,omitempty"`
 
 	// ExpiresAt When the key expires.
@@ -3780,9 +3780,9 @@ type OwnedWebhook struct {
 	Topic string `json:"topic"`
 }
 
-// OwnedWork When an owner loses its rights, its open transactions are aborted. Its schedules and webhooks stop, and keep their data.
+// OwnedWork When an owner loses its rights, its open transactions are aborted. Its schedules and webhooks stop, and keep their data. A change of credentials has this as `ended`, unless it ends nothing.
 type OwnedWork struct {
-	// Incomplete True if a shard did not respond, so there may be more.
+	// Incomplete True if there may be more: a shard did not respond, or a change has stopped only some schedules of a topic.
 	Incomplete *bool            `json:"incomplete,omitempty"`
 	Schedules  []OwnedSchedules `json:"schedules"`
 
@@ -4250,6 +4250,9 @@ type Replicas struct {
 type RestoredKeys struct {
 	// BrokersBehind The change holds at all brokers except these, which are down or did not confirm it in time.
 	BrokersBehind []string `json:"brokersBehind"`
+
+	// Ended When an owner loses its rights, its open transactions are aborted. Its schedules and webhooks stop, and keep their data. A change of credentials has this as `ended`, unless it ends nothing.
+	Ended *OwnedWork `json:"ended,omitempty"`
 
 	// Existing The ids that the cluster already had. These keys are unchanged.
 	Existing []string `json:"existing"`

@@ -1,9 +1,14 @@
 // What a key or an issuer owns: the work that goes on after its requests have ended.
 import { afterChange, ignoreExpected, SynodError } from '../../base/errors.ts'
-import { keyOwner } from '../../services/access/owner.ts'
+import { keyOwner, whyStopped } from '../../services/access/owner.ts'
 import { ANONYMOUS, authorOf } from '../../services/access/principal.ts'
-import { missingGrants } from '../../services/access/requirements.ts'
+import { missingGrants, permits } from '../../services/access/requirements.ts'
 import type { OwnedSchedules } from '../../services/schedules/port/schedules.ts'
+import {
+  isForbiddenTransaction,
+  type UnfinishedTransaction,
+} from '../../services/transactions/port/transactions.ts'
+import type { WebhookInfo } from '../../services/webhooks/port/webhooks.ts'
 import type { Caller } from './caller.ts'
 
 /** A revocation is urgent, so a shard that does not respond delays it only this long. */
@@ -11,10 +16,10 @@ const COUNTING_MS = { before: 1_000, after: 3_000 }
 
 export interface OwnedWork {
   /** The open ones. */
-  transactions: number
+  transactions: UnfinishedTransaction[]
   schedules: OwnedSchedules[]
-  webhooks: { readonly topic: string; readonly name: string }[]
-  /** A shard did not respond, so there may be more. */
+  webhooks: WebhookInfo[]
+  /** There may be more, for example because a shard did not respond. */
   isIncomplete: boolean
 }
 
@@ -25,12 +30,17 @@ export async function ownedWork(caller: Caller, group: string): Promise<OwnedWor
   return work
 }
 
-/** Runs a change that takes all rights from `group`, and says which work that ends. Errors: those of `change`. */
+/**
+ * Runs a change of the credentials of `changed`, and says which work that ends, if any. Without `changed`, the change takes no right
+ * away, except that the first credentials close an open cluster to anonymous callers. Errors: those of `change`.
+ */
 export async function endingWork<Result>(
   caller: Caller,
-  group: string,
+  changed: string | undefined,
   change: () => Promise<Result>,
-): Promise<readonly [Result, OwnedWork]> {
+): Promise<readonly [Result, OwnedWork | undefined]> {
+  const group = caller.principal.isOpen === true ? ANONYMOUS : changed
+  if (group === undefined) return [await change(), undefined]
   const { work, counted } = startCounting(caller, group)
   const waitFor = (ms: number) =>
     new Promise<void>((resolve, reject) => {
@@ -40,18 +50,36 @@ export async function endingWork<Result>(
   await waitFor(COUNTING_MS.before)
   const result = await change()
   await waitFor(COUNTING_MS.after)
-  return [result, work]
+  const ended = endedAmong(caller, group, work)
+  const isEmpty = ended.transactions.length + ended.schedules.length + ended.webhooks.length === 0
+  return [result, isEmpty && !ended.isIncomplete ? undefined : ended]
 }
 
-/** Like `endingWork`, for a change that creates credentials. The first ones close an open cluster to anonymous callers. */
-export async function closingCluster<Result>(
-  caller: Caller,
-  change: () => Promise<Result>,
-): Promise<readonly [Result, OwnedWork | undefined]> {
-  if (caller.principal.isOpen !== true) return [await change(), undefined]
-  const [result, work] = await endingWork(caller, ANONYMOUS, change)
-  const isEmpty = work.transactions + work.schedules.length + work.webhooks.length === 0
-  return [result, isEmpty && !work.isIncomplete ? undefined : work]
+function endedAmong({ ports: { access } }: Caller, group: string, work: OwnedWork): OwnedWork {
+  const transactions = work.transactions.filter(({ owner, id, partitions }) =>
+    isForbiddenTransaction(access.rightsOf(owner!), id, partitions),
+  )
+  const webhooks = work.webhooks.filter(
+    ({ owner, topic }) => whyStopped(owner, access.rightsOf(owner), 'send-out', { topic }) !== undefined,
+  )
+  // Schedules are counted only by topic, but their rights can also depend on their subject and their record's key.
+  if (access.issuers().some(({ name }) => group === `issuer:${name}`))
+    return {
+      transactions,
+      webhooks,
+      schedules: [],
+      isIncomplete: work.isIncomplete || work.schedules.length > 0,
+    }
+  const rights = group.startsWith('issuer:') ? 'removed' : access.rightsOf({ id: group, group })
+  const grants = typeof rights === 'string' ? [] : rights.grants
+  const doubtful = work.schedules.filter(({ topic }) => !permits(grants, 'produce', { topic }))
+  const schedules = doubtful.filter(({ topic }) => !permits(grants, 'produce-keys', { topic }))
+  return {
+    transactions,
+    webhooks,
+    schedules,
+    isIncomplete: work.isIncomplete || schedules.length < doubtful.length,
+  }
 }
 
 /**
@@ -88,26 +116,25 @@ export async function transferWork(caller: Caller, group: string, keyId: string)
     if (work.schedules.length > 0) await schedules.transfer(group, owner, caller.meter.holder)
     await topics.propagate()
   })
-  return { ...work, transactions: 0 }
+  return { ...work, transactions: [] }
 }
 
 /** `work` grows until `counted` resolves. */
 function startCounting(caller: Caller, group: string) {
   caller.authorize({ rule: 'admin' })
   const { ports, meter } = caller
-  const work: OwnedWork = { transactions: 0, schedules: [], webhooks: [], isIncomplete: true }
+  const work: OwnedWork = { transactions: [], schedules: [], webhooks: [], isIncomplete: true }
   const parts = [
     async () => {
       for await (const part of ports.transactions.unfinished({}, meter.holder))
-        work.transactions += part.filter(
-          ({ owner, state }) => owner?.group === group && state === 'open',
-        ).length
+        work.transactions.push(
+          ...part.filter(({ owner, state }) => owner?.group === group && state === 'open'),
+        )
     },
     async () => void (work.schedules = await ports.schedules.ownedBy(group, meter.holder)),
     async () => {
       await ports.topics.catchUp()
-      const own = ports.webhooks.list().filter(({ owner }) => owner.group === group)
-      work.webhooks = own.map(({ topic, name }) => ({ topic, name }))
+      work.webhooks = ports.webhooks.list().filter(({ owner }) => owner.group === group)
     },
   ]
   const counted = Promise.all(parts.map((part) => part().then(() => true, ignoreExpected))).then((done) => {

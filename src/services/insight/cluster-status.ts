@@ -105,7 +105,13 @@ export function describePartitions(topic: Topic, view: ClusterView): readonly Pa
   return topic.partitions.map(({ partition, group, replicas }) => {
     const { logStart, highWatermark, sizeBytes, hasGaps, heldBack } = view.bestFigures(group) ?? {}
     const inSync = view.claims(group)[0]?.inSync
-    const figures = { logStart, highWatermark, sizeBytes, ...(hasGaps === true && { hasGaps }), ...(heldBack && { heldBack }) }
+    const figures = {
+      logStart,
+      highWatermark,
+      sizeBytes,
+      ...(hasGaps === true && { hasGaps }),
+      ...(heldBack && { heldBack }),
+    }
     const problem = view.figures(group).find((each) => each.problem !== undefined)?.problem
     const state = { partition, leader: view.leader(group), replicas, inSync, ...figures }
     return problem === undefined ? state : { ...state, problem }

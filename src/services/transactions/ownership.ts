@@ -2,9 +2,8 @@ import type { GroupId } from '../../base/ids.ts'
 import { isInternalTopic } from '../../base/topic.ts'
 import type { Node } from '../../replication/node.ts'
 import type { Owners } from '../access/owner.ts'
-import { mayUseTransactionalId, permits } from '../access/requirements.ts'
 import { isSingle, type IdState } from './machine/id-table.ts'
-import type { TopicPartition } from './port/transactions.ts'
+import { isForbiddenTransaction, type TopicPartition } from './port/transactions.ts'
 
 /** Compares transactions with the present rights of their owners (DESIGN.md#owners). */
 export class Ownership {
@@ -21,20 +20,19 @@ export class Ownership {
 
   /** Whether the owner can no longer use its transactional id. */
   isAbandoned(state: IdState): boolean {
-    if (state.owner === undefined) return false
-    const rights = this.#owners.rightsOf(state.owner)
-    return typeof rights === 'string' || !mayUseTransactionalId(rights.grants, state.id.slice(1))
+    return this.isForbidden({ ...state, unfinished: undefined })
   }
 
   /** Whether the owner could no longer make the writes of its transaction. */
   isForbidden(state: IdState): boolean {
-    if (state.owner === undefined) return false
-    const rights = this.#owners.rightsOf(state.owner)
-    if (typeof rights === 'string' || (!isSingle(state) && this.isAbandoned(state))) return true
-    const requirement = isSingle(state) ? 'produce-keys' : 'produce'
-    const partitions = partitionsAmong(this.#metadata, state.unfinished?.participants ?? [])
-    const topics = new Set(partitions.map(({ topic }) => topic))
-    return [...topics].some((topic) => !permits(rights.grants, requirement, { topic }))
+    const { owner, id, unfinished } = state
+    if (owner === undefined) return false
+    const partitions = partitionsAmong(this.#metadata, unfinished?.participants ?? [])
+    return isForbiddenTransaction(
+      this.#owners.rightsOf(owner),
+      isSingle(state) ? undefined : id.slice(1),
+      partitions,
+    )
   }
 }
 

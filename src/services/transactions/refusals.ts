@@ -15,6 +15,7 @@ const REFUSAL_TEXTS: Record<RefusalCause, readonly [code: ErrorCode, detail: str
   'other-owner': [
     'forbidden',
     'The transactional id belongs to other credentials. Choose another id, or start a producer that has the grant `transact` for this one.',
+    { hasOtherOwner: true },
   ],
   busy: ['transaction-busy', 'Not all participants have confirmed the end of the previous transaction.'],
   'not-open': ['transaction-ended', 'The transaction is not open, or does not include this participant.'],

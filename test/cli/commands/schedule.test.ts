@@ -24,7 +24,7 @@ test('synod schedule', async (t) => {
       /^Replaced schedule b/,
     )
     const [, first, second] = (await schedule('list')).split('\n')
-    assert.match(first!, /^a +\S+Z +in 3 h +- +k +\{"id":12345678901234567890\}$/)
+    assert.match(first!, /^a +\S+Z +in 3 h +- +anonymous +k +\{"id":12345678901234567890\}$/)
     assert.match(second!, /^b .* @yearly \(Asia\/Tokyo\) +- +\\x1b\[2J$/)
     assert.match(await schedule('show', 'a'), /^Schedule a .*\nkey +k\nvalue +\{"id":12345678901234567890\}$/)
     assert.equal(await schedule('cancel', 'b'), `Cancelled schedule b of ${name}.`)

@@ -43,7 +43,7 @@ async function scene(t: TestContext) {
     },
     list: () => cluster.finish(schedules.list(topic, { from: [0, 0], limit: 100 }, holder)),
     async valuesAfter(ms: number) {
-      await cluster.run(ms)
+      await cluster.pass(ms)
       const values = await cluster.finish(cluster.read(1, topic, { freshness: { consistency: 'leader' } }))
       return values.map((value) => value.trimEnd())
     },

@@ -310,14 +310,29 @@ test('the hanging webhooks of one caller hold at most half of the room, and catc
   )
 })
 
-test('a webhook is slowed to the limit on read bytes of the key that has put it', async (t) => {
+test('a webhook is slowed to the present limit on read bytes of its owner', async (t) => {
   const { api, scene, hooked } = await startWebhookBroker(t)
+  const newKey = async (name: string) =>
+    (
+      await api
+        .post('/v1/keys')
+        .send({ name, grants: ['admin'] })
+        .expect(201)
+    ).body
+  api.set('authorization', `Bearer ${(await newKey('free')).key}`)
   const free = await hooked()
   const { topic, produce } = await scene([0])
   const receiver = await startReceiver(t)
-  const key = { name: 'slow', grants: ['admin'], limits: { readBytesPerSecond: 1_024 } }
-  api.set('authorization', `Bearer ${(await api.post('/v1/keys').send(key).expect(201)).body.key}`)
-  await api.put(`${topic}/webhooks/slow`).send({ url: receiver.url }).expect(201)
+  const { id, key } = await newKey('slow')
+  await api
+    .put(`${topic}/webhooks/slow`)
+    .set('authorization', `Bearer ${key}`)
+    .send({ url: receiver.url })
+    .expect(201)
+  await api
+    .patch(`/v1/keys/${id}`)
+    .send({ limits: { readBytesPerSecond: 1_024 } })
+    .expect(200)
   const records = Array.from({ length: 3 }, () => ({ key: 'a', text: 'x'.repeat(500_000) }))
   await produce(...records)
   await receiver.request(1)

@@ -45,7 +45,7 @@ test('work that outlives its request has an owner', async (t) => {
       await old.api.put(schedule).send({ delay: '1h', text: 'scheduled' }).expect(201)
       const producer = await WireProducer.start(await old.connect(), 'mailer', 2)
       assert.equal(await producer.send(topic, 'undecided'), 0)
-      await admin.api.post('/v1/topics/mails/records').type('text').send('plain').expect(200)
+      await admin.api.post('/v1/topics/mails/records').type('text').send('plain').expect(201)
       const owned = '1 schedule (of mails) and 1 webhook (mails/out)'
       assert.ok((await admin.synod('key', 'show', old.id)).out.includes(`1 open transaction, ${owned}`))
 
@@ -73,10 +73,10 @@ test('work that outlives its request has an owner', async (t) => {
     const key = await keyWith(['produce:ledger', 'produce:other', 'join:*'])
     const producer = await WireProducer.start(await key.connect(), 'ledger', 2)
     assert.equal(await producer.send(topic, 'undecided'), 0)
-    await admin.api
-      .patch(`/v1/keys/${key.id}`)
-      .send({ grants: ['produce:other', 'join:*'] })
-      .expect(200)
+    const alter = async (...grants: string[]) =>
+      (await admin.api.patch(`/v1/keys/${key.id}`).send({ grants }).expect(200)).body.ended
+    assert.equal(await alter('produce:ledger', 'join:*'), undefined)
+    assert.deepEqual(await alter('produce:other', 'join:*'), { transactions: 1, schedules: [], webhooks: [] })
     assert.equal(await producer.end(true), KAFKA_ERROR.PRODUCER_FENCED)
     assert.deepEqual(await textsOf(admin.api, 'ledger'), [])
   })
@@ -144,8 +144,7 @@ test('work that outlives its request has an owner', async (t) => {
         [{ issuedAfterMs: 6 }, /issued after/],
       ] as const
       for (const [change, expected] of changes) assert.match(await put(change).then(rights), expected)
-      const { body } = await admin.api.delete('/v1/issuers/corp').expect(200)
-      assert.deepEqual(body.ended, { transactions: 0, schedules: [], webhooks: [] })
+      await admin.api.delete('/v1/issuers/corp').expect(200)
       assert.match(rights(), /was removed/)
     },
   )
@@ -175,7 +174,7 @@ test('whatever waits for an open transaction names it, until an operator aborts 
   const group = async () => (await api.get('/v1/topics/orders/groups/billing').expect(200)).body
   const producer = await WireProducer.start(await writer.connect(), 'checkout', 2, 600_000)
   assert.equal(await producer.send(topic, 'undecided'), 0)
-  await api.put('/v1/topics/orders/keys/ada').type('text').send('hidden').expect(200)
+  await api.put('/v1/topics/orders/keys/ada').type('text').send('hidden').expect(201)
 
   const listedFor = async (caller: typeof admin) =>
     (await caller.api.get('/v1/transactions').expect(200)).body.items

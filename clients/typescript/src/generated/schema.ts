@@ -3598,6 +3598,23 @@ export interface components {
             hasGaps?: boolean;
             /** @description What the retention, the compaction or an erasure of the partition waits for. Omitted if nothing waits. */
             problem?: string;
+            heldBack?: components["schemas"]["HeldBack"];
+        };
+        /** @description Present while open transactions keep records from readers. */
+        HeldBack: {
+            /** @description The name of the oldest one, as in `GET /v1/transactions`. */
+            transaction: string;
+            /**
+             * Format: date-time
+             * @description When its first record was appended.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            since: string;
+            /**
+             * Format: int64
+             * @description The offsets from `highWatermark` to the end of the log.
+             */
+            count: number;
         };
         TopicSpec: {
             /**
@@ -5995,7 +6012,7 @@ export interface components {
             /** @description The secret. It is shown only this once. */
             key: string;
         };
-        /** @description When an owner loses its rights, its open transactions are aborted. Its schedules and webhooks stop, and keep their data. */
+        /** @description When an owner loses its rights, its open transactions are aborted. Its schedules and webhooks stop, and keep their data. A change of credentials has this as `ended`, unless it ends nothing. */
         OwnedWork: {
             /**
              * Format: int64
@@ -6004,7 +6021,7 @@ export interface components {
             transactions: number;
             schedules: components["schemas"]["OwnedSchedules"][];
             webhooks: components["schemas"]["OwnedWebhook"][];
-            /** @description True if a shard did not respond, so there may be more. */
+            /** @description True if there may be more: a shard did not respond, or a change has stopped only some schedules of a topic. */
             incomplete?: boolean;
         };
         OwnedSchedules: {
@@ -6243,6 +6260,7 @@ export interface components {
             existing: string[];
             /** @description The change holds at all brokers except these, which are down or did not confirm it in time. */
             brokersBehind: string[];
+            ended?: components["schemas"]["OwnedWork"];
         };
         KeyCopies: {
             /** @description The keys. */

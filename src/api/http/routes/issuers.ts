@@ -17,7 +17,7 @@ import type { Access, Propagated } from '../../../services/access/port.ts'
 import { authorOf } from '../../../services/access/principal.ts'
 import { flawOf } from '../../../services/access/rule-check.ts'
 import { RULE_GRANT } from '../../../services/access/rules.ts'
-import { closingCluster, endingWork } from '../../service/owned-work.ts'
+import { endingWork } from '../../service/owned-work.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import { conditionalHeaders, requiredTag } from '../api/etag.ts'
 import { INVALID_BODY, json, jsonResponse, UNREACHABLE } from '../api/responses.ts'
@@ -175,7 +175,7 @@ export const ISSUER_ENDPOINTS: readonly Endpoint[] = [
       const spec = specOf(c.req.valid('json'))
       // A malformed ETag fails only after the body is checked, so that the audit log never copies a private key.
       const ifVersion = requiredTag(c.req.header('if-match'))
-      const [stored, ended] = await closingCluster(c.env, () =>
+      const [stored, ended] = await endingWork(c.env, `issuer:${name}`, () =>
         c.env.ports.access.putIssuer(name, spec, ifVersion, authorOf(c.env.principal)),
       )
       c.header('ETag', `"${stored.value.version}"`)
@@ -247,7 +247,7 @@ export const ISSUER_ENDPOINTS: readonly Endpoint[] = [
       const [deleted, ended] = await endingWork(c.env, `issuer:${name}`, () =>
         c.env.ports.access.deleteIssuer(name, ifVersion, authorOf(c.env.principal)),
       )
-      return c.json({ ...changedIssuerJson(deleted), ended: ownedWorkJson(ended) }, 200)
+      return c.json({ ...changedIssuerJson(deleted), ended: ended && ownedWorkJson(ended) }, 200)
     },
   }),
   endpoint({

@@ -5,7 +5,7 @@ import { GRANT, GRANT_HINT, GRANTS_MAX } from '../../../services/access/grants.t
 import { KEY_ID, type Key } from '../../../services/access/keys.ts'
 import type { Propagated } from '../../../services/access/port.ts'
 import { ANONYMOUS, authorOf, KEY_NAME, type Limits } from '../../../services/access/principal.ts'
-import { closingCluster, endingWork } from '../../service/owned-work.ts'
+import { endingWork } from '../../service/owned-work.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import { conditionalHeaders, etagOf, requiredRevision } from '../api/etag.ts'
 import { decodePageToken, LIST_LIMIT, pageQuery, pageTokenAfter } from '../api/paging.ts'
@@ -117,7 +117,7 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
     handle: async (c) => {
       const { expiresAt, limits = {}, ...spec } = c.req.valid('json')
       const expiresAtMs = expiresAt === undefined ? undefined : parseTimestamp(expiresAt)
-      const [created, ended] = await closingCluster(c.env, () =>
+      const [created, ended] = await endingWork(c.env, undefined, () =>
         c.env.ports.access.createKey({ ...spec, limits, expiresAtMs }, authorOf(c.env.principal)),
       )
       c.env.changes?.set('keyId', created.value.id)
@@ -208,9 +208,13 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
       const expiresAtMs = typeof expiresAt === 'string' ? parseTimestamp(expiresAt) : expiresAt
       const ifRevision = requiredRevision('key', id, c.req.header('if-match'))
       const by = authorOf(c.env.principal)
-      const altered = await c.env.ports.access.alterKey(id, { ...change, expiresAtMs }, ifRevision, by)
+      const owner = id === ANONYMOUS ? id : `key:${id}`
+      const changesRights = change.grants !== undefined || typeof expiresAtMs === 'number'
+      const [altered, ended] = await endingWork(c.env, changesRights ? owner : undefined, () =>
+        c.env.ports.access.alterKey(id, { ...change, expiresAtMs }, ifRevision, by),
+      )
       c.header('ETag', etagOf(altered.value))
-      return c.json(changedKeyJson(altered), 200)
+      return c.json({ ...changedKeyJson(altered), ended: ended && ownedWorkJson(ended) }, 200)
     },
   }),
   endpoint({
@@ -234,7 +238,7 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
         c.env.ports.access.revokeKey(id, ifRevision, authorOf(c.env.principal)),
       )
       c.env.changes?.set('name', revoked.value.name).set('brokersBehind', revoked.brokersBehind)
-      return c.json({ ...changedKeyJson(revoked), ended: ownedWorkJson(ended) }, 200)
+      return c.json({ ...changedKeyJson(revoked), ended: ended && ownedWorkJson(ended) }, 200)
     },
   }),
 ]

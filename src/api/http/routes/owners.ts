@@ -32,11 +32,16 @@ export const ownedWorkSchema = z
         .object({ topic: topicNameSchema, name: z.string().describe('The name of the webhook.') })
         .openapi('OwnedWebhook'),
     ),
-    incomplete: z.boolean().optional().describe('True if a shard did not respond, so there may be more.'),
+    incomplete: z
+      .boolean()
+      .optional()
+      .describe(
+        'True if there may be more: a shard did not respond, or a change has stopped only some schedules of a topic.',
+      ),
   })
   .openapi('OwnedWork', {
     description:
-      'When an owner loses its rights, its open transactions are aborted. Its schedules and webhooks stop, and keep their data.',
+      'When an owner loses its rights, its open transactions are aborted. Its schedules and webhooks stop, and keep their data. A change of credentials has this as `ended`, unless it ends nothing.',
   })
 
 const transferSchema = z
@@ -94,6 +99,12 @@ export const OWNER_ENDPOINTS: readonly Endpoint[] = [
   }),
 ]
 
-export function ownedWorkJson({ isIncomplete, ...work }: OwnedWork): z.infer<typeof ownedWorkSchema> {
-  return { ...work, incomplete: isIncomplete || undefined }
+export function ownedWorkJson(work: OwnedWork): z.infer<typeof ownedWorkSchema> {
+  const { transactions, schedules, webhooks, isIncomplete } = work
+  return {
+    transactions: transactions.length,
+    schedules,
+    webhooks: webhooks.map(({ topic, name }) => ({ topic, name })),
+    incomplete: isIncomplete || undefined,
+  }
 }

@@ -53,6 +53,8 @@ export const txnOffsetCommit = kafkaApi('TxnOffsetCommit', {
         const commit = { ...kafkaMemberOf(request), generation, topics, transaction }
         unlessRejected(await commitKafkaOffsets(caller, groupId, commit).catch(askAgain))
       } catch (error) {
+        if (hasCode(error, 'forbidden') && error.facts['hasOtherOwner'] === true)
+          throw new KafkaError('TRANSACTIONAL_ID_AUTHORIZATION_FAILED', error.message)
         throw coordinatorError(error)
       }
     }

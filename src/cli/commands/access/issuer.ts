@@ -65,7 +65,7 @@ async function set(
       `At the issuer, allow the redirect URI ${new URL(`/console/login/${name}`, cluster.url).href}, and the same path at each other address of the console.`,
     )
   if (isFirst) output.note(warningText('From now on, every request needs credentials.'))
-  warnOfEndedWork(issuer.ended, 'anonymous', output)
+  warnOfEndedWork(issuer.ended, isFirst ? 'anonymous' : `issuer:${name}`, output)
   warnIfBehind(issuer, 'does not apply the change yet', output)
 }
 

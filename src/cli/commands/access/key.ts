@@ -223,6 +223,7 @@ async function alter(text: string, options: AlterOptions, output: Output): Promi
   if (options.json === true) output.line(JSON.stringify(key))
   else output.line(`Changed the key ${outColors.bold(key.name)}.\n${fieldsText(keyFields(key))}`)
   if (isLastAdministrator(before, keys) && !isAdministrator(key)) output.note(warningText(NO_ADMINISTRATOR))
+  warnOfEndedWork(key.ended, ownerNameOf(key), output)
   warnIfBehind(key, 'still applies the old grants', output)
 }
 

@@ -21,12 +21,12 @@ export function ownedText({ transactions, schedules, webhooks, incomplete }: Own
       `${countText(scheduleCount, 'schedule')} (of ${namesText(schedules.map(({ topic }) => topic))})`,
     webhooks.length > 0 &&
       `${countText(webhooks.length, 'webhook')} (${namesText(webhooks.map(({ topic, name }) => `${topic}/${name}`))})`,
-    incomplete === true && 'any work in the shards that did not respond',
+    incomplete === true && 'perhaps work that could not be counted',
   ]
   return namesText(parts.filter((part) => part !== false))
 }
 
-/** `owner` has just lost all its rights. */
+/** `owner` has just lost rights. */
 export function warnOfEndedWork(ended: OwnedWork | undefined, owner: string, output: Output): void {
   if (ended === undefined) return
   if (ended.transactions > 0)

@@ -125,9 +125,13 @@ export class Trimming {
     }
     const held = this.#machine.transactions.heldBack(this.#machine.nextOffset)
     const cause = held === undefined ? '' : ` ${heldBackText(held)} Until it ends, those cannot be removed.`
-    throw new SynodError('topic-full', `The partition holds ${this.#config.retentionBytes} bytes or more.${cause}`, {
-      hint: 'Raise retentionBytes, set onFull to "trim", or trim records that you no longer need.',
-    })
+    throw new SynodError(
+      'topic-full',
+      `The partition holds ${this.#config.retentionBytes} bytes or more.${cause}`,
+      {
+        hint: 'Raise retentionBytes, set onFull to "trim", or trim records that you no longer need.',
+      },
+    )
   }
 
   /** Marks a checkpoint at the end of the log and hides records below `beforeOffset`. Errors: as `Replica.propose`. */

@@ -1,6 +1,7 @@
 import type { BrokerId, GroupId } from '../../../base/ids.ts'
 import type { Holder } from '../../../base/pools/holder.ts'
-import type { Owner } from '../../access/owner.ts'
+import type { Owner, OwnerRights } from '../../access/owner.ts'
+import { mayUseTransactionalId, permits } from '../../access/requirements.ts'
 import type { TransactionRef } from '../../log/port/transaction.ts'
 
 /** It decides where an id is stored, so it can never change. A producer id modulo this number is its shard. */
@@ -159,6 +160,20 @@ export interface TransactionStatus extends TransactionSummary {
 export interface TopicPartition {
   readonly topic: string
   readonly partition: number
+}
+
+/** Whether an owner with these rights could not make the writes of a transaction. `id` is its transactional id, if it has one. */
+export function isForbiddenTransaction(
+  rights: OwnerRights | string,
+  id: string | undefined,
+  partitions: readonly TopicPartition[],
+): boolean {
+  if (typeof rights === 'string' || (id !== undefined && !mayUseTransactionalId(rights.grants, id)))
+    return true
+  const topics = new Set(partitions.map(({ topic }) => topic))
+  return [...topics].some(
+    (topic) => !permits(rights.grants, id === undefined ? 'produce-keys' : 'produce', { topic }),
+  )
 }
 
 export interface UnfinishedQuery {

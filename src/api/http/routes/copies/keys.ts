@@ -3,12 +3,14 @@ import { z } from '@hono/zod-openapi'
 import { KEY_ID, type Key } from '../../../../services/access/keys.ts'
 import { authorOf } from '../../../../services/access/principal.ts'
 import { auditSuccess, checkRecordable } from '../../../service/audit.ts'
+import { endingWork } from '../../../service/owned-work.ts'
 import { endpoint, type Endpoint } from '../../api/endpoint.ts'
 import { decodePageToken, pageQuery, pageTokenAfter } from '../../api/paging.ts'
 import { INVALID_BODY, json, jsonResponse, UNREACHABLE } from '../../api/responses.ts'
 import { bounded, givenTime, listSchema } from '../../api/schemas.ts'
 import { parseTimestamp } from '../../records/timestamp.ts'
 import { brokersBehind, keyJson, keySchema } from '../keys.ts'
+import { ownedWorkJson, ownedWorkSchema } from '../owners.ts'
 
 /** A page fits into the body of one restore. */
 const PAGE_BYTES = 48 * 1024
@@ -46,6 +48,7 @@ const restoredSchema = z
     restored: z.array(z.string()).describe('The ids of the keys that work again from now on.'),
     existing: z.array(z.string()).describe('The ids that the cluster already had. These keys are unchanged.'),
     brokersBehind,
+    ended: ownedWorkSchema.optional(),
   })
   .openapi('RestoredKeys')
 
@@ -121,14 +124,24 @@ export const KEY_COPY_ENDPOINTS: readonly Endpoint[] = [
       const { items } = c.req.valid('json')
       const shown = items.map(({ id, name, grants }) => ({ id, name, grants }))
       checkRecordable(shown)
-      const result = await c.env.ports.access.restoreKeys(items.map(keyOf), authorOf(c.env.principal))
+      const [result, ended] = await endingWork(c.env, undefined, () =>
+        c.env.ports.access.restoreKeys(items.map(keyOf), authorOf(c.env.principal)),
+      )
       const restored = [...result.value]
       c.env.changes?.set(
         'keys',
         shown.filter(({ id }) => restored.includes(id)),
       )
       const existing = items.map(({ id }) => id).filter((id) => !restored.includes(id))
-      return c.json({ restored, existing, brokersBehind: result.brokersBehind.map(String) }, 200)
+      return c.json(
+        {
+          restored,
+          existing,
+          brokersBehind: result.brokersBehind.map(String),
+          ended: ended && ownedWorkJson(ended),
+        },
+        200,
+      )
     },
   }),
 ]
