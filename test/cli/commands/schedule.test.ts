@@ -25,8 +25,11 @@ test('synod schedule', async (t) => {
     )
     const [, first, second] = (await schedule('list')).split('\n')
     assert.match(first!, /^a +\S+Z +in 3 h +- +anonymous +k +\{"id":12345678901234567890\}$/)
-    assert.match(second!, /^b .* @yearly \(Asia\/Tokyo\) +- +\\x1b\[2J$/)
-    assert.match(await schedule('show', 'a'), /^Schedule a .*\nkey +k\nvalue +\{"id":12345678901234567890\}$/)
+    assert.match(second!, /^b .* @yearly \(Asia\/Tokyo\) +anonymous +- +\\x1b\[2J$/)
+    assert.match(
+      await schedule('show', 'a'),
+      /^Schedule a .*\nowner +anonymous\nkey +k\nvalue +\{"id":12345678901234567890\}$/,
+    )
     assert.equal(await schedule('cancel', 'b'), `Cancelled schedule b of ${name}.`)
     assert.match(await schedule('move', 'a --delay 5h'), /^Schedule a .* is now due .* \(in 5 h\)\.$/)
     await schedule('run', 'a')

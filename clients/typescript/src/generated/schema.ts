@@ -4651,7 +4651,7 @@ export interface components {
              * @description The manual explains each state. Later versions may add others.
              * @enum {string}
              */
-            state: "unknown" | "stuck" | "blocked" | "failing" | "stalled" | "no-workers" | "falling-behind" | "long-running" | "parked" | "retrying" | "paused" | "pace-unknown" | "limited" | "behind" | "catching-up" | "working" | "up-to-date";
+            state: "unknown" | "stuck" | "blocked" | "failing" | "held-back" | "stalled" | "no-workers" | "falling-behind" | "long-running" | "parked" | "retrying" | "paused" | "pace-unknown" | "limited" | "behind" | "catching-up" | "working" | "up-to-date";
             /**
              * @description Whether someone should look, or must act.
              * @enum {string}

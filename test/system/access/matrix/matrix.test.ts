@@ -24,6 +24,8 @@ const NAMES: Readonly<Record<string, string>> = {
   operation: 'op99',
   key: 'AAAAAAAAAAAA',
   issuer: 'nonesuch',
+  owner: 'key:AAAAAAAAAAAA',
+  transaction: '1-1',
   code: 'forbidden',
 }
 const { messages } = parse(readFileSync('openapi/asyncapi.yaml', 'utf8')).components as {
