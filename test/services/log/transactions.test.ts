@@ -253,7 +253,7 @@ test('a conditional write waits for open transactions, and counts only committed
   await write('a', ONE)
   assert.match(
     (await cluster.refused(putIf(0), 'overloaded')).message,
-    /transaction at offset 1 is open; nothing was stored/,
+    /nothing was stored\. Transaction 1-1 has been open .* from offset 1 on/,
   )
   const waiting = putIf(0)
   await cluster.pass(300)

@@ -133,6 +133,16 @@ const CASES: readonly (readonly [Partial<Facts>, GroupState, RegExp])[] = [
   [{ lag: 1, delayed: 1, backlogMs: undefined }, 'working', /^1 record is postponed\.$/],
   [{ lag: 1, backlogMs: undefined, ...running(90_000), ...rates(0, 0) }, 'working', /running, for 90 s/],
   [{ lag: 1, backlogMs: undefined, ...running(900_000) }, 'long-running', /0@17 has been running for 15 min/],
+  [
+    { ...IDLE, heldBack: [{ partition: 1, transaction: 'a-7', offset: 3, sinceMs: 0, count: 40 }] },
+    'held-back',
+    /^It cannot read the last 40 records of orders\/1 yet\. Transaction a-7 /,
+  ],
+  [
+    { ...rates(0, 0), transaction: { producerId: 10, serial: 7 } },
+    'stalled',
+    /when transaction a-7 commits\.$/,
+  ],
   [rates(20, 30), 'catching-up', /in about 3 min\./],
   [rates(100, 102), 'behind', /lag stays the same/],
 ]

@@ -9,8 +9,8 @@ import { decodePageToken, pageQuery, pageTokenAfter } from '../../api/paging.ts'
 import { INVALID_BODY, json, jsonResponse, UNREACHABLE } from '../../api/responses.ts'
 import { bounded, givenTime, listSchema } from '../../api/schemas.ts'
 import { parseTimestamp } from '../../records/timestamp.ts'
-import { brokersBehind, keyJson, keySchema } from '../keys.ts'
-import { ownedWorkJson, ownedWorkSchema } from '../owners.ts'
+import { brokersBehind, keyJson, keySchema } from '../access/keys.ts'
+import { ownedWorkJson, ownedWorkSchema } from '../access/owners.ts'
 
 /** A page fits into the body of one restore. */
 const PAGE_BYTES = 48 * 1024

@@ -1,7 +1,7 @@
 import { z } from '@hono/zod-openapi'
 
-import { SynodError } from '../../../base/errors.ts'
-import { GRANTS_MAX } from '../../../services/access/grants.ts'
+import { SynodError } from '../../../../base/errors.ts'
+import { GRANTS_MAX } from '../../../../services/access/grants.ts'
 import {
   ALGORITHMS,
   AUDIENCES_MAX,
@@ -12,18 +12,18 @@ import {
   type IssuerSpec,
   type JwtIssuerSpec,
   type PublicJwk,
-} from '../../../services/access/issuers.ts'
-import type { Access, Propagated } from '../../../services/access/port.ts'
-import { authorOf } from '../../../services/access/principal.ts'
-import { flawOf } from '../../../services/access/rule-check.ts'
-import { RULE_GRANT } from '../../../services/access/rules.ts'
-import { endingWork } from '../../service/owned-work.ts'
-import { endpoint, type Endpoint } from '../api/endpoint.ts'
-import { conditionalHeaders, requiredTag } from '../api/etag.ts'
-import { INVALID_BODY, json, jsonResponse, UNREACHABLE } from '../api/responses.ts'
-import { bounded, count, givenTime, time } from '../api/schemas.ts'
-import { parseTimestamp, timeText } from '../records/timestamp.ts'
-import { RESOURCE_METADATA_PATH, resourceUrl } from '../server/credentials.ts'
+} from '../../../../services/access/issuers.ts'
+import type { Access, Propagated } from '../../../../services/access/port.ts'
+import { authorOf } from '../../../../services/access/principal.ts'
+import { flawOf } from '../../../../services/access/rule-check.ts'
+import { RULE_GRANT } from '../../../../services/access/rules.ts'
+import { endingWork } from '../../../service/owned-work.ts'
+import { endpoint, type Endpoint } from '../../api/endpoint.ts'
+import { conditionalHeaders, requiredTag } from '../../api/etag.ts'
+import { INVALID_BODY, json, jsonResponse, UNREACHABLE } from '../../api/responses.ts'
+import { bounded, count, givenTime, time } from '../../api/schemas.ts'
+import { parseTimestamp, timeText } from '../../records/timestamp.ts'
+import { RESOURCE_METADATA_PATH, resourceUrl } from '../../server/credentials.ts'
 import { brokersBehind, limitsSchema } from './keys.ts'
 import { ownedWorkJson, ownedWorkSchema } from './owners.ts'
 

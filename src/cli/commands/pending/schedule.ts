@@ -1,11 +1,11 @@
 import { text as readText } from 'node:stream/consumers'
 import type { Command } from 'commander'
-import { sh } from '../../base/codec/shell-word.ts'
-import type { Schemas } from '../../../clients/typescript/src/api.ts'
-import { itemSources, memberSources } from '../../base/codec/json-syntax.ts'
-import { checkedSegment } from '../client/calls.ts'
-import { dataOf, given } from '../client/cluster-client.ts'
-import { withHint } from '../client/errors.ts'
+import { sh } from '../../../base/codec/shell-word.ts'
+import type { Schemas } from '../../../../clients/typescript/src/api.ts'
+import { itemSources, memberSources } from '../../../base/codec/json-syntax.ts'
+import { checkedSegment } from '../../client/calls.ts'
+import { dataOf, given } from '../../client/cluster-client.ts'
+import { withHint } from '../../client/errors.ts'
 import {
   distanceText,
   dueText,
@@ -13,13 +13,13 @@ import {
   storeSchedule,
   wholeSeconds,
   type DueOptions,
-} from '../client/schedules.ts'
-import { parseWhole, retrySecondsOption } from '../process/arguments.ts'
-import { CommandError, EXIT } from '../process/errors.ts'
-import type { Output } from '../process/output.ts'
-import { countText, printable, table } from '../process/text.ts'
-import { withClientOptions, type ClientOptions } from './options.ts'
-import { inputRecordJson, withDueOptions, type ProduceOptions } from './produce.ts'
+} from '../../client/schedules.ts'
+import { parseWhole, retrySecondsOption } from '../../process/arguments.ts'
+import { CommandError, EXIT } from '../../process/errors.ts'
+import type { Output } from '../../process/output.ts'
+import { countText, printable, table } from '../../process/text.ts'
+import { withClientOptions, type ClientOptions } from '../options.ts'
+import { inputRecordJson, withDueOptions, type ProduceOptions } from '../produce.ts'
 
 const PATH = '/v1/topics/{topic}/schedules/{schedule}'
 const CELL_LENGTH = 40

@@ -1,9 +1,9 @@
 import { z } from '@hono/zod-openapi'
 
-import { ownedWork, transferWork, type OwnedWork } from '../../service/owned-work.ts'
-import { endpoint, type Endpoint } from '../api/endpoint.ts'
-import { INVALID_BODY, json, jsonResponse, UNREACHABLE } from '../api/responses.ts'
-import { count, topicNameSchema } from '../api/schemas.ts'
+import { ownedWork, transferWork, type OwnedWork } from '../../../service/owned-work.ts'
+import { endpoint, type Endpoint } from '../../api/endpoint.ts'
+import { INVALID_BODY, json, jsonResponse, UNREACHABLE } from '../../api/responses.ts'
+import { count, topicNameSchema } from '../../api/schemas.ts'
 
 const params = z.object({
   owner: z
