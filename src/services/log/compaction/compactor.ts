@@ -1,6 +1,7 @@
 import { isLeaderless, SynodError } from '../../../base/errors.ts'
 import type { Chore } from '../../../base/time/chore.ts'
 import { isCompacted } from '../../../base/topic-settings.ts'
+import { HELD_BACK_HINT, heldBackText } from '../port/transaction.ts'
 import { ABORTED_COUNT } from '../records/partition-transactions.ts'
 import { trustedInMs } from '../retention/checkpoint-ages.ts'
 import type { OneAtATime } from '../../../base/time/one-at-a-time.ts'
@@ -57,6 +58,10 @@ export class Compactor {
       })
     this.#waiting.set(erasure.id, { ...erasure, askedAtMs: this.#parts.host.loop.clock.nowMs() })
     if (isNew) this.#parts.replica.wake()
+    const { transactions, nextOffset, rounds } = this.#parts.machine
+    const [held, { slot, below }] = [transactions.heldBack(nextOffset), rounds.state.unfinished]
+    if (!isNew && held !== undefined && slot > 0 && held.offset < below)
+      throw new SynodError('overloaded', heldBackText(held), { hint: HELD_BACK_HINT })
     const { error } = this.#chore
     if (isNew || error === undefined) return undefined
     throw error instanceof SynodError

@@ -9,16 +9,9 @@ import {
   type ReadResult,
 } from '../port/log.ts'
 import type { CommittedBatch } from '../port/record.ts'
-import {
-  HELD_BACK_HINT,
-  heldBackText,
-  type HeldBack,
-  type Marker,
-  type Participant,
-  type TransactionRef,
-} from '../port/transaction.ts'
+import type { HeldBack, Marker, Participant, TransactionRef } from '../port/transaction.ts'
 import { cleanupOf, type TopicConfig } from '../../../base/topic-settings.ts'
-import { afterChange, SynodError } from '../../../base/errors.ts'
+import { afterChange, type SynodError } from '../../../base/errors.ts'
 import { DEFAULT_TUNING, type PaxosTuning } from '../../../consensus/paxos/options.ts'
 import { ENTRY_KIND, type Entry } from '../../../consensus/paxos/state.ts'
 import type { BatchLocation } from '../../../replication/storage/log-store.ts'
@@ -405,10 +398,7 @@ export class Partition implements HostedGroup, Participant {
 
   /** Leader only. See `PartitionLog.erase`. */
   erase(erasure: Erasure): Erased | undefined {
-    const [erased, held] = [this.#compactor.erase(erasure), this.heldBack]
-    const { slot, below } = this.#machine.rounds.state.unfinished
-    if (erased !== undefined || held === undefined || slot === 0 || held.offset >= below) return erased
-    throw new SynodError('overloaded', heldBackText(held), { hint: HELD_BACK_HINT })
+    return this.#compactor.erase(erasure)
   }
 
   /**
@@ -416,16 +406,7 @@ export class Partition implements HostedGroup, Participant {
    * Their space is freed in the background. Errors: 'offset-out-of-range', those of `Replica.propose`.
    */
   async trim(beforeOffset: number, timeoutMs: number): Promise<number> {
-    const { heldBack, highWatermark } = this
-    if (heldBack !== undefined && beforeOffset > highWatermark && beforeOffset <= this.logEnd)
-      throw new SynodError(
-        'offset-out-of-range',
-        `These records cannot be trimmed yet. ${heldBackText(heldBack)}`,
-        {
-          hint: HELD_BACK_HINT,
-          facts: { highWatermark },
-        },
-      )
+    this.#trimming.checkHeldBack(beforeOffset)
     if (beforeOffset > this.highWatermark) throw outOfRange(beforeOffset, this.highWatermark)
     if (beforeOffset <= this.logStart) return this.logStart
     const start = await this.#records.appendStartOf(beforeOffset)

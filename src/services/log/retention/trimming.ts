@@ -8,7 +8,7 @@ import { CheckpointAges, trustedInMs, type RecordTime } from './checkpoint-ages.
 import { onlyDeletes } from '../records/entry-records.ts'
 import type { AppliedBatch, RecordMachine } from '../records/record-machine.ts'
 import type { Replica } from '../../../replication/replica/replica.ts'
-import { heldBackText } from '../port/transaction.ts'
+import { HELD_BACK_HINT, heldBackText } from '../port/transaction.ts'
 import {
   ageLimit,
   bytesBelowLimit,
@@ -130,6 +130,21 @@ export class Trimming {
       `The partition holds ${this.#config.retentionBytes} bytes or more.${cause}`,
       {
         hint: 'Raise retentionBytes, set onFull to "trim", or trim records that you no longer need.',
+      },
+    )
+  }
+
+  /** Error: 'offset-out-of-range' if an open transaction keeps a trim from reaching this offset. */
+  checkHeldBack(beforeOffset: number): void {
+    const { transactions, nextOffset } = this.#machine
+    const held = transactions.heldBack(nextOffset)
+    if (held === undefined || beforeOffset <= held.offset || beforeOffset > nextOffset) return
+    throw new SynodError(
+      'offset-out-of-range',
+      `These records cannot be trimmed yet. ${heldBackText(held)}`,
+      {
+        hint: HELD_BACK_HINT,
+        facts: { highWatermark: held.offset },
       },
     )
   }

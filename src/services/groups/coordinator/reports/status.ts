@@ -143,20 +143,31 @@ export async function measure(
     transaction: leadership.machine.transactionIn(group),
     lately: lagSamples.lately(group),
   })
-  // The verdict keeps these records apart, because no worker could take them. For all others they are lag.
-  for (const { partition, count, sinceMs } of heldBack) {
-    const { lag = 0, oldestAtMs: atMs = sinceMs } = partitions[partition]!
-    partitions[partition] = { ...partitions[partition]!, lag: lag + count, oldestAtMs: atMs }
-    measured.lag += count
-    measured.lagMs = Math.max(measured.lagMs, Math.round(leadership.host.wallMs() - sinceMs))
-  }
-  const summary: GroupSummary = { ...measured, verdict }
-  return { summary, partitions }
+  return withHeldBack({ ...measured, verdict }, partitions, heldBack, leadership.host.wallMs())
 }
 
 function lookAhead(leadership: ShardLeadership, group: ConsumerGroup, bytesMax: number) {
   const lookahead = lookaheadOf(leadership)
   return lookahead.isNeeded(group) ? lookahead.look(group, bytesMax) : undefined
+}
+
+/** The verdict keeps these records apart, because no worker could take them. Everywhere else they count as lag. */
+function withHeldBack(
+  summary: GroupSummary,
+  partitions: GroupPartitionStatus[],
+  heldBack: ReturnType<typeof heldPartitions>,
+  nowMs: number,
+) {
+  for (const { partition, count, sinceMs } of heldBack) {
+    const { lag = 0, oldestAtMs = sinceMs } = partitions[partition]!
+    partitions[partition] = { ...partitions[partition]!, lag: lag + count, oldestAtMs }
+    summary = {
+      ...summary,
+      lag: summary.lag + count,
+      lagMs: Math.max(summary.lagMs, Math.round(nowMs - sinceMs)),
+    }
+  }
+  return { summary, partitions }
 }
 
 /** The partitions that a transaction has held back for more than a moment, oldest first. */
