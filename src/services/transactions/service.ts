@@ -1,6 +1,6 @@
 import { ignoreExpected } from '../../base/errors.ts'
 import type { Metrics } from '../../base/observability/metrics.ts'
-import { sleep } from '../../base/time/clock.ts'
+import { sleep, type Timers } from '../../base/time/clock.ts'
 import { sharedRun } from '../../base/time/shared-run.ts'
 import type { InternalTopic } from '../../replication/hosting/group-kind.ts'
 import type { Node, RunningService } from '../../replication/node.ts'
@@ -66,19 +66,13 @@ export function transactionsService(node: Node<Metadata>, { config, requireWrita
       find: async () => placements() ?? (await catchUp().then(placements)) ?? [],
     })
     const inquiries = new Inquiries(node, (transactions) => router.findStrays(transactions))
-    const abortForbidden = () =>
-      ownShards().flatMap(({ leadership }) => leadership?.abortForbidden()?.catch(ignoreExpected) ?? [])
-    const unsubscribe = access.onChange(() => {
-      const aborts = abortForbidden()
-      if (aborts.length === 0) return undefined
-      return Promise.race([Promise.all(aborts), sleep(clock, ABORTS_WAIT_MS)]).then(() => {})
-    })
+    const unsubscribe = access.onChange(() => abortForbidden(ownShards(), clock))
     const sweepMs = config.overrides?.transactionSweepMs ?? SWEEP_MS
     const sweeps = node.chores.add({
       subject: () => 'The search for stray transactions',
       async run() {
         for (const { leadership } of ownShards()) leadership?.forgetIdleIds()
-        void abortForbidden()
+        void abortForbidden(ownShards(), clock)
         reportHeldPartitions(node)
         await inquiries.sweep()
         sweeps.wake(sweepMs)
@@ -87,13 +81,8 @@ export function transactionsService(node: Node<Metadata>, { config, requireWrita
     directory.watch(topic.name, () => sweeps.wake(sweepMs))
     const outcomes = { committed: 0, aborted: 0, 'timed-out': 0 }
     const markers = new MarkerSender(node, catchUp)
-    setTools({
-      clock,
-      wallMs,
-      outcomes,
-      markers,
-      ownership: new Ownership(access, metadata, sharedRun(catchUp)),
-    })
+    const ownership = new Ownership(access, metadata, sharedRun(catchUp))
+    setTools({ clock, wallMs, outcomes, markers, ownership })
     const transactions: Transactions = router
     return {
       ports: { transactions },
@@ -111,6 +100,13 @@ export function transactionsService(node: Node<Metadata>, { config, requireWrita
       },
     } satisfies RunningService
   }
+}
+
+/** Returns a promise only if an owner has lost a right that its transaction needs. */
+function abortForbidden(shards: readonly TransactionShard[], clock: Timers): Promise<void> | undefined {
+  const aborts = shards.flatMap(({ leadership }) => leadership?.abortForbidden()?.catch(ignoreExpected) ?? [])
+  if (aborts.length === 0) return undefined
+  return Promise.race([Promise.all(aborts), sleep(clock, ABORTS_WAIT_MS)]).then(() => {})
 }
 
 /** Each broker reports the shards that it leads. */

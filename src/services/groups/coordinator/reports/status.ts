@@ -113,7 +113,7 @@ export async function measure(
     rates: lagSamples.rates(group),
     usedAtMs,
   }
-  const { deadLetterTopic } = group.config
+  const target = group.config.deadLetterTopic
   const kafka = kafkaUseOf(leadership, group)
   const sinceDue = (ageMs: number) => Math.max(0, ageMs - (kafka?.commitDelayMs ?? 0))
   const heldBack = heldPartitions(leadership, topic)
@@ -132,9 +132,7 @@ export async function measure(
     failedInARow: group.failedInARow,
     isRewritten: views.some(({ partition }) => leadership.host.ends.of(topic.id).compactionOf(partition)),
     deadLetterObstacle:
-      deadLetterTopic === null
-        ? undefined
-        : deadLetterObstacle(leadership.host.topics.known(deadLetterTopic)),
+      target === null ? undefined : deadLetterObstacle(leadership.host.topics.known(target)),
     partitionCount: views.length,
     backlogMs:
       (overdueMs ?? unreadMs) === undefined ? undefined : Math.max(overdueMs ?? 0, sinceDue(unreadMs ?? 0)),
