@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
-import { LeaseLost, type ClientOptions } from '../../clients/typescript/src/client.ts'
-import { reasonFor } from '../../clients/typescript/src/groups/failure.ts'
+import { LeaseLost, PermanentFailure, type ClientOptions } from '../../clients/typescript/src/client.ts'
+import { failureOf, reasonFor } from '../../clients/typescript/src/groups/failure.ts'
 import { LEASE_MS, scriptedGroup } from './scripted-group.ts'
 
 const CLAIM = { partition: 0, fence: 1 }
@@ -250,6 +250,34 @@ test('describes whatever was thrown', () => {
     'The handler threw a value of type object that cannot be printed.',
     'TypeError: fetch failed <- AggregateError ECONNREFUSED <- Error: connect ::1',
   ])
+})
+
+test('`fail` takes its options, or anything else as the reason', () => {
+  const given = [
+    'full',
+    new Error('full'),
+    { status: 429, message: 'full' },
+    { reason: new Error('full'), delayMs: 5 },
+    new PermanentFailure('full'),
+  ]
+  assert.deepEqual(given.map(failureOf), [
+    { reason: 'full', delayMs: undefined, park: false },
+    { reason: 'Error: full', delayMs: undefined, park: false },
+    { reason: '{"status":429,"message":"full"}', delayMs: undefined, park: false },
+    { reason: 'Error: full', delayMs: 5, park: false },
+    { reason: 'PermanentFailure: full', delayMs: undefined, park: true },
+  ])
+})
+
+test('does not acknowledge an input whose transaction got no response, or still runs', async (t) => {
+  let respond = (): Promise<Response> => Promise.reject(new TypeError('fetch failed'))
+  const group = await worker(t, { fetch: () => respond() })
+  await assert.rejects(group.client.transact([], { done: group.started[0]!, triesMax: 1 }), /NoResponse/)
+  respond = () => new Promise(() => {})
+  void group.client.transact([], { done: group.started[1]! })
+  await group.finish(2)
+  assert.deepEqual([group.sent('ack', 'done'), group.sent('ack', 'released')], [[], ['0@0']])
+  assert.match(JSON.stringify(group.sent('ack', 'failed')), /0@1.*ended before its transaction/)
 })
 
 test('releases a record that arrives while the worker is stopping', async (t) => {

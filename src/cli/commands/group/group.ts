@@ -152,7 +152,7 @@ async function setPaused(run: GroupRun, paused: boolean): Promise<void> {
   // Only the status knows whether the group has members that ignore a pause.
   const verdict = (await getGroup(run.cluster, run).catch(() => undefined))?.verdict
   const effect = verdict?.state === 'paused' ? `\n${verdict.message}` : ''
-  print(run, group, `Paused ${title(run)}. Workers can finish the records that they have.${effect}`)
+  print(run, group, `Paused ${title(run)}. Workers finish their running jobs, and start no more.${effect}`)
 }
 
 function change(run: GroupRun, body: Schemas['GroupChange']): Promise<Schemas['GroupInfo']> {

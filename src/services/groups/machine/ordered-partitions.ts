@@ -6,7 +6,7 @@ import {
   isExhausted,
   isWithMember,
   needsIsolation,
-  retryDelayMs,
+  failureDelayMs,
   storedReason,
 } from './policy.ts'
 import type { RecordOutcome } from './runs.ts'
@@ -114,7 +114,7 @@ export class OrderedPartitions {
     else
       this.#holdBack(
         partition,
-        retryDelayMs(outcome, attempts === 1 ? 0 : backoffMs(group.config, attempts - 1, id)),
+        failureDelayMs(outcome, attempts === 1 ? 0 : backoffMs(group.config, attempts - 1, id)),
       )
   }
 

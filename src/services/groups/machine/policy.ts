@@ -81,7 +81,7 @@ export function isWithMember({ group, owner, retryAt }: GroupPartition): boolean
 }
 
 /** The delay after a failure. `backoff` is what the group's settings demand. */
-export function retryDelayMs({ delayMs, delayMsMin = 0 }: RecordOutcome, backoff: number): number {
+export function failureDelayMs({ delayMs, delayMsMin = 0 }: RecordOutcome, backoff: number): number {
   return Math.max(delayMs ?? backoff, delayMsMin)
 }
 

@@ -2,7 +2,7 @@ import type { RecordId } from '../port/status.ts'
 import type { Results, SettleCommand } from './commands.ts'
 import type { KeyBacklogs } from './key-backlogs.ts'
 import type { OpenRecord } from './open-records.ts'
-import { backoffMs, expiryDelayMs, expiryOf, isExhausted, retryDelayMs, storedReason } from './policy.ts'
+import { backoffMs, expiryDelayMs, expiryOf, isExhausted, failureDelayMs, storedReason } from './policy.ts'
 import { isInRuns, recordsInRuns, toRuns, verdictsOf, type RecordOutcome } from './runs.ts'
 import type { ShardState } from './shard-state.ts'
 import type { Delivery, ConsumerGroup, GroupPartition } from './state.ts'
@@ -175,7 +175,7 @@ export class QueueRecords {
     const delayMs =
       outcome.as === 'abandoned'
         ? expiryDelayMs(group.config, past.expiries, id)
-        : retryDelayMs(outcome, backoffMs(group.config, record.attempts, id))
+        : failureDelayMs(outcome, backoffMs(group.config, record.attempts, id))
     set({ ...past, state: 'waiting', time: state.now + delayMs })
   }
 
