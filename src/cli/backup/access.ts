@@ -65,7 +65,10 @@ export async function restoreAccess(job: RestoringJob, { keys, issuers }: SavedA
   if (!isOpen) return restore(job.cluster)
   const restored = await withTemporaryKey(job.cluster, restore)
   if (restored.issuers.length > 0 || restored.keys.some(({ hash }) => hash !== undefined))
-    job.reporter.warn('The cluster was open to all callers. From now on, each needs a key or a token.')
+    job.reporter.warn(
+      'The cluster was open to all callers. From now on, each needs a key or a token. ' +
+        'Restored schedules that belong to no key wait until you run: synod key take-over KEY anonymous',
+    )
   return restored
 }
 
