@@ -1,8 +1,15 @@
 // What a topic of a backup must meet to be restored. A restore, its dry run and `verify` all ask here.
 import type { Schemas } from '../../../clients/typescript/src/api.ts'
+import { hasCode } from '../../base/errors.ts'
 import { topicSettings } from '../../base/topic-settings.ts'
 import { isInternalTopic } from '../../base/topic.ts'
-import { COPY_OFFSET_MAX, segmentsOf, type Segment } from '../../services/log/port/copy.ts'
+import {
+  COPY_OFFSET_MAX,
+  segmentsOf,
+  type Segment,
+  type TransactionSpan,
+} from '../../services/log/port/copy.ts'
+import { checkedRecords } from '../../services/log/records/segments.ts'
 import {
   checkShape,
   DamagedBackupError,
@@ -45,13 +52,17 @@ function isCovered({ start, end, blocks }: SavedPartition): boolean {
 }
 
 /** The items of one page of a list. Errors: DamagedBackupError. */
-export async function readList<Kind extends ListName>(
+export function readList<Kind extends ListName>(
   store: BackupStore,
   kind: Kind,
   block: Block,
 ): Promise<ListItems[Kind][]> {
+  return readItems(store, kind, block)
+}
+
+async function readItems<Item>(store: BackupStore, kind: ListName | 'spans', block: Block): Promise<Item[]> {
   const text = (await readBlock(store, block)).toString()
-  let items: ListItems[Kind][]
+  let items: Item[]
   try {
     items = JSON.parse(text) as typeof items
   } catch {
@@ -63,17 +74,27 @@ export async function readList<Kind extends ListName>(
   return items
 }
 
-/** The segments of a block. The brokers check the records in them. Errors: DamagedBackupError. */
-export async function readRecordBlock(store: BackupStore, block: RecordBlock): Promise<Buffer> {
+/** The segments of a block, which have passed the checks of a broker. Errors: DamagedBackupError. */
+export async function readRecordBlock(store: BackupStore, block: RecordBlock): Promise<Segment[]> {
   const bytes = await readBlock(store, block)
   let segments: Segment[]
   try {
     segments = segmentsOf(bytes)
-  } catch {
-    throw new DamagedBackupError(block.file, 'is not a series of segments')
+    for (const segment of segments) checkedRecords(segment)
+  } catch (error) {
+    if (!hasCode(error, 'invalid-copy')) throw error
+    throw new DamagedBackupError(
+      block.file,
+      `is not a series of segments (${error.message.replace(/\.$/, '')})`,
+    )
   }
   const count = segments.reduce((sum, { recordCount }) => sum + recordCount, 0)
   if (segments[0]?.from !== block.from || segments.at(-1)!.next !== block.next || count !== block.count)
     throw new DamagedBackupError(block.file, 'does not have the records that its manifest gives')
-  return bytes
+  return segments
+}
+
+/** Which transactions wrote the records of a block. Errors: DamagedBackupError. */
+export async function readSpans(store: BackupStore, { spans }: RecordBlock): Promise<TransactionSpan[]> {
+  return spans === undefined ? [] : readItems(store, 'spans', spans)
 }

@@ -5,6 +5,7 @@ import { CommandError, EXIT } from '../process/errors.ts'
 import { namesText } from '../process/text.ts'
 import { NO_ACCESS, saveAccess } from './access.ts'
 import { backupSummary, isTopicChosen, readCatalog, type BackupSummary } from './catalog.ts'
+import { topicProblem } from './checks.ts'
 import { chosenTopics, saveCut } from './cut.ts'
 import {
   blocksOf,
@@ -45,7 +46,7 @@ export async function createBackup(job: BackupJob, options: BackupOptions): Prom
   const others = await checkSelection(job, selection)
   return whileMarked(store, id, async () => {
     const writer = new BlockWriter(store, id)
-    const topics = await saveCut({
+    const cut = await saveCut({
       ...job,
       writer,
       createdAt,
@@ -53,6 +54,14 @@ export async function createBackup(job: BackupJob, options: BackupOptions): Prom
       earlier: await latestPartitions(job, source.id, options.full === true),
       defaultFactor: Math.min(REPLICATION_FACTOR_DEFAULT, source.brokerCount),
       patienceMs: Math.max(1, options.retrySeconds ?? RETRY_SECONDS) * 1_000,
+    })
+    const topics = cut.filter((topic) => {
+      const problem = topicProblem(topic)
+      if (problem !== undefined)
+        job.reporter.warn(
+          `${topic.name} is NOT in this backup. It ${problem}, so no cluster could restore it.`,
+        )
+      return problem === undefined
     })
     warnOfOtherTopics(job, topics, others)
     const manifest: Manifest = {

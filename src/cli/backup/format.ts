@@ -134,7 +134,11 @@ export async function readManifest(store: BackupStore, id: string): Promise<Mani
 }
 
 /** Errors: DamagedBackupError. */
-export async function checkShape(file: string, kind: 'manifest' | ListName, content: unknown): Promise<void> {
+export async function checkShape(
+  file: string,
+  kind: 'manifest' | 'spans' | ListName,
+  content: unknown,
+): Promise<void> {
   // The schemas need a large library, which would slow down the start of all other commands.
   const problem = (await import('./schemas.ts')).shapeProblem(kind, content)
   if (problem !== undefined) throw new DamagedBackupError(file, problem)

@@ -1,10 +1,11 @@
 // Copies the records of one partition from its blocks into a cluster.
 import type { Schemas } from '../../../clients/typescript/src/api.ts'
-import { COPY_SEGMENTS_MAX, COPY_TYPE, segmentsOf } from '../../services/log/port/copy.ts'
+import { COPY_SEGMENTS_MAX, COPY_TYPE, type Segment } from '../../services/log/port/copy.ts'
+import { segmentsWithout } from '../../services/log/records/segments.ts'
 import { dataOf, given, type ClusterClient } from '../client/cluster-client.ts'
-import { readRecordBlock } from './checks.ts'
-import { type SavedPartition } from './format.ts'
+import { readRecordBlock, readSpans } from './checks.ts'
 import type { BackupJob } from './job.ts'
+import type { CutPartition } from './until.ts'
 
 export interface PartitionName {
   readonly topic: string
@@ -30,7 +31,7 @@ export function readBounds(
 export async function restorePartition(
   { cluster, store, reporter }: BackupJob,
   path: PartitionName,
-  { start, blocks }: SavedPartition,
+  { start, blocks, isLeftOut }: CutPartition,
   until: string | undefined,
 ): Promise<number> {
   const post = (bytes: Uint8Array, query: object) => {
@@ -46,7 +47,8 @@ export async function restorePartition(
       reporter.advance(block.plainBytes, block.count)
       continue
     }
-    for (const bytes of requestsOf(await readRecordBlock(store, block))) {
+    const gaps = until === undefined ? [] : (await readSpans(store, block)).filter(isLeftOut!)
+    for (const bytes of requestsOf(segmentsWithout(await readRecordBlock(store, block), gaps))) {
       const { recordCount, isCut } = await post(bytes, given({ before: until }))
       storedCount += recordCount
       reporter.advance(bytes.length, recordCount)
@@ -57,15 +59,16 @@ export async function restorePartition(
 }
 
 /** Cuts a block between segments. */
-function* requestsOf(block: Buffer): Generator<Buffer> {
-  let [from, to, count] = [0, 0, 0]
-  for (const { bytes } of segmentsOf(block)) {
-    if (count === COPY_SEGMENTS_MAX || (count > 0 && to - from + bytes.length > REQUEST_BYTES)) {
-      yield block.subarray(from, to)
-      ;[from, count] = [to, 0]
+function* requestsOf(segments: readonly Segment[]): Generator<Buffer> {
+  const parts: Buffer[] = []
+  let size = 0
+  for (const { bytes } of segments) {
+    if (parts.length === COPY_SEGMENTS_MAX || (size > 0 && size + bytes.length > REQUEST_BYTES)) {
+      yield Buffer.concat(parts.splice(0))
+      size = 0
     }
-    to += bytes.length
-    count++
+    parts.push(bytes)
+    size += bytes.length
   }
-  yield block.subarray(from, to)
+  yield Buffer.concat(parts)
 }

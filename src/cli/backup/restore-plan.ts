@@ -22,6 +22,7 @@ import {
   type SavedTopic,
 } from './format.ts'
 import { BLOCKS_AT_ONCE, type BackupJob } from './job.ts'
+import { topicsUntil } from './until.ts'
 
 export interface RestoreWishes {
   /** Patterns of the names in the backup. Undefined for all. */
@@ -67,9 +68,10 @@ export async function planRestore(
   wishes: RestoreWishes,
 ): Promise<RestorePlan> {
   const { until, schedules = true, rename = new Map<string, string>() } = wishes
-  const saved = backup.topics
-    .filter(({ name }) => isTopicChosen(name, wishes.topics))
-    .map((topic) => (schedules ? topic : { ...topic, lists: { ...topic.lists, schedules: [] } }))
+  const chosen = backup.topics.filter(({ name }) => isTopicChosen(name, wishes.topics))
+  const saved = (until === undefined ? chosen : await topicsUntil(job, backup, chosen, until)).map((topic) =>
+    schedules ? topic : { ...topic, lists: { ...topic.lists, schedules: [] } },
+  )
   const nameOf = (name: string): string => rename.get(name) ?? name
   checkNames(saved, rename)
   const options = sh`--backup ${backup.id} ${until === undefined ? [] : ['--until', until]}`

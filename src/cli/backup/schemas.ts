@@ -80,6 +80,7 @@ const SCHEMAS = {
       problem: text.optional(),
     }),
   ),
+  spans: z.array(z.tuple([whole, whole, whole, whole])),
   webhooks: z.array(z.object({ name: text.regex(WEBHOOK_NAME), url: text, headerNames: z.array(text) })),
 }
 

@@ -1,9 +1,8 @@
 import { sideBySide } from '../process/side-by-side.ts'
-import { readList, readRecordBlock, topicProblem } from './checks.ts'
+import { readList, readRecordBlock, readSpans, topicProblem } from './checks.ts'
 import {
   blocksOf,
   DamagedBackupError,
-  readBlock,
   readManifest,
   totalOf,
   LIST_NAMES,
@@ -67,9 +66,9 @@ function checksOf(store: BackupStore, { partitions, lists }: SavedTopic): BlockC
   const records = partitions.flatMap(({ blocks }) => blocks)
   return [
     ...records.map((block): BlockCheck => [block, () => readRecordBlock(store, block)]),
-    ...records
-      .flatMap(({ spans }) => spans ?? [])
-      .map((block): BlockCheck => [block, () => readBlock(store, block)]),
+    ...records.flatMap((block): BlockCheck[] =>
+      block.spans === undefined ? [] : [[block.spans, () => readSpans(store, block)]],
+    ),
     ...LIST_NAMES.flatMap((kind) =>
       lists[kind].map((block): BlockCheck => [block, () => readList(store, kind, block)]),
     ),

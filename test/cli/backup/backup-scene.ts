@@ -7,11 +7,19 @@ import type { CreatedBackup } from '../../../src/cli/backup/create.ts'
 import { readManifest } from '../../../src/cli/backup/format.ts'
 import { FolderStore } from '../../../src/cli/backup/stores/folder-store.ts'
 import { postBatch } from '../../../src/cli/client/calls.ts'
+import { eventually } from '../../support/eventually.ts'
 import { upTo } from '../../support/lists.ts'
 import { startLocalCluster, type BrokerFlags } from '../../support/local-broker.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { startFaultyProxy } from '../faulty-proxy.ts'
 import { clusterAt, commandsAt } from '../run-command.ts'
+
+/** The present time, after all earlier records and before all later ones. */
+export async function timeBetween(): Promise<string> {
+  const timeMs = Date.now() + 50
+  await eventually(() => assert.ok(Date.now() > timeMs + 50))
+  return new Date(timeMs).toISOString()
+}
 
 /** Real brokers. `run` goes through the proxy, and `direct` does not. */
 export async function startSite(t: TestContext, size = 1, flags: BrokerFlags = {}) {

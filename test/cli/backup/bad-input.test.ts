@@ -42,7 +42,14 @@ test('each topic fails alone, a temporary error drops nothing, and the same comm
   await fetch(`${source.url}/v1/topics/far/partitions/0/copy?start=${COPY_OFFSET_MAX}`, { method: 'POST' })
   await source.direct('topic set far origin=null')
   await source.put('far', { text: 'beyond' })
-  const { file } = (await manifest((await backUp()).id)).topics[1]!.partitions[0]!.blocks[0]!
+  const { id, warnings } = await backUp()
+  assert.match(String(warnings), /far is NOT in this backup. It has offsets beyond 2\^47/)
+  const saved = await manifest(id)
+  const [partition] = saved.topics[1]!.partitions
+  const beyond = { ...partition!, start: COPY_OFFSET_MAX + 1, end: COPY_OFFSET_MAX + 1, blocks: [] }
+  const far = { ...saved.topics[1]!, name: 'far', partitions: [beyond] }
+  await writeManifest(new FolderStore(folder), { ...saved, topics: saved.topics.toSpliced(2, 0, far) })
+  const { file } = partition!.blocks[0]!
   assert.match((await runHere(['backup', 'verify', folder])).out, /far has offsets beyond/)
   await assert.rejects(restore('--dry-run'), { exitCode: 73, message: /^far is NOT restored/ })
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { existsSync, mkdirSync, readdirSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { readBlock, writeManifest } from '../../../src/cli/backup/format.ts'
+import { BlockWriter, readBlock, writeManifest } from '../../../src/cli/backup/format.ts'
 import { FolderStore } from '../../../src/cli/backup/stores/folder-store.ts'
 import { pluck } from '../../support/lists.ts'
 import { NO_QUORUM, type SeenRequest } from '../faulty-proxy.ts'
@@ -187,6 +187,22 @@ test('verify and restore find a flipped bit, a missing block and a name outside 
   const hostile = JSON.stringify(await manifest(id)).replace(block, `blocks/${id}/../../../1.gz`)
   await writeManifest(new FolderStore(folder), JSON.parse(hostile))
   assert.match((await verify('--all')).out, /names a file that is not a block/)
+})
+
+test('verify rejects a record that a broker would refuse, although its checksums are right', async (t) => {
+  const { source, folder, backUp, manifest } = await startBackupScene(t)
+  const store = new FolderStore(folder)
+  await source.topic('orders', 0)
+  await source.put('orders', { value: { total: 1 } })
+  const saved = await manifest((await backUp()).id)
+  const block = saved.topics[0]!.partitions[0]!.blocks[0]!
+  const bytes = await readBlock(store, block)
+  bytes.write('!', bytes.indexOf('{"total"'))
+  Object.assign(block, await new BlockWriter(store, saved.id).write(bytes, 1))
+  await writeManifest(store, saved)
+  const { code, out } = await runHere(['backup', 'verify', folder])
+  assert.equal(code, 73)
+  assert.match(out, /The record at offset 0 /)
 })
 
 test('list shows the backups, and the contents of one', async (t) => {

@@ -7,17 +7,10 @@ import { dataOf } from '../../../src/cli/client/cluster-client.ts'
 import { eventually } from '../../support/eventually.ts'
 import { pluck } from '../../support/lists.ts'
 import { NO_QUORUM } from '../faulty-proxy.ts'
-import { startBackupScene, type Site } from './backup-scene.ts'
+import { startBackupScene, timeBetween, type Site } from './backup-scene.ts'
 
 const GROUP = '/v1/topics/{topic}/groups/{group}'
 const DAY_MS = 86_400_000
-
-/** The present time, after all earlier records and before all later ones. */
-async function timeBetween(): Promise<string> {
-  const timeMs = Date.now() + 50
-  await eventually(() => assert.ok(Date.now() > timeMs + 50))
-  return new Date(timeMs).toISOString()
-}
 
 function fetchJobs({ api }: Site, topic: string, limit: number) {
   const params = { path: { topic, group: 'mailer' }, query: { limit, wait: '20s' } }

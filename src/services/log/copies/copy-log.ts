@@ -6,7 +6,6 @@ import type { OwnWritesLog } from '../own-writes.ts'
 import { READ_TIMEOUT_MS, type PartitionLog } from '../partition-log.ts'
 import {
   COPY_SEGMENTS_MAX,
-  invalidCopy,
   requireRestoring,
   segmentsOf,
   type CopyBounds,
@@ -19,11 +18,9 @@ import {
   type TransactionSpan,
 } from '../port/copy.ts'
 import { readableEnd } from '../port/log.ts'
-import { contentFault } from '../port/record-content.ts'
 import { transactionOf } from '../records/record-batch.ts'
 import { batchBody, encodedRecords, type EncodedRecord } from '../records/committed-batch.ts'
-import { readStoredRecord } from '../records/record-codec.ts'
-import { checkSegment, packSegments, recordsOfSegment, segmentsBetween } from '../records/segments.ts'
+import { checkedRecords, packSegments, segmentsBetween } from '../records/segments.ts'
 import type { ScanTools } from '../scan/scan.ts'
 import { defineCopyCalls } from './copy-calls.ts'
 
@@ -128,9 +125,7 @@ export class CopyLog implements LogCopies {
     let cut: number | undefined
     for (const segment of all) {
       await this.#pace(place, segment.bytes.length + COST.segment, segment.recordCount)
-      checkSegment(segment)
-      const records = recordsOfSegment(segment)
-      records.forEach(checkContent)
+      const records = checkedRecords(segment)
       cut ??= records.find(({ offset, appendedAtMs }) => offset >= start && appendedAtMs >= beforeMs)?.offset
     }
     const wanted = segmentsBetween(all, start, cut)
@@ -151,12 +146,6 @@ export class CopyLog implements LogCopies {
       holder === undefined ? '' : turnOf(holder),
     )
   }
-}
-
-/** Error: 'invalid-copy'. */
-function checkContent({ offset, appendedAtMs, bytes }: EncodedRecord): void {
-  const fault = contentFault(readStoredRecord(bytes, { start: 0, end: bytes.length, offset, appendedAtMs }))
-  if (fault !== undefined) throw invalidCopy(`The record at offset ${offset} ${fault}.`)
 }
 
 /** At least one call, which may have no segments. */

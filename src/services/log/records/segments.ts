@@ -2,6 +2,7 @@
 import { asBuffer, writeU32 } from '../../../base/codec/bytes.ts'
 import { hasCode } from '../../../base/errors.ts'
 import { COPY_OFFSET_MAX, invalidCopy, SEGMENT_HEAD_BYTES, segmentsOf, type Segment } from '../port/copy.ts'
+import { contentFault } from '../port/record-content.ts'
 import type { CommittedBatch, LogPlace } from '../port/record.ts'
 import {
   batchBody,
@@ -15,6 +16,7 @@ import { eachRecord, peekBatch, RECORDS_PER_BATCH_MAX, SPARSE } from './record-b
 import {
   checkRecordEncoding,
   MalformedBatchError,
+  readStoredRecord,
   requireForm,
   VALUE_BYTES_MAX,
   writeInt53,
@@ -57,7 +59,7 @@ export function packSegments(from: number, next: number, records: readonly Encod
 }
 
 /** Checks everything that the log relies on. Error: 'invalid-copy'. */
-export function checkSegment(segment: Segment): SegmentTimes {
+function checkSegment(segment: Segment): SegmentTimes {
   try {
     requireForm(segment.next <= COPY_OFFSET_MAX, 'It has offsets beyond 2^47.')
     return segment.bytes.length === SEGMENT_HEAD_BYTES
@@ -67,6 +69,17 @@ export function checkSegment(segment: Segment): SegmentTimes {
     if (!(error instanceof MalformedBatchError)) throw error
     throw invalidCopy(`The segment that begins at offset ${segment.from} is invalid. ${error.message}`)
   }
+}
+
+/** Also checks the values and content types, which readers get unescaped. Error: 'invalid-copy'. */
+export function checkedRecords(segment: Segment): EncodedRecord[] {
+  checkSegment(segment)
+  const records = recordsOfSegment(segment)
+  for (const { offset, appendedAtMs, bytes } of records) {
+    const fault = contentFault(readStoredRecord(bytes, { start: 0, end: bytes.length, offset, appendedAtMs }))
+    if (fault !== undefined) throw invalidCopy(`The record at offset ${offset} ${fault}.`)
+  }
+  return records
 }
 
 function checkRecords({ from, next, bytes }: Segment): SegmentTimes {
