@@ -1096,6 +1096,7 @@ components:
         - outcome-unknown
         - replica-behind
         - replica-damaged
+        - partition-stopped
         - partial-append
         - group-not-found
         - group-config-differs

@@ -56,7 +56,7 @@ components:
         - 416: `offset-out-of-range`
         - 426: `upgrade-required`
         - 429: `rate-limited`, `too-many-transactions`, `too-many-schedules`
-        - 503: `topic-restoring`, `key-index-behind`, `no-leader`, `no-quorum`, `not-enough-in-sync`, `overloaded`, `issuer-unavailable`, `draining`, `replica-damaged`, `partial-append`, `transaction-busy`, `clocks-disagree`
+        - 503: `topic-restoring`, `key-index-behind`, `no-leader`, `no-quorum`, `not-enough-in-sync`, `overloaded`, `issuer-unavailable`, `draining`, `replica-damaged`, `partition-stopped`, `partial-append`, `transaction-busy`, `clocks-disagree`
         - 431: `headers-too-large`
         - 500: `internal`
         - 504: `outcome-unknown`, `replica-behind`
@@ -223,6 +223,7 @@ components:
         - outcome-unknown
         - replica-behind
         - replica-damaged
+        - partition-stopped
         - partial-append
         - group-not-found
         - group-config-differs
@@ -8206,6 +8207,7 @@ paths:
         - invalid-cursor
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
       parameters:
         - $ref: "#/components/parameters/prefix-query"
@@ -8273,6 +8275,7 @@ paths:
         - not-enough-brokers
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
       parameters:
         - $ref: "#/components/parameters/topic-path"
@@ -8354,6 +8357,7 @@ paths:
         - not-enough-brokers
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
       parameters:
         - $ref: "#/components/parameters/topic-path"
@@ -8397,6 +8401,7 @@ paths:
         - etag-mismatch
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
       parameters:
         - $ref: "#/components/parameters/topic-path"
@@ -8431,6 +8436,7 @@ paths:
         - replica-behind
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
       parameters:
         - $ref: "#/components/parameters/topic-path"
@@ -8606,6 +8612,7 @@ paths:
         - search-too-long
         - no-leader
         - no-quorum
+        - partition-stopped
         - replica-behind
         - replica-damaged
         - upgrade-unfinished
@@ -8933,6 +8940,7 @@ paths:
         - partition-not-found
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
         - group-not-found
         - invalid-delivery
@@ -8999,6 +9007,7 @@ paths:
         - invalid-cursor
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
       parameters:
         - $ref: "#/components/parameters/limit-query"
@@ -9033,6 +9042,7 @@ paths:
         - transaction-ended
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
       parameters:
         - schema:
@@ -9068,6 +9078,7 @@ paths:
         - no-quorum
         - replica-behind
         - replica-damaged
+        - partition-stopped
         - outcome-unknown
         - not-enough-in-sync
         - disk-full
@@ -9166,6 +9177,7 @@ paths:
         - no-quorum
         - replica-behind
         - replica-damaged
+        - partition-stopped
         - outcome-unknown
         - not-enough-in-sync
         - disk-full
@@ -9209,6 +9221,7 @@ paths:
         - no-quorum
         - replica-behind
         - replica-damaged
+        - partition-stopped
         - outcome-unknown
         - not-enough-in-sync
         - disk-full
@@ -9281,6 +9294,7 @@ paths:
         - no-quorum
         - replica-behind
         - replica-damaged
+        - partition-stopped
         - outcome-unknown
         - not-enough-in-sync
         - disk-full
@@ -9317,6 +9331,7 @@ paths:
         - search-too-long
         - no-leader
         - no-quorum
+        - partition-stopped
         - replica-behind
         - replica-damaged
         - upgrade-unfinished
@@ -9511,6 +9526,7 @@ paths:
         - search-too-long
         - no-leader
         - no-quorum
+        - partition-stopped
         - replica-behind
         - replica-damaged
         - upgrade-unfinished
@@ -9842,6 +9858,7 @@ paths:
         - search-too-long
         - no-leader
         - no-quorum
+        - partition-stopped
         - replica-behind
         - replica-damaged
         - upgrade-unfinished
@@ -9900,6 +9917,7 @@ paths:
         - search-too-long
         - no-leader
         - no-quorum
+        - partition-stopped
         - replica-behind
         - replica-damaged
         - upgrade-unfinished
@@ -9964,6 +9982,7 @@ paths:
         - search-too-long
         - no-leader
         - no-quorum
+        - partition-stopped
         - replica-behind
         - replica-damaged
         - upgrade-unfinished
@@ -10188,6 +10207,7 @@ paths:
         - not-enough-in-sync
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
       parameters:
         - $ref: "#/components/parameters/topic-path"
@@ -10230,6 +10250,7 @@ paths:
         - replica-damaged
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
       parameters:
         - $ref: "#/components/parameters/topic-path"
@@ -10266,6 +10287,7 @@ paths:
         - replica-damaged
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
       parameters:
         - $ref: "#/components/parameters/topic-path"
@@ -10302,6 +10324,7 @@ paths:
         - replica-damaged
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
         - offset-trimmed
         - offset-out-of-range
@@ -10373,6 +10396,7 @@ paths:
         - replica-damaged
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
         - invalid-copy
         - batch-too-large
@@ -10430,6 +10454,7 @@ paths:
       x-problems:
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
       responses:
         "200":
@@ -10454,6 +10479,7 @@ paths:
         - not-enough-in-sync
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
         - invalid-offset
         - invalid-cursor
@@ -10618,6 +10644,7 @@ paths:
         - not-enough-in-sync
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
         - invalid-offset
         - invalid-cursor
@@ -10742,6 +10769,7 @@ paths:
         - not-enough-in-sync
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
         - malformed-json
         - unknown-field
@@ -10781,6 +10809,7 @@ paths:
         - invalid-cursor
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
       parameters:
         - $ref: "#/components/parameters/prefix-query"
@@ -10809,6 +10838,7 @@ paths:
         - invalid-cursor
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
       parameters:
         - $ref: "#/components/parameters/topic-path"
@@ -10839,6 +10869,7 @@ paths:
         - not-enough-in-sync
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
       parameters:
         - $ref: "#/components/parameters/topic-path"
@@ -10872,6 +10903,7 @@ paths:
         - not-enough-in-sync
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
         - malformed-json
         - unknown-field
@@ -10946,6 +10978,7 @@ paths:
         - not-enough-in-sync
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
         - malformed-json
         - unknown-field
@@ -10996,6 +11029,7 @@ paths:
         - not-enough-in-sync
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
         - etag-mismatch
       parameters:
@@ -11021,6 +11055,7 @@ paths:
         - not-enough-in-sync
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
       parameters:
         - $ref: "#/components/parameters/topic-path"
@@ -11048,6 +11083,7 @@ paths:
         - not-enough-in-sync
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
         - not-found
       parameters:
@@ -11082,6 +11118,7 @@ paths:
         - not-enough-in-sync
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
         - malformed-json
         - unknown-field
@@ -11140,6 +11177,7 @@ paths:
         - not-enough-in-sync
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
         - invalid-cursor
         - replica-behind
@@ -11180,6 +11218,7 @@ paths:
         - not-enough-in-sync
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
         - malformed-json
         - unknown-field
@@ -11221,6 +11260,7 @@ paths:
         - not-enough-in-sync
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
         - invalid-cursor
         - replica-behind
@@ -11252,6 +11292,7 @@ paths:
         - not-enough-in-sync
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
         - malformed-json
         - unknown-field
@@ -11293,6 +11334,7 @@ paths:
         - not-enough-in-sync
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
       parameters:
         - $ref: "#/components/parameters/topic-path"
@@ -11321,6 +11363,7 @@ paths:
         - not-enough-in-sync
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
         - invalid-cursor
         - upgrade-unfinished
@@ -11350,6 +11393,7 @@ paths:
         - not-enough-in-sync
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
         - malformed-json
         - unknown-field
@@ -11409,6 +11453,7 @@ paths:
         - not-enough-in-sync
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
         - malformed-json
         - unknown-field
@@ -11467,6 +11512,7 @@ paths:
         - replica-behind
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
       parameters:
         - $ref: "#/components/parameters/topic-path"
@@ -11493,6 +11539,7 @@ paths:
         - replica-behind
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
         - not-enough-in-sync
       parameters:
@@ -11515,6 +11562,7 @@ paths:
         - replica-behind
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
       parameters:
         - schema:
@@ -11552,6 +11600,7 @@ paths:
         - replica-behind
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
       parameters:
         - $ref: "#/components/parameters/topic-path"
@@ -11590,6 +11639,7 @@ paths:
         - replica-behind
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
       parameters:
         - $ref: "#/components/parameters/topic-path"
@@ -11617,6 +11667,7 @@ paths:
         - replica-behind
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
         - malformed-json
         - unknown-field
@@ -11675,6 +11726,7 @@ paths:
         - upgrade-unfinished
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
       requestBody:
         required: true
@@ -11755,6 +11807,7 @@ paths:
         - upgrade-unfinished
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
       responses:
         "204":
@@ -11810,6 +11863,7 @@ paths:
         - not-enough-brokers
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
       parameters:
         - $ref: "#/components/parameters/broker-path"
@@ -11890,6 +11944,7 @@ paths:
         - not-enough-brokers
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
       parameters:
         - $ref: "#/components/parameters/broker-path"
@@ -11921,6 +11976,7 @@ paths:
         - reassignment-in-progress
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
       parameters:
         - $ref: "#/components/parameters/broker-path"
@@ -12197,6 +12253,7 @@ paths:
         - not-enough-brokers
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
       parameters:
         - $ref: "#/components/parameters/topic-path"
@@ -12228,6 +12285,27 @@ paths:
                 $ref: "#/components/schemas/Operation"
         default:
           $ref: "#/components/responses/Problem"
+  /v1/topics/{topic}/partitions/{partition}/reset:
+    post:
+      operationId: resetPartition
+      tags:
+        - operations
+      summary: Empty a stopped partition of an internal topic
+      description: This is the last resort after `partition-stopped`, and cannot be undone. It discards the consumer groups, transactions, schedules or audit events of that partition. It rejects a partition that has not stopped. Needs `admin`.
+      x-problems:
+        - partition-not-found
+        - no-leader
+        - no-quorum
+        - partition-stopped
+        - outcome-unknown
+      parameters:
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/partition-path"
+      responses:
+        "204":
+          description: The partition is empty, and works again.
+        default:
+          $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/erase:
     post:
       operationId: eraseRecords
@@ -12247,6 +12325,7 @@ paths:
         - upgrade-unfinished
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
       parameters:
         - $ref: "#/components/parameters/topic-path"
@@ -12315,6 +12394,7 @@ paths:
         - not-found
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
       security:
         - bearer: []
@@ -12342,6 +12422,7 @@ paths:
         - operation-ended
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
       parameters:
         - $ref: "#/components/parameters/operation-path"
@@ -12365,6 +12446,7 @@ paths:
         - not-enough-brokers
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
       responses:
         "200":
@@ -12387,6 +12469,7 @@ paths:
         - upgrade-unfinished
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
       responses:
         "202":
@@ -12422,6 +12505,7 @@ paths:
         - replica-damaged
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
       requestBody:
         required: true
@@ -12577,6 +12661,7 @@ paths:
         - upgrade-unfinished
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
       requestBody:
         required: true
@@ -12678,6 +12763,7 @@ paths:
         - upgrade-unfinished
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
       parameters:
         - schema:
@@ -12734,6 +12820,7 @@ paths:
         - upgrade-unfinished
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
       parameters:
         - schema:
@@ -12772,6 +12859,7 @@ paths:
         - invalid-cursor
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
       parameters:
         - $ref: "#/components/parameters/pageToken-query"
@@ -12800,6 +12888,7 @@ paths:
         - upgrade-unfinished
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
       requestBody:
         required: true
@@ -12842,6 +12931,7 @@ paths:
         - upgrade-unfinished
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
       parameters:
         - $ref: "#/components/parameters/issuer-path"
@@ -12938,6 +13028,7 @@ paths:
         - upgrade-unfinished
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
       parameters:
         - $ref: "#/components/parameters/issuer-path"
@@ -13025,6 +13116,7 @@ paths:
         - unsupported-media-type
         - no-leader
         - no-quorum
+        - partition-stopped
         - outcome-unknown
         - not-found
         - invalid-config

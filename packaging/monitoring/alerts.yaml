@@ -107,6 +107,12 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} cannot repair {{ $value }} corrupt log entries.'
           runbook: 'Start the brokers that hold the other replicas, and then replace the disk.'
+      - alert: SynodReplicaStopped
+        expr: synod_replicas_stopped > 0
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} has stopped {{ $value }} replicas because their state machines failed.'
+          runbook: 'Run synod doctor, keep the logs, and follow "A stopped partition" in docs/recovery.md.'
       - alert: SynodReplicasDiffer
         expr: synod_consistency_check_failures_total > 0
         labels: { severity: critical }

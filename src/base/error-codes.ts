@@ -307,6 +307,13 @@ export const ERRORS = {
     cause: 'The requested entries are corrupt on this broker. It is fetching them from another replica.',
     hint: 'Retry, or use another broker. If the error persists, bring the missing brokers back.',
   }),
+  'partition-stopped': permanent({
+    title: 'The partition has stopped',
+    cause:
+      'Because of a bug, the brokers cannot apply an entry in the log of a partition that this request needs. They keep its ' +
+      'data, and other partitions still work.',
+    hint: 'Tell the operator, who can follow /docs/recovery#a-stopped-partition.',
+  }),
   'partial-append': uncertain({
     title: 'Only some partitions stored their records',
     cause:

@@ -257,6 +257,7 @@ export class Composition {
     this.node.heartbeats.stop()
     this.node.voteEligibility.halt()
     this.node.consistencyChecks.stop()
+    this.node.stoppedReplicas.stop()
     this.audit.stop()
     this.#registration?.stop()
     this.services.stop()

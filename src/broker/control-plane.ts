@@ -70,6 +70,8 @@ export class ControlPlane {
         return hosting.created(event.topic, event.placements)
       case 'topic-altered':
         return hosting.altered(event.topic)
+      case 'partition-reset':
+        return hosting.deleted(event.topic.name, [event.former])
       case 'topic-deleted':
         return hosting.deleted(event.topic.name, event.groups)
       case 'broker-changed':

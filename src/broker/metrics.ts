@@ -103,6 +103,11 @@ export function describeHealthMetrics({ gauge, labelled }: Metrics, { node, port
     () => census().belowMinInSync.length,
   )
   gauge(
+    'replicas_stopped',
+    'Replicas on this broker whose state machine has failed.',
+    () => node.registry.stoppedAt(self.broker).length,
+  )
+  gauge(
     'replicas_unknown',
     'Replicas of the partitions that this broker leads whose progress it does not know.',
     () => census().unknownReplicaCount,

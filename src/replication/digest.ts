@@ -1,5 +1,14 @@
 import type { GroupId, Slot } from '../base/ids.ts'
 
+/** A summary of the rows of a state machine after a slot. */
+export interface StateChecksum {
+  readonly slot: Slot
+  /** The highest feature level of the broker. Another version may store the same state in other rows. */
+  readonly level: number
+  /** u32. */
+  readonly sum: number
+}
+
 /** A summary of the log that a replica has applied. Replicas with equal positions hold the same data. */
 export interface AppliedPosition {
   readonly group: GroupId
@@ -9,6 +18,8 @@ export interface AppliedPosition {
   readonly chain: number
   /** The offset after that slot; 0 in a group that holds no records. */
   readonly nextOffset: number
+  /** The latest that the replica has computed. It is usually of an earlier slot. */
+  readonly state?: StateChecksum | undefined
 }
 
 /**

@@ -29,6 +29,14 @@ export function leaderless(alive: number, replicas: number): SynodError {
   })
 }
 
+/** `name` is such as 'orders/3'. */
+export function partitionStopped(name: string): SynodError {
+  return new SynodError(
+    'partition-stopped',
+    `Partition ${name} has stopped, because the brokers cannot apply an entry of its log.`,
+  )
+}
+
 export function replyLost(cause: Error): SynodError {
   if (cause instanceof SynodError) return cause
   return new SynodError(

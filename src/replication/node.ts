@@ -27,6 +27,7 @@ import type { ReplicaHost } from './replica/replica-host.ts'
 import { Snapshots } from './replica/snapshots.ts'
 import { CallTable } from './routing/call-table.ts'
 import { Router } from './routing/router.ts'
+import { StoppedReplicas } from './routing/stopped-replicas.ts'
 import type { LogStore } from './storage/log-store.ts'
 import type { Transport } from './transport/transport.ts'
 
@@ -76,6 +77,7 @@ export interface Node<Meta extends Placements = Placements> extends Pick<
   readonly peers: Peers
   readonly voteEligibility: VoteEligibility
   readonly consistencyChecks: ConsistencyChecks
+  readonly stoppedReplicas: StoppedReplicas
   readonly router: Router
   readonly conditions: Conditions
   readonly chores: Chores
@@ -143,6 +145,7 @@ export function buildNode<Meta extends Placements>(
     send: (to, digest) => transport.sendDigest(to, digest),
     error: (sentence) => logger.error({}, sentence),
     fatal,
+    outvoted: (group, sentence) => hosting.stopReplica(group, new Error(sentence)),
   })
   const replicaEvents = new EventEmitter<ReplicaEvents>()
   const host: ReplicaHost = {
@@ -157,13 +160,19 @@ export function buildNode<Meta extends Placements>(
     tracer: new Tracer(brokerId, () => clock.nowMs()),
     observer: { events: replicaEvents, wallMs, heardAtMs: (peer) => heartbeats.lastContact(peer).heardAtMs },
     send: (to, group, message) => transport.sendMessage(to, group, message),
-    links: () => heartbeats.view,
+    links: (group) => heartbeats.view && registry.linksOf(group, heartbeats.view),
     applied: (position) => consistencyChecks.applied(position),
     fatal,
   }
-  const hosting = new Hosting({ ...shared, self, host })
+  const stoppedReplicas = new StoppedReplicas({ registry, heartbeats, clock, calls: router.calls })
+  const hosting = new Hosting({
+    ...shared,
+    self,
+    host,
+    onStopped: (groups) => stoppedReplicas.changed(groups),
+  })
   const parts = { loop, host, hosting, replicaEvents, heartbeats, peers, voteEligibility, consistencyChecks }
-  return { ...shared, ...parts, self, wallMs, router, diskRoom, traffic: new Traffic() }
+  return { ...shared, ...parts, self, wallMs, router, stoppedReplicas, diskRoom, traffic: new Traffic() }
 }
 
 function followLinks(router: Router, heartbeats: Heartbeats, logger: Logger): void {

@@ -34,6 +34,7 @@ class ComparedBroker {
         world.deliver(this.id, to, digest)
       },
       error: (sentence) => void this.errors.push(sentence),
+      outvoted: (group) => void this.groups.delete(group),
       fatal: (error) => {
         this.failures.push(error)
         this.digests.stop()
@@ -63,6 +64,7 @@ class ComparedBroker {
         },
       },
       position: placeOf(group, this.groups.get(group)!),
+      checksumState: () => {},
       onCommitHint: (from, commitThere) => void this.hints.push({ group, from, commit: commitThere }),
     }
   }

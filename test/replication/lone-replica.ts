@@ -36,6 +36,7 @@ class TextMachine implements StateMachine<string> {
     return []
   }
   restore(): void {}
+  checksumOf = () => 0
 }
 
 export interface LoneOptions {

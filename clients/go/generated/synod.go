@@ -129,6 +129,7 @@ const (
 	ErrorCodeOverloaded             ErrorCode = "overloaded"
 	ErrorCodePartialAppend          ErrorCode = "partial-append"
 	ErrorCodePartitionNotFound      ErrorCode = "partition-not-found"
+	ErrorCodePartitionStopped       ErrorCode = "partition-stopped"
 	ErrorCodeProducerFenced         ErrorCode = "producer-fenced"
 	ErrorCodeRateLimited            ErrorCode = "rate-limited"
 	ErrorCodeReassignmentInProgress ErrorCode = "reassignment-in-progress"
@@ -262,6 +263,8 @@ func (e ErrorCode) Valid() bool {
 	case ErrorCodePartialAppend:
 		return true
 	case ErrorCodePartitionNotFound:
+		return true
+	case ErrorCodePartitionStopped:
 		return true
 	case ErrorCodeProducerFenced:
 		return true
@@ -7566,6 +7569,13 @@ type ClientInterface interface {
 	// Corresponds with PUT /v1/topics/{topic}/partitions/{partition}/replicas (the `MoveReplicas` operationId).
 	MoveReplicas(ctx context.Context, topic TopicPath, partition PartitionPath, body MoveReplicasJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// ResetPartition Empty a stopped partition of an internal topic
+	//
+	// This is the last resort after `partition-stopped`, and cannot be undone. It discards the consumer groups, transactions, schedules or audit events of that partition. It rejects a partition that has not stopped. Needs `admin`.
+	//
+	// Corresponds with POST /v1/topics/{topic}/partitions/{partition}/reset (the `ResetPartition` operationId).
+	ResetPartition(ctx context.Context, topic TopicPath, partition PartitionPath, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// TrimPartitionWithBody Delete the oldest records of a partition
 	//
 	// Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log. Needs `manage:{topic}`.
@@ -9729,6 +9739,23 @@ func (c *Client) MoveReplicasWithBody(ctx context.Context, topic TopicPath, part
 // Corresponds with PUT /v1/topics/{topic}/partitions/{partition}/replicas (the `MoveReplicas` operationId).
 func (c *Client) MoveReplicas(ctx context.Context, topic TopicPath, partition PartitionPath, body MoveReplicasJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewMoveReplicasRequest(c.Server, topic, partition, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ResetPartition Empty a stopped partition of an internal topic
+//
+// This is the last resort after `partition-stopped`, and cannot be undone. It discards the consumer groups, transactions, schedules or audit events of that partition. It rejects a partition that has not stopped. Needs `admin`.
+//
+// Corresponds with POST /v1/topics/{topic}/partitions/{partition}/reset (the `ResetPartition` operationId).
+func (c *Client) ResetPartition(ctx context.Context, topic TopicPath, partition PartitionPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewResetPartitionRequest(c.Server, topic, partition)
 	if err != nil {
 		return nil, err
 	}
@@ -16055,6 +16082,47 @@ func NewMoveReplicasRequestWithBody(server string, topic TopicPath, partition Pa
 	return req, nil
 }
 
+// NewResetPartitionRequest constructs an http.Request for the ResetPartition method
+func NewResetPartitionRequest(server string, topic TopicPath, partition PartitionPath) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	var pathParam1 string
+
+	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "partition", partition, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "integer", Format: "int32"})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/topics/%s/partitions/%s/reset", pathParam0, pathParam1)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
 // NewTrimPartitionRequest calls the generic TrimPartition builder with application/json body
 func NewTrimPartitionRequest(server string, topic TopicPath, partition PartitionPath, body TrimPartitionJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
@@ -18712,6 +18780,15 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with PUT /v1/topics/{topic}/partitions/{partition}/replicas (the `MoveReplicas` operationId).
 	MoveReplicasWithResponse(ctx context.Context, topic TopicPath, partition PartitionPath, body MoveReplicasJSONRequestBody, reqEditors ...RequestEditorFn) (*MoveReplicasResponse, error)
+
+	// ResetPartitionWithResponse Empty a stopped partition of an internal topic
+	//
+	// This is the last resort after `partition-stopped`, and cannot be undone. It discards the consumer groups, transactions, schedules or audit events of that partition. It rejects a partition that has not stopped. Needs `admin`.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/topics/{topic}/partitions/{partition}/reset (the `ResetPartition` operationId).
+	ResetPartitionWithResponse(ctx context.Context, topic TopicPath, partition PartitionPath, reqEditors ...RequestEditorFn) (*ResetPartitionResponse, error)
 
 	// TrimPartitionWithBodyWithResponse Delete the oldest records of a partition
 	//
@@ -23478,6 +23555,47 @@ func (r MoveReplicasResponse) ContentType() string {
 	return ""
 }
 
+type ResetPartitionResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ResetPartitionResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ResetPartitionResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ResetPartitionResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ResetPartitionResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ResetPartitionResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 type TrimPartitionResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
@@ -26301,6 +26419,21 @@ func (c *ClientWithResponses) MoveReplicasWithResponse(ctx context.Context, topi
 		return nil, err
 	}
 	return ParseMoveReplicasResponse(rsp)
+}
+
+// ResetPartitionWithResponse Empty a stopped partition of an internal topic
+//
+// This is the last resort after `partition-stopped`, and cannot be undone. It discards the consumer groups, transactions, schedules or audit events of that partition. It rejects a partition that has not stopped. Needs `admin`.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/topics/{topic}/partitions/{partition}/reset (the `ResetPartition` operationId).
+func (c *ClientWithResponses) ResetPartitionWithResponse(ctx context.Context, topic TopicPath, partition PartitionPath, reqEditors ...RequestEditorFn) (*ResetPartitionResponse, error) {
+	rsp, err := c.ResetPartition(ctx, topic, partition, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseResetPartitionResponse(rsp)
 }
 
 // TrimPartitionWithBodyWithResponse Delete the oldest records of a partition
@@ -30585,6 +30718,35 @@ func ParseMoveReplicasResponse(rsp *http.Response) (*MoveReplicasResponse, error
 			headers.Location = value
 		}
 		response.Headers202 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseResetPartitionResponse parses an HTTP response from a ResetPartitionWithResponse call
+func ParseResetPartitionResponse(rsp *http.Response) (*ResetPartitionResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ResetPartitionResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case rsp.StatusCode == 204:
+		break // No content-type
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
 	}
 
 	return response, nil

@@ -153,6 +153,11 @@ export const EXAMPLES: Readonly<Partial<Record<ErrorCode, Example>>> = {
   'outcome-unknown': [...PRODUCE, 'Partition 0 did not respond within 6000 ms.'],
   'issuer-unavailable': ['-H @jwt.header', RECORDS, 'This broker cannot fetch the keys of the JWT’s issuer.'],
   'replica-behind': ["-H 'Read-After: 0@41'", PAGE, 'This replica has committed up to offset 38.'],
+  'partition-stopped': [
+    '',
+    `${PAGE}?from=17`,
+    'Partition orders/0 has stopped, because the brokers cannot apply an entry of its log.',
+  ],
   'replica-damaged': ['', `${PAGE}?from=17`, 'Offset 17 of partition 0 is damaged on this broker.'],
   'partial-append': [
     '-d @records.json',

@@ -77,6 +77,7 @@ export const HTTP_STATUS: Readonly<Record<ErrorCode, number>> = {
   'issuer-unavailable': 503,
   draining: 503,
   'replica-damaged': 503,
+  'partition-stopped': 503,
   'transactions-disabled': 409,
   'transaction-busy': 503,
   'topic-restoring': 503,

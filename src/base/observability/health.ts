@@ -65,6 +65,16 @@ export const CONDITIONS = {
       "Search the broker's log for 'Background work failed', and check its disk. If the disk is sound, report a bug.",
     ended: 'This broker no longer has background work that fails.',
   },
+  'replicas-stopped': {
+    level: 'problem',
+    advice: 'This is a bug, and no data is lost yet. See docs/recovery.md#a-stopped-partition.',
+    ended: 'This broker no longer has a stopped replica.',
+  },
+  'replicas-differ': {
+    level: 'problem',
+    advice: 'This is a bug or faulty memory. See docs/recovery.md#a-stopped-partition.',
+    ended: 'This broker no longer has a replica whose state differs from that of another.',
+  },
   'disk-slow': {
     level: 'warning',
     advice: 'Check the disk, its quota of operations, and other programs that use it.',

@@ -42,7 +42,7 @@ export class HealthMonitor {
   }
 
   #check(): void {
-    const { conditions, heartbeats, router, registry, clock, logger } = this.#node
+    const { conditions, heartbeats, router, registry, clock, logger, consistencyChecks, self } = this.#node
     const overdueMs = this.#pauses.check(clock.nowMs())
     if (overdueMs > 0)
       logger.warn(
@@ -68,15 +68,27 @@ export class HealthMonitor {
     this.#setPartitions('partitions-without-leader', withoutLeader, 'no leader that this broker reaches')
     this.#setPartitions('partitions-below-min-in-sync', belowMinInSync, 'too few replicas in sync to write')
     this.#setPartitions('partitions-under-replicated', underReplicated, 'a replica that is not in sync')
+    this.#setPartitions(
+      'replicas-stopped',
+      registry.stoppedAt(self.broker),
+      'a replica here whose state machine has failed',
+      0,
+    )
+    this.#setPartitions(
+      'replicas-differ',
+      consistencyChecks.differingGroups,
+      'replicas with different states',
+      0,
+    )
   }
 
-  #setPartitions(name: ConditionName, groups: readonly GroupId[], what: string): void {
+  #setPartitions(name: ConditionName, groups: readonly GroupId[], what: string, holdMs = HOLD_MS): void {
     const { conditions, metadata } = this.#node
     if (groups.length === 0) return conditions.end(name)
     const examples = groups.slice(0, EXAMPLES_MAX).map((group) => partitionName(metadata, group))
     const subject = groups.length === 1 ? '1 partition has' : `${groups.length} partitions have`
     const more = groups.length > EXAMPLES_MAX ? ' and others' : ''
-    conditions.set(name, `${subject} ${what}: ${examples.join(', ')}${more}.`, { holdMs: HOLD_MS })
+    conditions.set(name, `${subject} ${what}: ${examples.join(', ')}${more}.`, { holdMs })
   }
 
   #checkView(): void {

@@ -1,4 +1,6 @@
 import { InvalidArgumentError, type Command } from 'commander'
+import { sh } from '../../base/codec/shell-word.ts'
+import { isInternalTopic } from '../../base/topic.ts'
 import { dataOf } from '../client/cluster-client.ts'
 import { parseWhole } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
@@ -10,6 +12,8 @@ interface MoveOptions extends WaitOptions {
   readonly leader?: number
   readonly replicas?: string[]
 }
+
+type ResetOptions = Pick<WaitOptions, 'cluster' | 'json'> & { readonly yes?: boolean }
 
 const PARTITION = '/v1/topics/{topic}/partitions/{partition}'
 
@@ -29,6 +33,16 @@ export function addPartition(program: Command, output: Output): void {
     .option('--replicas <brokers>', 'ids of the new replicas, preferred leader first: 1,2,4', brokers)
     .option('--wait', 'with --replicas: wait until the move is complete')
     .action((topic: string, number: number, options: MoveOptions) => move(topic, number, options, output))
+
+  withAdminOptions(
+    partition
+      .command('reset')
+      .description('empty a partition of an internal topic that has stopped')
+      .argument('<topic>')
+      .argument('<partition>', 'partition number', parseWhole),
+  )
+    .option('--yes', 'confirm that its contents are lost')
+    .action((topic: string, number: number, options: ResetOptions) => reset(topic, number, options, output))
 }
 
 function brokers(text: string): string[] {
@@ -53,5 +67,23 @@ async function move(topic: string, partition: number, options: MoveOptions, outp
     options.json === true
       ? JSON.stringify({ topic, partition, leader: answer.broker })
       : `Broker ${answer.broker} is about to lead partition ${partition} of ${topic}.`,
+  )
+}
+
+async function reset(topic: string, partition: number, options: ResetOptions, output: Output): Promise<void> {
+  // The broker rejects any other topic, and says what to do instead.
+  if (options.yes !== true && isInternalTopic(topic))
+    throw new CommandError(
+      EXIT.usage,
+      `A reset permanently removes all that ${topic}/${partition} holds. A stopped partition cannot count its contents.`,
+      {
+        hint: `Read docs/recovery.md#a-stopped-partition. To confirm, run: ${sh`synod partition reset ${topic} ${partition} --yes`}`,
+      },
+    )
+  await options.cluster.api.POST(`${PARTITION}/reset`, { params: { path: { topic, partition } } })
+  output.line(
+    options.json === true
+      ? JSON.stringify({ topic, partition })
+      : `${topic}/${partition} is empty, and works again.`,
   )
 }

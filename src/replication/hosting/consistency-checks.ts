@@ -1,6 +1,12 @@
 import type { Clock, Timer } from '../../base/time/clock.ts'
 import { Ticker } from '../../base/time/ticker.ts'
-import { DIGEST_POSITIONS_MAX, type Digest, type DigestKind, type AppliedPosition } from '../digest.ts'
+import {
+  DIGEST_POSITIONS_MAX,
+  type Digest,
+  type DigestKind,
+  type AppliedPosition,
+  type StateChecksum,
+} from '../digest.ts'
 import type { BrokerId, GroupId, Slot } from '../../base/ids.ts'
 import { InvariantError } from '../../base/invariant.ts'
 import type { Paxos } from '../../consensus/paxos/paxos.ts'
@@ -22,6 +28,7 @@ export interface ComparedReplica {
   /** Can be below the commit index for a moment after startup. */
   readonly position: AppliedPosition
   onCommitHint(from: BrokerId, commit: Slot): void
+  checksumState(): void
 }
 
 export interface ConsistencyCheckOptions {
@@ -32,10 +39,12 @@ export interface ConsistencyCheckOptions {
   replica(group: GroupId): ComparedReplica | undefined
   isAlive(broker: BrokerId): boolean
   send(to: BrokerId, digest: Digest): void
-  /** A peer differs from the majority and must stop. Called once per peer and group. */
+  /** A peer differs from this broker. Called once per peer and group. */
   error(sentence: string): void
   /** No majority confirms this broker's data, so it must stop. */
   fatal(error: Error): void
+  /** A majority has the same log as this replica, but another state. The replica must not be used. */
+  outvoted(group: GroupId, sentence: string): void
 }
 
 /** The state of the comparison with one other voter of one group. */
@@ -48,6 +57,10 @@ interface Pair {
   /** The peer's position, if it is ahead. It is compared once its slot is applied here. */
   awaited: AppliedPosition | undefined
   isReported: boolean
+  /** The latest that the peer has sent. */
+  state?: StateChecksum | undefined
+  /** The result of the last comparison of states. */
+  hasOtherState?: boolean
 }
 
 interface GroupChecks {
@@ -91,6 +104,17 @@ export class ConsistencyChecks {
     return this.#differenceCount
   }
 
+  /** The groups in which a voter had another state than this replica, after the same entries. */
+  get differingGroups(): GroupId[] {
+    const differing: GroupId[] = []
+    for (const [group, { pairs }] of this.#groups)
+      for (const { broker, hasOtherState } of pairs.values()) {
+        const voters = hasOtherState === true && this.#options.replica(group)?.paxos.configuration.voters
+        if (voters && voters.some((voter) => voter.broker === broker)) differing.push(group)
+      }
+    return [...new Set(differing)]
+  }
+
   start(): void {
     this.#ticker.start()
   }
@@ -107,7 +131,11 @@ export class ConsistencyChecks {
       const replica = this.#options.replica(position.group)
       if (replica === undefined || from === this.#options.self) continue
       const pair = this.#pair(replica, from)
-      if (pair !== undefined) this.#compare(replica, pair, from, digest.kind, position)
+      if (pair !== undefined) {
+        pair.state = position.state
+        this.#compare(replica, pair, from, digest.kind, position)
+        this.#compareStates(replica)
+      }
       // The sender may be a voter of a newer configuration.
       else if (position.slot > replica.paxos.commit) replica.onCommitHint(from, position.slot)
     }
@@ -135,13 +163,19 @@ export class ConsistencyChecks {
     for (const replica of replicas()) {
       present.add(replica.group)
       const checks = this.#checksOf(replica)
-      const { slot } = replica.position
+      const { slot, state } = replica.position
       const hasMoved = checks.applied !== slot
       checks.applied = slot
+      const { voters } = replica.paxos.configuration
+      // A busy group gets its checksums at checkpoints. An idle one is at the same slot on all replicas.
+      if (!hasMoved && voters.length > 1) replica.checksumState()
+      this.#compareStates(replica)
       if (!hasMoved && !isFull) continue
-      for (const { broker } of replica.paxos.configuration.voters) {
-        const agreed = checks.pairs.get(broker)?.agreed ?? 0
-        if (broker === self || !isAlive(broker) || agreed === slot) continue
+      for (const { broker } of voters) {
+        const pair = checks.pairs.get(broker)
+        const isSettled =
+          (pair?.agreed ?? 0) === slot && (state === undefined || pair?.state?.slot === state.slot)
+        if (broker === self || !isAlive(broker) || isSettled) continue
         this.#sendPosition(replica, broker, 'probe')
       }
     }
@@ -169,6 +203,28 @@ export class ConsistencyChecks {
       if (chain !== undefined && chain !== theirs.chain)
         this.#differ(pair, from, { ...theirs, chain, nextOffset: undefined }, theirs)
       else if (kind === 'probe') this.#sendPosition(replica, from, 'reply')
+    }
+  }
+
+  /** A bug that a caller can trigger may give each replica its own state. So only one that a majority contradicts stops. */
+  #compareStates(replica: ComparedReplica): void {
+    const { group, state: own } = replica.position
+    if (own === undefined) return
+    const sums: number[] = []
+    for (const pair of this.#checksOf(replica).pairs.values()) {
+      const { broker, state, hasOtherState } = pair
+      if (state?.slot !== own.slot || state.level !== own.level) continue
+      pair.hasOtherState = state.sum !== own.sum
+      if (!pair.hasOtherState) continue
+      const sentence = `Group ${group} has another state after slot ${own.slot} here than at broker ${broker}.`
+      sums.push(state.sum)
+      if (hasOtherState !== true) {
+        this.#differenceCount++
+        this.#options.error(sentence)
+      }
+      const sameCount = sums.filter((sum) => sum === state.sum).length
+      if (sameCount >= majority(replica.paxos.configuration.voters.length))
+        this.#options.outvoted(group, `${sentence} A majority agrees with that broker.`)
     }
   }
 

@@ -7,7 +7,7 @@ import type { TopicConfig } from '../../base/topic-settings.ts'
 import type { Member, PartitionPlacement, RESERVED_TOPIC_PREFIX, Topic } from '../../base/topic.ts'
 import type { ReplicaHost } from '../replica/replica-host.ts'
 import type { Replica } from '../replica/replica.ts'
-import type { StateMachine } from '../replica/state-machine.ts'
+import type { MachineFailure, StateMachine } from '../replica/state-machine.ts'
 
 /** A kind of Paxos group: the state machine that it replicates. Placement, elections, moves and repair are the same for all kinds. */
 export interface GroupKind<Group extends HostedGroup = HostedGroup> {
@@ -54,6 +54,8 @@ export interface StoredGroup {
   /** The state machine's rows as of `applied.slot`. */
   readonly rows: readonly Row[]
   readonly applied: RecoveredGroup['applied']
+  /** The machine failed while it replayed the log, so the group cannot start. */
+  readonly failure?: Error | undefined
 }
 
 export interface GroupStart extends StoredGroup {
@@ -61,6 +63,8 @@ export interface GroupStart extends StoredGroup {
   readonly host: ReplicaHost
   /** The group calls this at every change of its role or leader. */
   onLeaderChange(): void
+  /** See `ReplicaOptions`. */
+  readonly onMachineFailure?: (failure: MachineFailure) => void
 }
 
 /** Names a group for an operator, such as `orders/0`. */

@@ -1,7 +1,7 @@
 import { SynodError } from '../../base/errors.ts'
 import { unknownFeature } from '../../base/feature-level.ts'
 import type { Logger } from '../../base/observability/logger.ts'
-import { initialState } from '../../consensus/paxos/state.ts'
+import { initialState, type Configuration } from '../../consensus/paxos/state.ts'
 import type { RecoveredGroup } from '../storage/log-store.ts'
 import { DamagedStoreError } from '../storage/storage-errors.ts'
 import { NO_SLOT, storeId, type BrokerId, type GroupId, type ReplicaId } from '../../base/ids.ts'
@@ -9,7 +9,15 @@ import { invariant } from '../../base/invariant.ts'
 import { isInternalTopic, type PartitionPlacement, type Topic } from '../../base/topic.ts'
 import { topicDeleted } from '../errors.ts'
 import type { ReplicaHost } from '../replica/replica-host.ts'
-import type { GroupKind, GroupStart, InternalTopic, Placements, StoredGroup } from './group-kind.ts'
+import { MachineFailure, machineFailure } from '../replica/state-machine.ts'
+import type {
+  GroupKind,
+  GroupStart,
+  HostedGroup,
+  InternalTopic,
+  Placements,
+  StoredGroup,
+} from './group-kind.ts'
 import type { Registry } from './registry.ts'
 import { emptyGroup, loadGroup } from './stored-group.ts'
 
@@ -19,6 +27,8 @@ interface HostingOptions {
   readonly host: ReplicaHost
   readonly metadata: Placements
   readonly logger: Logger
+  /** Gets all groups whose replicas have stopped on this broker, whenever they change. */
+  onStopped(groups: readonly GroupId[]): void
 }
 
 /**
@@ -32,6 +42,8 @@ export class Hosting {
   readonly #options: HostingOptions
   /** Groups that the store holds and that have not been started. */
   readonly #stored = new Map<GroupId, StoredGroup>()
+  /** Groups whose state machines have failed, with their last configuration. The store keeps them for the next start. */
+  readonly #stopped = new Map<GroupId, Configuration>()
   readonly #deletions = new Set<Promise<void>>()
   readonly #kinds = new Map<string, GroupKind>()
   #defaultKind: GroupKind | undefined
@@ -117,7 +129,7 @@ export class Hosting {
     for (const group of groups) {
       const hosted = registry.remove(group)
       hosted?.stop(error)
-      if (hosted !== undefined || this.#stored.delete(group)) this.#track(host.store.deleteGroup(group))
+      if (hosted !== undefined || this.#forget(group)) this.#track(host.store.deleteGroup(group))
     }
   }
 
@@ -146,8 +158,35 @@ export class Hosting {
   /** Starts a replica that is not placed here, for an unsafe recovery of a partition of which no copy is left. */
   adopt(topic: Topic, placement: PartitionPlacement): void {
     if (this.#options.registry.partition(placement.group) !== undefined) return
+    if (this.#stopped.has(placement.group)) return
     if (this.#stored.has(placement.group)) this.#open(topic, placement)
     else this.#create(topic, placement)
+  }
+
+  /** Stops this broker's replica of a partition until the next start of the broker. Other groups go on. */
+  stopReplica(group: GroupId, failure: Error): void {
+    const hosted = this.#options.registry.remove(group)
+    if (hosted === undefined) return
+    hosted.stop(movedAway())
+    this.#noteStopped(group, hosted.replica.paxos.configuration, failure)
+  }
+
+  #noteStopped(group: GroupId, configuration: Configuration, failure: Error): void {
+    const { metadata, logger, onStopped } = this.#options
+    const placed = metadata.partition(group)
+    this.#stopped.set(group, configuration)
+    logger.error(
+      { error: failure.cause ?? failure, stoppedGroup: group },
+      `This broker has stopped its replica of ${placed?.topic.name}/${placed?.placement.partition}, and keeps its data. ${failure.message}`,
+    )
+    onStopped([...this.#stopped.keys()])
+  }
+
+  /** Returns whether the store holds the group without a running replica. */
+  #forget(group: GroupId): boolean {
+    if (!this.#stopped.delete(group)) return this.#stored.delete(group)
+    this.#options.onStopped([...this.#stopped.keys()])
+    return true
   }
 
   /** Resolves when the background deletions have finished. */
@@ -157,6 +196,7 @@ export class Hosting {
 
   #reconcile(topic: Topic, placement: PartitionPlacement): void {
     if (!this.#isHere(placement)) this.#retire(placement)
+    else if (this.#stopped.has(placement.group)) return
     else if (this.#options.registry.partition(placement.group) !== undefined) this.#setLearners(placement)
     // The replica was created before a crash that lost the newest part of the metadata's index.
     else if (this.#stored.has(placement.group)) this.#open(topic, placement)
@@ -182,13 +222,14 @@ export class Hosting {
     const { registry, host, self } = this.#options
     const known =
       registry.partition(group)?.replica.paxos.configuration ??
+      this.#stopped.get(group) ??
       this.#stored.get(group)?.recovered.state.configuration
     // The replica votes in a configuration that the metadata has not recorded yet. Once deleted, it could never vote there.
     const isAhead = known !== undefined && known.number > configuration
     if (isAhead && known.voters.some(({ broker }) => broker === self.broker)) return
     registry.remove(group)?.stop(movedAway())
     if (known === undefined) return
-    this.#stored.delete(group)
+    this.#forget(group)
     this.#track(host.store.retireGroup(group, Math.max(1, known.number, configuration)))
   }
 
@@ -235,8 +276,13 @@ export class Hosting {
       self,
       host,
       onLeaderChange: () => registry.leaderChanges.wake(group),
+      onMachineFailure: (failure) => this.stopReplica(group, failure),
     }
-    registry.add(this.kindOf(topic).open(start, topic.config))
+    const opened = stored.failure ?? openOrFailure(this.kindOf(topic), start, topic)
+    if (opened instanceof MachineFailure)
+      return this.#noteStopped(group, stored.recovered.state.configuration, opened)
+    if (opened instanceof Error) throw opened
+    registry.add(opened)
     this.#setLearners(placement)
   }
 
@@ -248,6 +294,15 @@ export class Hosting {
     const { registry, metadata } = this.#options
     const assigned = withStores([...new Set([...replicas, ...learners])], (id) => metadata.presentStore(id))
     registry.partition(group)?.replica.setLearners(assigned, configuration)
+  }
+}
+
+/** Opening a group restores its machine from the stored rows. */
+function openOrFailure(kind: GroupKind, start: GroupStart, topic: Topic): HostedGroup | Error {
+  try {
+    return kind.open(start, topic.config)
+  } catch (error) {
+    return machineFailure(error, start.applied.slot)
   }
 }
 

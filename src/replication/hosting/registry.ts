@@ -1,5 +1,6 @@
 import { Waiters } from '../../base/time/waiters.ts'
 import type { BrokerId, GroupId } from '../../base/ids.ts'
+import { majority } from '../../base/majority.ts'
 import type { LinkView } from '../../consensus/paxos/link-view.ts'
 import type { Message } from '../../consensus/paxos/messages.ts'
 import type { StoreStatus } from '../../consensus/paxos/may-vote.ts'
@@ -19,6 +20,8 @@ export class Registry {
   readonly leaderChanges = new Waiters<GroupId>({ wakeMax: WATCHERS_MAX })
   /** Repairs by replicas that were removed. They are kept so that the counter never falls. */
   #formerRepairedCount = 0
+  /** The groups whose replicas have stopped, by broker. Brokers without any are left out. */
+  readonly #stopped = new Map<BrokerId, ReadonlySet<GroupId>>()
   #links: LinkView | undefined
   #storeStatus: StoreStatus | undefined
 
@@ -55,7 +58,7 @@ export class Registry {
   /** Adds a replica that receives messages but is not counted or balanced as a partition. */
   addReplica(replica: AnyReplica): void {
     this.#replicas.set(replica.group, replica)
-    if (this.#links !== undefined) replica.links(this.#links)
+    if (this.#links !== undefined) replica.links(this.linksOf(replica.group, this.#links))
     if (this.#storeStatus !== undefined) replica.onStoreStatus(this.#storeStatus)
   }
 
@@ -119,8 +122,45 @@ export class Registry {
     this.#links = links
     for (const replica of this.#replicas.values()) {
       const concerned = changed === 'self' || [...changed].some((broker) => replica.paxos.concerns(broker))
-      if (concerned) replica.links(links)
+      if (concerned) replica.links(this.linksOf(replica.group, links))
     }
+  }
+
+  /** For one group, a broker whose replica has stopped is as good as dead. */
+  linksOf(group: GroupId, links: LinkView): LinkView {
+    if (this.#stopped.size === 0) return links
+    const isRunning = (broker: BrokerId) => !this.hasStopped(group, broker)
+    const peers = Array.from(links.peers, ([broker, peer]) => {
+      const linked = new Set([...peer.links].filter(isRunning))
+      return [broker, { ...peer, alive: peer.alive && isRunning(broker), links: linked }] as const
+    })
+    return { ...links, peers: new Map(peers) }
+  }
+
+  /** Replaces what is known about the replicas whose state machines have failed on that broker, which may be this one. */
+  setStopped(broker: BrokerId, groups: readonly GroupId[]): void {
+    const [before, after] = [this.#stopped.get(broker) ?? new Set<GroupId>(), new Set(groups)]
+    if (after.size === 0) this.#stopped.delete(broker)
+    else this.#stopped.set(broker, after)
+    for (const group of [...before, ...after]) {
+      if (before.has(group) === after.has(group)) continue
+      if (this.#links !== undefined) this.#replicas.get(group)?.links(this.linksOf(group, this.#links))
+      this.leaderChanges.wake(group)
+    }
+  }
+
+  stoppedAt(broker: BrokerId): GroupId[] {
+    return [...(this.#stopped.get(broker) ?? [])]
+  }
+
+  hasStopped(group: GroupId, broker: BrokerId): boolean {
+    return this.#stopped.get(broker)?.has(group) === true
+  }
+
+  /** Whether so many of these replicas have stopped that the others are no majority. */
+  isStopped(group: GroupId, replicas: readonly BrokerId[]): boolean {
+    if (this.#stopped.size === 0) return false
+    return replicas.filter((broker) => !this.hasStopped(group, broker)).length < majority(replicas.length)
   }
 
   /** Notifies every replica, because the status of the store decides whether it may vote. */

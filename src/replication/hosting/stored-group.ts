@@ -1,7 +1,7 @@
 import type { Entry, StateRecord } from '../../consensus/paxos/state.ts'
 import type { LogStore, RecoveredGroup } from '../storage/log-store.ts'
 import { NO_SLOT, slot, type GroupId } from '../../base/ids.ts'
-import { appliedPoint, type StateMachine } from '../replica/state-machine.ts'
+import { appliedPoint, machineFailure, type StateMachine } from '../replica/state-machine.ts'
 import type { StoredGroup } from './group-kind.ts'
 
 /** Limits of one page of a replay. Small entries reach the limit on slots first. */
@@ -30,7 +30,15 @@ export async function loadGroup(
   let { applied, chainAtApplied: chainAtCommit } = found
   const rows = await store.recoverRows(group)
   const machine = replayedThrough > applied.slot ? replay?.machine() : undefined
-  machine?.restore(rows, applied)
+  const failed = (cause: unknown, at: number) => ({
+    ...emptyGroup(group, state),
+    failure: machineFailure(cause, at),
+  })
+  try {
+    machine?.restore(rows, applied)
+  } catch (error) {
+    return failed(error, applied.slot)
+  }
   const unapplied: Entry[] = []
   for (let next = applied.slot + 1; next <= replayedThrough;) {
     const last = Math.min(next + PAGE_SLOTS - 1, replayedThrough)
@@ -43,11 +51,17 @@ export async function loadGroup(
       continue
     }
     for (const entry of page) {
-      machine.apply(entry)
+      let changed
+      try {
+        machine.apply(entry)
+        changed = machine.takeRows()
+      } catch (error) {
+        return failed(error, entry.slot)
+      }
       applied = { ...appliedPoint(machine, entry.slot), logBytes: applied.logBytes + entry.body.length }
       chainAtCommit = entry.chain
       const locations = machine.location === undefined ? [] : [machine.location]
-      store.indexApplied({ group, ...applied, locations, rows: machine.takeRows() })
+      store.indexApplied({ group, ...applied, locations, rows: changed })
     }
     await store.indexRelieved()
   }

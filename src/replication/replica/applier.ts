@@ -7,16 +7,28 @@ import { slot, type GroupId, type Slot } from '../../base/ids.ts'
 import { invariant } from '../../base/invariant.ts'
 import type { Proposals } from './proposals.ts'
 import type { ReplicaHost, ReplicaListener, ReplicaOptions } from './replica-host.ts'
-import type { StateMachine } from './state-machine.ts'
+import { StateChecksums } from './state-checksums.ts'
+import { machineFailure, type StateMachine } from './state-machine.ts'
 
-/** Applies chosen entries and checkpoints to the state machine of one replica, and records the result in the index. */
+interface Owner {
+  push(event: PaxosEvent): void
+  /** The machine has thrown outside of a turn of its replica, which must now stop. */
+  fail(error: Error): void
+}
+
+/**
+ * Applies chosen entries and checkpoints to the state machine of one replica, and records the result in the index. If the machine
+ * throws, nothing of that entry reaches the index, and the caller gets a `MachineFailure`.
+ */
 export class Applier<Result> {
   readonly #group: GroupId
   readonly #machine: StateMachine<Result>
   readonly #host: ReplicaHost
   readonly #listener: ReplicaListener<Result>
   readonly #proposals: Proposals<Result>
-  readonly #push: (event: PaxosEvent) => void
+  readonly #owner: Owner
+  readonly #checksums: StateChecksums
+  #hasFailed = false
   #appliedSlot: Slot
   #appliedChain: number
   #logBytes: number
@@ -25,17 +37,15 @@ export class Applier<Result> {
   /** The proposal whose replication time is being measured. */
   #sampled: { readonly slot: Slot; readonly atMs: number } | undefined
 
-  constructor(
-    options: ReplicaOptions<Result>,
-    proposals: Proposals<Result>,
-    push: (event: PaxosEvent) => void,
-  ) {
+  constructor(options: ReplicaOptions<Result>, proposals: Proposals<Result>, owner: Owner) {
     this.#group = options.group
     this.#machine = options.machine
     this.#host = options.host
     this.#listener = options.listener
     this.#proposals = proposals
-    this.#push = push
+    this.#owner = owner
+    const { clock } = options.host.loop
+    this.#checksums = new StateChecksums(options.machine, () => clock.nowMs())
     this.#appliedSlot = options.recovered.commit
     this.#appliedChain = options.recovered.chainAtCommit
     this.#logBytes = options.logBytes
@@ -43,7 +53,13 @@ export class Applier<Result> {
 
   get position(): AppliedPosition {
     const { nextOffset = 0 } = this.#machine
-    return { group: this.#group, slot: this.#appliedSlot, chain: this.#appliedChain, nextOffset }
+    return {
+      group: this.#group,
+      slot: this.#appliedSlot,
+      chain: this.#appliedChain,
+      nextOffset,
+      state: this.#checksums.latest,
+    }
   }
 
   get logBytes(): number {
@@ -78,11 +94,18 @@ export class Applier<Result> {
     this.#appliedSlot = entry.slot
     this.#appliedChain = entry.chain
     this.#logBytes += entry.body.length
-    const result = this.#machine.apply(entry)
-    // The listener's writes, such as a new partition's first state, must be queued before the slot is indexed.
-    this.#listener.applied(entry, result)
+    let result: Result
+    let rows: readonly Row[]
+    try {
+      result = this.#machine.apply(entry)
+      rows = this.#machine.takeRows()
+      // The listener's writes, such as a new partition's first state, must be queued before the slot is indexed.
+      this.#listener.applied(entry, result)
+    } catch (error) {
+      throw this.#failure(error)
+    }
     const { location } = this.#machine
-    this.#indexApplied(location === undefined ? [] : [location], this.#machine.takeRows())
+    this.#indexApplied(location === undefined ? [] : [location], rows)
     if (entry.kind === ENTRY_KIND.TRIM) this.#takeSnapshot(entry.slot)
     this.#proposals.applied(entry.slot, entry.origin, result)
     this.#host.applied(this.position)
@@ -104,12 +127,41 @@ export class Applier<Result> {
 
   /** Captures the state right after a TRIM entry, before a later entry changes it. */
   #takeSnapshot(at: Slot): void {
-    const rows = this.#machine.allRows()
+    const rows = this.#rowsNow()
     const { nextOffset: offset = 0, lastAppendedAtMs = 0 } = this.#machine
     const machine = { offset, lastAppendedAtMs, logBytes: this.#logBytes }
     const hasOnlyRows = this.#machine.nextOffset === undefined
     this.#snapshotCount++
-    this.#host.snapshots.take(this, { slot: at, machine, hasOnlyRows, rows }, this.#push)
+    this.#host.snapshots.take(this, { slot: at, machine, hasOnlyRows, rows }, (event) => {
+      if (!this.#hasFailed) this.#owner.push(event)
+    })
+  }
+
+  /** Begins a checksum of the present state, unless it has one or has just spent time on one. */
+  checksumState(): void {
+    if (this.#checksums.isDue(this.#appliedSlot)) this.#host.snapshots.read(this, this.#rowsNow())
+  }
+
+  /** The machine encodes them in later turns, where it can fail too. */
+  #rowsNow(): Iterable<Row> {
+    try {
+      return this.#untilFailure(this.#checksums.watch(this.#appliedSlot, this.#machine.allRows()))
+    } catch (error) {
+      throw this.#failure(error)
+    }
+  }
+
+  *#untilFailure(rows: Iterable<Row>): Generator<Row> {
+    try {
+      yield* rows
+    } catch (error) {
+      this.#owner.fail(this.#failure(error))
+    }
+  }
+
+  #failure(cause: unknown): Error {
+    this.#hasFailed = true
+    return machineFailure(cause, this.#appliedSlot)
   }
 
   reset({ checkpoint, parts }: Extract<Effect, { kind: 'reset' }>): void {
@@ -118,7 +170,11 @@ export class Applier<Result> {
     this.#appliedChain = checkpoint.chain
     this.#logBytes = checkpoint.logBytes
     const { offset: nextOffset, lastAppendedAtMs } = checkpoint
-    this.#machine.restore(rows, { slot: this.#appliedSlot, nextOffset, lastAppendedAtMs })
+    try {
+      this.#machine.restore(rows, { slot: this.#appliedSlot, nextOffset, lastAppendedAtMs })
+    } catch (error) {
+      throw this.#failure(error)
+    }
     this.#indexApplied([], rows, true)
     this.#host.snapshots.drop(this)
     this.#snapshotCount = 0

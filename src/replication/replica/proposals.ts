@@ -7,6 +7,9 @@ import type { EntryKind } from '../../consensus/paxos/state.ts'
 /** The limit of queued proposals per group. Further ones fail with 'overloaded'. */
 export const QUEUE_COUNT_MAX = 10_000
 
+/** An entry must fit into a frame and into the queue of a lane. Otherwise no follower could get it, or any later one. */
+export const ENTRY_BYTES_MAX = 20 * 1024 * 1024
+
 /** The size of the queued proposals of all groups on a broker. */
 export interface QueuedBytes {
   bytes: number
@@ -162,6 +165,14 @@ export class Proposals<Result> {
       waiting.reject(outcomeUnknown('The replica stopped before the write was decided.'))
     this.#appended.clear()
   }
+}
+
+export function entryTooLarge(byteLength: number): SynodError {
+  return new SynodError(
+    'batch-too-large',
+    `The request needs a log entry of ${byteLength} bytes, but an entry has at most ${ENTRY_BYTES_MAX}. Nothing was stored.`,
+    { hint: 'Split it into smaller requests.' },
+  )
 }
 
 export function outcomeUnknown(detail: string): SynodError {

@@ -13,7 +13,7 @@ import type { Loop } from './loop.ts'
 import type { QueuedBytes, Waiting } from './proposals.ts'
 import type { ReplicaObserver } from './replica-history.ts'
 import type { Snapshots } from './snapshots.ts'
-import type { StateMachine } from './state-machine.ts'
+import type { MachineFailure, StateMachine } from './state-machine.ts'
 
 /** The resources that all replicas of one broker share. */
 export interface ReplicaHost {
@@ -29,8 +29,8 @@ export interface ReplicaHost {
   readonly tracer?: Tracer
   readonly observer?: ReplicaObserver
   send(to: BrokerId, group: GroupId, message: Message): void
-  /** The failure detector's current view. Undefined until it has one. */
-  links(): LinkView | undefined
+  /** The failure detector's current view, as it applies to this group. Undefined until it has one. */
+  links(group: GroupId): LinkView | undefined
   /** A replica has applied an entry. It calls this in the middle of a step. */
   applied(position: AppliedPosition): void
   /** Stops the broker, for example after a broken invariant. */
@@ -63,6 +63,8 @@ export interface ReplicaOptions<Result> {
   readonly tuning: PaxosTuning
   /** The replica catches up even while the disk is busy. Meant for a small group that other groups depend on. */
   readonly isUrgent?: boolean | undefined
+  /** Must stop the replica. Without it, a failure of the machine stops the broker. */
+  readonly onMachineFailure?: ((failure: MachineFailure) => void) | undefined
   readonly host: ReplicaHost
   readonly listener: ReplicaListener<Result>
 }

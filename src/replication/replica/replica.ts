@@ -15,10 +15,10 @@ import { Applier } from './applier.ts'
 import { LeaderRequests } from './leader-requests.ts'
 import { ReplicaOutbox } from './outbox.ts'
 import type { TurnTaker } from './loop.ts'
-import { Proposals, REFUSALS, type Waiting } from './proposals.ts'
+import { ENTRY_BYTES_MAX, entryTooLarge, Proposals, REFUSALS, type Waiting } from './proposals.ts'
 import { ReplicaHistory } from './replica-history.ts'
 import type { ReplicaHost, ReplicaListener, ReplicaOptions } from './replica-host.ts'
-import type { StateMachine } from './state-machine.ts'
+import { MachineFailure, type StateMachine } from './state-machine.ts'
 
 /** Messages above this limit are dropped, which the protocol tolerates. */
 export const INBOX_MAX = 20_000
@@ -34,6 +34,7 @@ export class Replica<Result> implements TurnTaker {
   readonly #self: BrokerId
   readonly #host: ReplicaHost
   readonly #listener: ReplicaListener<Result>
+  readonly #onMachineFailure: ReplicaOptions<Result>['onMachineFailure']
   readonly #inbox: PaxosEvent[] = []
   readonly #proposals: Proposals<Result>
   readonly #requests: LeaderRequests
@@ -51,12 +52,13 @@ export class Replica<Result> implements TurnTaker {
     this.#self = options.self.broker
     this.#host = options.host
     this.#listener = options.listener
+    this.#onMachineFailure = options.onMachineFailure
     this.#proposals = new Proposals(options.host.queued)
     const push = (event: PaxosEvent) => this.#push(event)
     this.#requests = new LeaderRequests(options.host.loop.clock, push)
     this.trace = options.host.tracer && new Recorder(options.host.tracer)
     this.#outbox = new ReplicaOutbox(options.host, options.group, this.trace, options.isUrgent)
-    this.#applier = new Applier(options, this.#proposals, push)
+    this.#applier = new Applier(options, this.#proposals, { push, fail: (error) => this.#fail(error) })
     const { self, tuning, recovered } = options
     const { checksum, bootNumber, observer } = options.host
     this.paxos = new Paxos({ self, tuning, checksum, bootNumber }, recovered)
@@ -175,6 +177,7 @@ export class Replica<Result> implements TurnTaker {
     return new Promise((resolve, reject) => {
       if (this.#isStopped) return reject(REFUSALS.stopping())
       if (!this.isLeader) return reject(REFUSALS['not-leader']())
+      if (value.body.length > ENTRY_BYTES_MAX) return reject(entryTooLarge(value.body.length))
       const { loop } = this.#host
       const queuedAtMs = loop.clock.nowMs()
       const deadlineMs = queuedAtMs + value.timeoutMs
@@ -218,7 +221,7 @@ export class Replica<Result> implements TurnTaker {
       this.history?.turnEnded()
       this.#listener.turnEnded()
     } catch (error) {
-      this.#host.fatal(error)
+      this.#fail(error)
     }
     return this.#nextTurnMs()
   }
@@ -237,9 +240,25 @@ export class Replica<Result> implements TurnTaker {
       this.#step({ kind: 'propose', proposals }, moment)
       this.#listener.turnEnded()
     } catch (error) {
-      this.#host.fatal(error)
+      this.#fail(error)
     }
     return this.#nextTurnMs()
+  }
+
+  /** Computes a checksum of the machine's state in the background, for `position`. */
+  checksumState(): void {
+    try {
+      if (!this.#isStopped) this.#applier.checksumState()
+    } catch (error) {
+      this.#fail(error)
+    }
+  }
+
+  /** The rest of the step is not carried out, which the protocol tolerates like a crash. */
+  #fail(error: unknown): void {
+    if (!(error instanceof MachineFailure)) this.#host.fatal(error)
+    else if (this.#onMachineFailure === undefined) this.#host.fatal(error.cause)
+    else this.#onMachineFailure(error)
   }
 
   /** Rejects all pending requests and leaves the loop. */
@@ -329,7 +348,7 @@ export class Replica<Result> implements TurnTaker {
 
   /** The core has no link information yet about voters or learners that were just added. */
   #refreshLinks(): void {
-    const links = this.#host.links()
+    const links = this.#host.links(this.group)
     if (links !== undefined) this.links(links)
   }
 

@@ -1,3 +1,4 @@
+import { crc32 } from 'node:zlib'
 import { fromBytes, toBytes, type Layout } from '../../base/codec/layout.ts'
 import { invariant } from '../../base/invariant.ts'
 import type { AppliedPoint, Entry, Row, StateMachine } from './state-machine.ts'
@@ -138,5 +139,9 @@ export abstract class RowMachine<Result> implements StateMachine<Result> {
 
   restore(rows: readonly Row[], _applied?: AppliedPoint): void {
     this.stored.restore(rows)
+  }
+
+  checksumOf({ key, value }: Row): number {
+    return crc32(value!, crc32(key))
   }
 }

@@ -10,11 +10,13 @@ type Checkpointed = Extract<PaxosEvent, { kind: 'checkpointed' }>
 const PENDING_BYTES_MAX = 32 * 1024 * 1024
 const POLL_MS = 10
 
-interface Snapshot {
+const ROWS_PER_TURN = 2_000
+
+interface Job {
   readonly owner: object
-  readonly event: Checkpointed & { readonly parts: Uint8Array[] }
-  readonly rest: Iterator<Uint8Array>
-  readonly deliver: (event: Checkpointed) => void
+  /** Does one turn's work at each step. */
+  readonly steps: Iterator<void>
+  isWaitingForDisk: boolean
 }
 
 /**
@@ -25,7 +27,7 @@ export class Snapshots implements TurnTaker {
   readonly #store: Pick<LogStore, 'usage'>
   readonly #loop: Pick<Loop, 'wake'>
   readonly #partBytesMax: number | undefined
-  #waiting: Snapshot[] = []
+  #waiting: Job[] = []
 
   constructor(store: Pick<LogStore, 'usage'>, loop: Pick<Loop, 'wake'>, partBytesMax?: number) {
     this.#partBytesMax = partBytesMax
@@ -39,31 +41,52 @@ export class Snapshots implements TurnTaker {
     { rows, ...mark }: Omit<Checkpointed, 'kind' | 'parts'> & { readonly rows: Iterable<Row> },
     deliver: (event: Checkpointed) => void,
   ): void {
-    const rest = encodeRows(rows, this.#partBytesMax)[Symbol.iterator]()
-    this.#waiting.push({ owner, event: { kind: 'checkpointed', ...mark, parts: [] }, rest, deliver })
+    const steps = collect(encodeRows(rows, this.#partBytesMax), (parts) =>
+      deliver({ kind: 'checkpointed', ...mark, parts }),
+    )
+    this.#add({ owner, steps, isWaitingForDisk: true })
+  }
+
+  /** Reads the rows in turns, and keeps none. */
+  read(owner: object, rows: Iterable<Row>): void {
+    this.#add({ owner, steps: passOver(rows), isWaitingForDisk: false })
+  }
+
+  #add(job: Job): void {
+    this.#waiting.push(job)
     this.#loop.wake(this)
   }
 
   /** Call this when the owner has stopped or was reset to a later checkpoint. */
   drop(owner: object): void {
-    this.#waiting = this.#waiting.filter((snapshot) => snapshot.owner !== owner)
+    this.#waiting = this.#waiting.filter((job) => job.owner !== owner)
   }
 
   takeTurn({ nowMs }: Moment): number | undefined {
     const [oldest] = this.#waiting
     if (oldest === undefined) return undefined
-    const { event, rest, deliver } = oldest
-    if (event.parts.length === 0 && this.#store.usage().pendingBytes > PENDING_BYTES_MAX)
+    if (oldest.isWaitingForDisk && this.#store.usage().pendingBytes > PENDING_BYTES_MAX)
       return nowMs + POLL_MS
-    const part = rest.next()
-    if (part.done !== true) event.parts.push(part.value)
-    else {
-      this.#waiting.shift()
-      deliver(event)
-    }
+    oldest.isWaitingForDisk = false
+    // A step can stop its owner, which drops the job.
+    if (oldest.steps.next().done === true && this.#waiting[0] === oldest) this.#waiting.shift()
     if (this.#waiting.length > 0) this.#loop.wake(this)
     return undefined
   }
 
   offerProposals(): undefined {}
+}
+
+function* collect(parts: Iterable<Uint8Array>, done: (parts: Uint8Array[]) => void): Generator<void> {
+  const all: Uint8Array[] = []
+  for (const part of parts) {
+    all.push(part)
+    yield
+  }
+  done(all)
+}
+
+function* passOver(rows: Iterable<Row>): Generator<void> {
+  let count = 0
+  for (const _ of rows) if (++count % ROWS_PER_TURN === 0) yield
 }

@@ -1,5 +1,6 @@
 import type { Entry } from '../../consensus/paxos/state.ts'
 import type { BatchLocation, Row } from '../storage/log-store.ts'
+import { IncompatibleVersionError } from '../../base/feature-level.ts'
 import type { Slot } from '../../base/ids.ts'
 
 // State machines outside this folder import these from here, because they may not import `paxos` or `storage`.
@@ -18,6 +19,7 @@ export interface StateMachine<Result> {
   /**
    * Receives each entry once, in slot order. Only `ENTRY_KIND.DATA` entries carry commands. Validate a command before proposing
    * it. An unreadable one then comes from a newer version: throw `unknownFeature`, because skipping it would make replicas diverge.
+   * No readable command may throw, whatever its values (../DESIGN.md#the-contract-of-a-state-machine).
    */
   apply(entry: Entry): Result
   /** The rows that changed since the last call. The index stores them, so that a restart need not replay the log. */
@@ -26,6 +28,8 @@ export interface StateMachine<Result> {
   allRows(): Iterable<Row>
   /** Replaces the whole state with rows from the index or from a checkpoint. */
   restore(rows: readonly Row[], applied: AppliedPoint): void
+  /** A u32 that is equal on all replicas for a row of `allRows` with the same meaning. */
+  checksumOf(row: Row): number
 
   /** Records only: the offset of the next record. A machine without it gets a checkpoint at each TRIM entry. */
   readonly nextOffset?: number
@@ -40,4 +44,15 @@ export function appliedPoint(
   slot: Slot,
 ): AppliedPoint {
   return { slot, nextOffset, lastAppendedAtMs }
+}
+
+/** The state of a machine is wrong or half changed, and must not be used again. */
+export class MachineFailure extends Error {
+  override readonly name = 'MachineFailure'
+}
+
+/** What to throw if a machine has thrown `cause` at this slot. A broker that is too old must still exit, and say so. */
+export function machineFailure(cause: unknown, slot: number): Error {
+  if (cause instanceof IncompatibleVersionError) return cause
+  return new MachineFailure(`The state machine failed at slot ${slot}: ${String(cause)}`, { cause })
 }

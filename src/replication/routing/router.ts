@@ -4,7 +4,7 @@ import type { Holder } from '../../base/pools/holder.ts'
 import type { BrokerId, GroupId } from '../../base/ids.ts'
 import { isTransient, SynodError, type ErrorCode } from '../../base/errors.ts'
 import { PeerLost, PeerUnreachable } from '../transport/transport.ts'
-import { leaderless, replyLost } from '../errors.ts'
+import { leaderless, partitionStopped, replyLost } from '../errors.ts'
 import type { CallTable } from './call-table.ts'
 import { withAbort, type Call, type CallEffect } from './call.ts'
 import type { Placements } from '../hosting/group-kind.ts'
@@ -167,7 +167,7 @@ export class Router {
 
   /**
    * `timeoutMs` limits the call itself, not the wait for a leader.
-   * Errors: 'no-leader', 'no-quorum', 'not-enough-in-sync' (nothing was done), 'outcome-unknown', and the call's own.
+   * Errors: 'no-leader', 'no-quorum', 'not-enough-in-sync', 'partition-stopped' (nothing was done), 'outcome-unknown', and the call's own.
    */
   async atLeader<Request, Reply>(
     routed: RoutedGroup,
@@ -234,7 +234,7 @@ export class Router {
   /** Throws if the call has no time left. */
   #waitFor(obstacle: Obstacle, search: Search): Promise<unknown> {
     const leftMs = Math.min(search.giveUpMs, search.endMs) - this.#clock.nowMs()
-    if (leftMs <= 0) throw this.#finalError(search)
+    if (leftMs <= 0 || this.#isStopped(search.routed)) throw this.#finalError(search)
     const waitMs = obstacle === 'turn' ? leftMs : Math.min(leftMs, RETRY_MS)
     return obstacle === 'leader' || search.ticket === undefined
       ? this.#registry.leaderChanges.next(search.routed.group, waitMs, this.#clock)
@@ -315,8 +315,15 @@ export class Router {
     this.#hints.set(group, leader)
   }
 
+  #isStopped(routed: RoutedGroup): boolean {
+    return this.#registry.isStopped(routed.group, this.replicasOf(routed))
+  }
+
   #finalError({ routed, lost, refusal }: Search): SynodError {
     if (lost !== undefined) return replyLost(lost)
+    const placed = this.#metadata.partition(routed.group)
+    if (placed !== undefined && this.#isStopped(routed))
+      return partitionStopped(`${placed.topic.name}/${placed.placement.partition}`)
     const replicas = this.replicasOf(routed)
     return refusal ?? leaderless(replicas.filter((broker) => this.#reaches(broker)).length, replicas.length)
   }

@@ -18,6 +18,7 @@ import { LeaderBalancer } from './placement/leader-balancer.ts'
 import { LeadershipReports } from './placement/leadership-reports.ts'
 import type { OperationsPort } from './port/operation.ts'
 import type { Topics } from './port/topics.ts'
+import { partitionReset } from './partition-reset.ts'
 import { TopicDirectory } from './topics.ts'
 
 interface Given {
@@ -64,7 +65,11 @@ export function metadataService(node: Node<Metadata>, { config, requireWritable 
     if (config.leaderBalance === 'on') balancer.start()
     return {
       ports: {
-        topics: Object.assign(directory, { moveLeader: admin.moveLeader.bind(admin), trim }),
+        topics: Object.assign(directory, {
+          moveLeader: admin.moveLeader.bind(admin),
+          trim,
+          resetPartition: partitionReset(node, controller),
+        }),
         operations: Object.assign(operations, { erase }),
       },
       provides: { controller, directory, operations, admin, inspector },

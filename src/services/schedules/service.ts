@@ -68,7 +68,7 @@ class Leaders {
   readonly #owners: OwnerChecks
   readonly #running = new Map<GroupId, { readonly leader: ShardLeader; readonly isLeading: () => boolean }>()
   readonly #stopped = new AbortController()
-  #isWatching = false
+  readonly #followed = new Set<GroupId>()
   #appendedCount = 0
   #lateness: { observe(seconds: number): void } | undefined
 
@@ -79,9 +79,11 @@ class Leaders {
   }
 
   watch(shards: readonly PartitionPlacement[]): void {
-    if (this.#isWatching) return
-    this.#isWatching = true
-    for (const { group } of shards) this.#follow(group).catch(this.#node.fatal)
+    for (const { group } of shards) {
+      if (this.#followed.has(group)) continue
+      this.#followed.add(group)
+      this.#follow(group).catch(this.#node.fatal)
+    }
   }
 
   /** Errors: 'no-leader'. */
@@ -134,6 +136,7 @@ class Leaders {
     while (!signal.aborted) {
       this.#update(group)
       this.#report()
+      if (this.#node.metadata.groupStatus(group) === 'deleted') return
       await registry.leaderChanges.next(group, REPORT_MS, clock, signal)
     }
   }

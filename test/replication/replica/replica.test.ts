@@ -188,7 +188,7 @@ test('after a start, the position excludes chosen entries until they are applied
     host,
     listener: { stamp: () => {}, applied: () => {}, turnEnded: () => {}, roleChanged: () => {} },
   })
-  const position = { group: replica.group, nextOffset: 0 }
+  const position = { group: replica.group, nextOffset: 0, state: undefined }
   assert.equal(replica.paxos.commit, lastSlot)
   assert.deepEqual(replica.position, { ...position, slot: NO_SLOT, chain: FIRST_CHAIN })
   replica.onStoreStatus(ADMITTED.storeStatus)

@@ -29,6 +29,8 @@ const REFUSED: Readonly<Record<string, number>> = {
   cancelOperation: 409,
   // The group of the examples is a queue, which has no members.
   removeGroupMember: 404,
+  // The topic of the examples is not internal.
+  resetPartition: 400,
 }
 
 /** These run first, because other examples depend on them. */

@@ -126,6 +126,8 @@ export const SAMPLE_LOG = [
     kind: 'restoreKeys',
     keys: [{ ...KEY, id: 'RestoredKey1', hash: 'r'.repeat(43), grants: [], limits: {} }],
   },
+  createTopic({ name: '_synod.groups' }),
+  { kind: 'resetPartition', group: 7 },
   {
     kind: 'revokeKey',
     id: KEY.id,

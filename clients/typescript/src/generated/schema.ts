@@ -1368,6 +1368,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/topics/{topic}/partitions/{partition}/reset": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Empty a stopped partition of an internal topic
+         * @description This is the last resort after `partition-stopped`, and cannot be undone. It discards the consumer groups, transactions, schedules or audit events of that partition. It rejects a partition that has not stopped. Needs `admin`.
+         */
+        post: operations["resetPartition"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/topics/{topic}/erase": {
         parameters: {
             query?: never;
@@ -1885,7 +1905,7 @@ export interface components {
          * @description The machine-readable error code.
          * @enum {string}
          */
-        ErrorCode: "malformed-request" | "malformed-json" | "unknown-field" | "invalid-field" | "unknown-parameter" | "invalid-parameter" | "invalid-offset" | "invalid-cursor" | "invalid-copy" | "unauthenticated" | "token-expired" | "forbidden" | "origin-not-allowed" | "producer-fenced" | "topic-not-found" | "partition-not-found" | "not-found" | "record-removed" | "search-too-long" | "offset-trimmed" | "topic-deleted" | "history-lost" | "method-not-allowed" | "not-acceptable" | "request-timeout" | "unsupported-media-type" | "upgrade-required" | "headers-too-large" | "topic-config-differs" | "sequence-gap" | "key-required" | "topic-closed" | "topic-read-only" | "topic-restoring" | "topic-not-restoring" | "not-a-replica" | "reassignment-in-progress" | "would-lose-quorum" | "operation-ended" | "upgrade-unfinished" | "offset-mismatch" | "key-changed" | "key-not-found" | "key-index-required" | "key-misplaced" | "key-index-behind" | "etag-mismatch" | "offset-out-of-range" | "record-too-large" | "batch-too-large" | "invalid-config" | "idempotency-key-reused" | "not-enough-brokers" | "topic-full" | "disk-full" | "no-leader" | "no-quorum" | "not-enough-in-sync" | "overloaded" | "issuer-unavailable" | "rate-limited" | "draining" | "internal" | "outcome-unknown" | "replica-behind" | "replica-damaged" | "partial-append" | "group-not-found" | "group-config-differs" | "member-fenced" | "too-many-groups" | "too-many-members" | "too-many-partitions" | "transaction-ended" | "transactions-disabled" | "transaction-busy" | "too-many-transactions" | "schedule-not-found" | "too-many-schedules" | "clocks-disagree" | "delivery-lost" | "invalid-delivery";
+        ErrorCode: "malformed-request" | "malformed-json" | "unknown-field" | "invalid-field" | "unknown-parameter" | "invalid-parameter" | "invalid-offset" | "invalid-cursor" | "invalid-copy" | "unauthenticated" | "token-expired" | "forbidden" | "origin-not-allowed" | "producer-fenced" | "topic-not-found" | "partition-not-found" | "not-found" | "record-removed" | "search-too-long" | "offset-trimmed" | "topic-deleted" | "history-lost" | "method-not-allowed" | "not-acceptable" | "request-timeout" | "unsupported-media-type" | "upgrade-required" | "headers-too-large" | "topic-config-differs" | "sequence-gap" | "key-required" | "topic-closed" | "topic-read-only" | "topic-restoring" | "topic-not-restoring" | "not-a-replica" | "reassignment-in-progress" | "would-lose-quorum" | "operation-ended" | "upgrade-unfinished" | "offset-mismatch" | "key-changed" | "key-not-found" | "key-index-required" | "key-misplaced" | "key-index-behind" | "etag-mismatch" | "offset-out-of-range" | "record-too-large" | "batch-too-large" | "invalid-config" | "idempotency-key-reused" | "not-enough-brokers" | "topic-full" | "disk-full" | "no-leader" | "no-quorum" | "not-enough-in-sync" | "overloaded" | "issuer-unavailable" | "rate-limited" | "draining" | "internal" | "outcome-unknown" | "replica-behind" | "replica-damaged" | "partition-stopped" | "partial-append" | "group-not-found" | "group-config-differs" | "member-fenced" | "too-many-groups" | "too-many-members" | "too-many-partitions" | "transaction-ended" | "transactions-disabled" | "transaction-busy" | "too-many-transactions" | "schedule-not-found" | "too-many-schedules" | "clocks-disagree" | "delivery-lost" | "invalid-delivery";
         /** @description Starts a subscription. The response is `subscribed` or `error`. */
         SubscribeFrame: {
             /** @enum {string} */
@@ -6461,7 +6481,7 @@ export interface components {
          *     - 416: `offset-out-of-range`
          *     - 426: `upgrade-required`
          *     - 429: `rate-limited`, `too-many-transactions`, `too-many-schedules`
-         *     - 503: `topic-restoring`, `key-index-behind`, `no-leader`, `no-quorum`, `not-enough-in-sync`, `overloaded`, `issuer-unavailable`, `draining`, `replica-damaged`, `partial-append`, `transaction-busy`, `clocks-disagree`
+         *     - 503: `topic-restoring`, `key-index-behind`, `no-leader`, `no-quorum`, `not-enough-in-sync`, `overloaded`, `issuer-unavailable`, `draining`, `replica-damaged`, `partition-stopped`, `partial-append`, `transaction-busy`, `clocks-disagree`
          *     - 431: `headers-too-large`
          *     - 500: `internal`
          *     - 504: `outcome-unknown`, `replica-behind`
@@ -9817,6 +9837,30 @@ export interface operations {
                 content: {
                     "application/json": components["schemas"]["Operation"];
                 };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    resetPartition: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The name of a topic. */
+                topic: components["parameters"]["topic-path"];
+                /** @description The partition number, starting at 0. */
+                partition: components["parameters"]["partition-path"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The partition is empty, and works again. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
             };
             default: components["responses"]["Problem"];
         };

@@ -27,7 +27,7 @@ export const INVALID_BODY = [
   'batch-too-large',
   'unsupported-media-type',
 ] as const
-export const UNREACHABLE = ['no-leader', 'no-quorum', 'outcome-unknown'] as const
+export const UNREACHABLE = ['no-leader', 'no-quorum', 'partition-stopped', 'outcome-unknown'] as const
 export const TOPIC_MISSING = ['topic-not-found', 'topic-deleted'] as const
 export const PARTITION_MISSING = [...TOPIC_MISSING, 'partition-not-found'] as const
 
@@ -40,6 +40,7 @@ export const READ_CODES = [
   'search-too-long',
   'no-leader',
   'no-quorum',
+  'partition-stopped',
   'replica-behind',
   'replica-damaged',
   'upgrade-unfinished',

@@ -158,6 +158,27 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
   endpoint({
     route: {
       method: 'post',
+      path: '/v1/topics/{topic}/partitions/{partition}/reset',
+      operationId: 'resetPartition',
+      tags: ['operations'],
+      access: 'admin',
+      summary: 'Empty a stopped partition of an internal topic',
+      description:
+        'This is the last resort after `partition-stopped`, and cannot be undone. It discards the consumer groups, ' +
+        'transactions, schedules or audit events of that partition. It rejects a partition that has not stopped.',
+      request: { params: partitionParams },
+      responses: { 204: { description: 'The partition is empty, and works again.' } },
+      problems: ['partition-not-found', ...UNREACHABLE],
+    },
+    handle: async (c) => {
+      const { topic, partition } = c.req.valid('param')
+      await c.env.ports.topics.resetPartition(topic, partition, authorOf(c.env.principal))
+      return c.body(null, 204)
+    },
+  }),
+  endpoint({
+    route: {
+      method: 'post',
       path: '/v1/topics/{topic}/erase',
       operationId: 'eraseRecords',
       tags: ['topics'],

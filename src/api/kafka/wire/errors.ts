@@ -80,6 +80,7 @@ const BY_CODE: Record<ErrorCode, KafkaErrorName | keyof (typeof BY_SCOPE)[ErrorS
   draining: 'unavailable',
   'replica-behind': 'unavailable',
   'replica-damaged': 'unavailable',
+  'partition-stopped': 'unavailable',
   'key-index-behind': 'unavailable',
   'issuer-unavailable': 'unavailable',
   overloaded: 'busy',

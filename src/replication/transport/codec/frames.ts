@@ -1,7 +1,18 @@
 import { ByteReader, ByteWriter, MalformedBytesError, readU32, writeU32 } from '../../../base/codec/bytes.ts'
-import { ranged, branded, listOf, oneOf, struct, u8, u32, u64 } from '../../../base/codec/layout.ts'
+import {
+  ranged,
+  branded,
+  listOf,
+  oneOf,
+  optional,
+  struct,
+  u8,
+  u16,
+  u32,
+  u64,
+} from '../../../base/codec/layout.ts'
 import type { Message, MessageKind } from '../../../consensus/paxos/messages.ts'
-import { DIGEST_POSITIONS_MAX, type AppliedPosition, type Digest } from '../../digest.ts'
+import { DIGEST_POSITIONS_MAX, type AppliedPosition, type Digest, type StateChecksum } from '../../digest.ts'
 import { SLOT } from '../../paxos-codec.ts'
 import { groupId, type GroupId } from '../../../base/ids.ts'
 import { invariant } from '../../../base/invariant.ts'
@@ -14,7 +25,13 @@ const DIGEST = struct<Digest>({
   kind: oneOf(['probe', 'reply', 'ack']),
   positions: listOf(
     ranged(u8, 0, DIGEST_POSITIONS_MAX),
-    struct<AppliedPosition>({ group: branded<GroupId>(u32), slot: SLOT, chain: u32, nextOffset: u64 }),
+    struct<AppliedPosition>({
+      group: branded<GroupId>(u32),
+      slot: SLOT,
+      chain: u32,
+      nextOffset: u64,
+      state: optional(struct<StateChecksum>({ slot: SLOT, level: u16, sum: u32 })),
+    }),
   ),
 })
 

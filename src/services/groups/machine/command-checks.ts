@@ -44,13 +44,15 @@ const object =
     typeof value === 'object' && value !== null && invalidField(shape, value) === undefined
 
 const natural = integer(0, Number.MAX_SAFE_INTEGER)
+/** The position after a record must be a safe integer too. */
+const offset = integer(0, Number.MAX_SAFE_INTEGER - 1)
 const flag = optional(oneOf(true, false))
 const request: Check = (value) => typeof value === 'string' && value.length <= REQUEST_CHARS_MAX
 const duration = optional((value) => typeof value === 'number' && value >= 0 && value <= 2 ** 40)
 const partitionCount = integer(1, PARTITIONS_PER_TOPIC_MAX)
 const member = text(GROUP_LIMITS.memberBytes)
 
-const RECORD = { partition: natural, offset: natural }
+const RECORD = { partition: natural, offset }
 const POSITION = { partition: natural, nextOffset: natural }
 const CLAIM = { partition: natural, fence: natural }
 const FAILURE = {
@@ -66,13 +68,13 @@ const transaction = object({ producerId: natural, serial: natural })
 const selected = text(SELECTION_LIMITS.bytes)
 const texts = optional(list(selected))
 const keys = object({ from: natural, hashes: list((hash) => hash === null || Number.isInteger(hash)) })
-const sparse = object({ from: natural, offsets: list(natural) })
+const sparse = object({ from: natural, offsets: list(offset) })
 const run: Check = (value) =>
   Array.isArray(value) &&
   value.length === 3 &&
   value.every(natural) &&
   value[2] > 0 &&
-  natural(value[1] + (value[2] - 1))
+  offset(value[1] + (value[2] - 1))
 const runs =
   (recordsMax: number): Check =>
   (value) =>
@@ -89,7 +91,9 @@ const KAFKA_CLAIM = { name: groupName, ...KAFKA_MEMBER, generation: int32 }
 const KAFKA_OFFSET = {
   partition: natural,
   offset: integer(-1, Number.MAX_SAFE_INTEGER),
-  metadata: optional(text(Infinity)),
+  metadata: optional(
+    (value) => typeof value === 'string' && value.length <= KAFKA_GROUP_LIMITS.offsetMetadataChars,
+  ),
   leaderEpoch: optional(int32),
 }
 
@@ -153,7 +157,7 @@ export const COMMAND_SHAPES: {
   marker: { transaction, isCommit: oneOf(true, false) },
   skip: { gaps: list(run), lost: optional(list(run)) },
   act: { request, action: oneOf(...Object.keys(RECORD_ACTIONS)), runs: runs(GROUP_LIMITS.openPerShard) },
-  refill: { partition: natural, key: Number.isInteger, from: natural, to: natural, offsets: list(natural) },
+  refill: { partition: natural, key: Number.isInteger, from: natural, to: natural, offsets: list(offset) },
   join: { member, instance: request, isResumed: flag },
   leave: {
     members: list(object({ member, instance: request })),

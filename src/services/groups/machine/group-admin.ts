@@ -95,18 +95,35 @@ export class ConsumerGroupAdmin {
   }
 
   /** Added partitions start at 0, because all their records are newer than the group. */
-  grow(group: ConsumerGroup, count: number): void {
-    if (count <= group.partitions.length) return
+  grow(group: ConsumerGroup, count: number): ShardRefusal | undefined {
+    const addedCount = count - group.partitions.length
+    if (addedCount <= 0) return undefined
+    const { grownPartitionsPerShard, partitionsOfSmallGroup } = GROUP_LIMITS
+    if (
+      count > partitionsOfSmallGroup &&
+      this.#state.totals.partitions + addedCount > grownPartitionsPerShard
+    )
+      return {
+        error: 'too-many-groups',
+        detail: `Group '${group.name}' cannot follow its topic to ${count} partitions, because its shard holds at most ${grownPartitionsPerShard} positions.`,
+        hint: 'Delete groups that are no longer used, above all those of topics with many partitions.',
+      }
     this.#state.addPartitions(group, count)
     if (group.members.size > 0) this.#modes.ordered.unbalanced.add(group)
+    return undefined
   }
 
   /** Adds the partitions that the group does not have yet, and counts trimmed records as lost. */
-  followLogs(group: ConsumerGroup, logs: readonly Pick<LogRange, 'partition' | 'start'>[]): void {
-    for (const { partition, start } of logs) {
-      this.grow(group, partition + 1)
-      this.trim(group.partitions[partition]!, start)
-    }
+  followLogs(
+    group: ConsumerGroup,
+    logs: readonly Pick<LogRange, 'partition' | 'start'>[],
+  ): ShardRefusal | undefined {
+    let count = 0
+    for (const { partition } of logs) count = Math.max(count, partition + 1)
+    const refusal = this.grow(group, count)
+    if (refusal !== undefined) return refusal
+    for (const { partition, start } of logs) this.trim(group.partitions[partition]!, start)
+    return undefined
   }
 
   trim(partition: GroupPartition, start: number): void {

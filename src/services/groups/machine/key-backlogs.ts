@@ -65,7 +65,10 @@ export class KeyBacklogs {
     const partition = group.partitions[index]
     const backlog = partition?.backlogs?.get(key)
     if (partition === undefined || backlog?.from !== from) return
-    const found = offsets.filter((offset) => offset >= from && offset < partition.next)
+    // Restored progress can have an offset of the backlog open already, even under another key. That record stays as it is.
+    const found = [...new Set(offsets)].filter(
+      (offset) => offset >= from && offset < partition.next && partition.records?.get(offset) === undefined,
+    )
     const opened = found.slice(0, this.wantedCount(backlog))
     for (const offset of opened) state.setRecord(partition, offset, { ...UNTRIED, time: state.now, key })
     backlog.count -= opened.length

@@ -300,11 +300,9 @@ export class ShardMachine extends RowMachine<AppliedEntry> {
         admin.skip(group, command.gaps, command.lost)
         return {}
       case 'grow':
-        admin.grow(group, command.partitions)
-        return {}
+        return admin.grow(group, command.partitions) ?? {}
       case 'trim':
-        admin.followLogs(group, command.logs)
-        return {}
+        return admin.followLogs(group, command.logs) ?? {}
     }
   }
 
@@ -329,7 +327,8 @@ export class ShardMachine extends RowMachine<AppliedEntry> {
       state.save(known)
       return this.#describe(known, true)
     }
-    admin.followLogs(group, command.logs)
+    const refusal = admin.followLogs(group, command.logs)
+    if (refusal !== undefined) return refusal
     const limit = Math.min(command.limit, GROUP_LIMITS.recordsPerDelivery)
     const delivery = group.paused ? undefined : leases[group.mode].lease(group, { ...command, limit })
     if (delivery === undefined)

@@ -280,7 +280,7 @@ export class ShardState {
   }
 
   countLost(group: ConsumerGroup, count: number): void {
-    group.lost += count
+    group.lost = Math.min(group.lost + count, Number.MAX_SAFE_INTEGER)
     group.isLosing = true
     this.save(group)
   }

@@ -163,6 +163,9 @@ export const GROUP_LIMITS = {
   groupsPerShard: 10_000,
   /** Summed over the groups, and checked when one is created. */
   partitionsPerShard: 200_000,
+  /** Beyond this sum, groups follow a growing topic only up to `partitionsOfSmallGroup`. */
+  grownPartitionsPerShard: 400_000,
+  partitionsOfSmallGroup: 20,
   membersPerGroup: 1_000,
   membersPerShard: 100_000,
   openPerShard: 200_000,

@@ -67,7 +67,7 @@ export type CompactionStep = {
 /** The first byte of a step's DATA entry. A batch begins with its version instead. */
 const TAG = 0xc0
 /** The second byte is the index in this list. It is stored: only add to its end. */
-const KINDS = ['begin', 'copy', 'activate', 'free', 'hide', 'restore'] as const
+export const STEP_KINDS = ['begin', 'copy', 'activate', 'free', 'hide', 'restore'] as const
 const HEAD_BYTES = 2
 const LAYOUTS: { readonly [Kind in keyof StepFields]: Layout<StepFields[Kind]> } = {
   begin: ROUND_PLAN,
@@ -84,18 +84,18 @@ export function isCompactionStep(body: Uint8Array): boolean {
 
 /** The segment of a `restore` step, or undefined for any other body. */
 export function restoredSegmentOf(body: Uint8Array): Uint8Array | undefined {
-  return body[0] === TAG && KINDS[body[1]!] === 'restore' ? body.subarray(HEAD_BYTES) : undefined
+  return body[0] === TAG && STEP_KINDS[body[1]!] === 'restore' ? body.subarray(HEAD_BYTES) : undefined
 }
 
 export function encodeStep(step: CompactionStep): Buffer {
   const body = toBytes(LAYOUTS[step.kind] as Layout<object>, step, HEAD_BYTES)
-  body.set([TAG, KINDS.indexOf(step.kind)])
+  body.set([TAG, STEP_KINDS.indexOf(step.kind)])
   return body
 }
 
 /** Throws `IncompatibleVersionError` for a step of a newer version. */
 export function decodeStep(body: Uint8Array): CompactionStep {
-  const kind = KINDS[body[1]!]
+  const kind = STEP_KINDS[body[1]!]
   if (kind === undefined) throw unknownFeature(`compaction step ${body[1]}`)
   return { kind, ...fromBytes(LAYOUTS[kind] as Layout<object>, body, HEAD_BYTES) } as CompactionStep
 }

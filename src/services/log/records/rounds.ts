@@ -149,7 +149,7 @@ export class Rounds {
     const state = this.state
     // Even a copy without effect takes space.
     this.#state.set({ ...state, copiedBytes: state.copiedBytes + body.length, copiedAtOffset: at.below })
-    if (round !== state.unfinished.slot || index !== this.#unfinished.length) return
+    if (!this.#isUnfinished(round) || index !== this.#unfinished.length) return
     const sparse = committedBatch(body, 0)
     const { endOffset, appendedAtMs, byteLength } = sparse
     const batch = { slot: at.slot, baseOffset: sparse.offsetOf(0), endOffset, appendedAtMs, byteLength }
@@ -160,7 +160,7 @@ export class Rounds {
   #activate(step: Extract<CompactionStep, { kind: 'activate' }>): void {
     const { round, batchCount, compactedBelow, tombstonesBelow, tombstonesSinceMs } = step
     const { unfinished, copiedAtOffset } = this.state
-    if (round !== unfinished.slot || batchCount !== this.#unfinished.length) return
+    if (!this.#isUnfinished(round) || batchCount !== this.#unfinished.length) return
     this.#forget(this.#survivors)
     this.#setSurvivors(this.#unfinished.splice(0))
     this.#state.set({
@@ -175,6 +175,10 @@ export class Rounds {
       copiedBytes: this.#survivorBytes,
       copiedAtOffset,
     })
+  }
+
+  #isUnfinished(round: number): boolean {
+    return round !== NO_ROUND.slot && round === this.state.unfinished.slot
   }
 
   #setSurvivors(batches: readonly SurvivorBatch[]): void {

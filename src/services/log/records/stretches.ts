@@ -3,8 +3,8 @@ import type { StoredState } from '../../../replication/replica/row-machine.ts'
 import { tableByNumber, type Table } from '../../../replication/replica/table.ts'
 
 export const STRETCHES_MAX = 1_024
-/** A search reads this much in one step anyway. */
-const STRETCH_BYTES_MIN = 256 * 1024
+/** A search reads `min` in one step anyway. Sizes are capped, because a restore can leave a gap of 2^47 offsets. */
+export const STRETCH_BYTES = { min: 256 * 1024, max: 2 ** 50 }
 /** The machine does not count the bytes of batches without timestamps. */
 const ASSUMED_RECORD_BYTES = 256
 
@@ -78,13 +78,14 @@ export class Stretches {
   #untimed(end: number, lastMs: number): Stretch | undefined {
     const from = this.#list.at(-1)?.end ?? 0
     if (from >= end) return undefined
-    return { from, end, bytes: (end - from) * ASSUMED_RECORD_BYTES, highestMs: lastMs, leadMs: 0 }
+    const bytes = Math.min(STRETCH_BYTES.max, (end - from) * ASSUMED_RECORD_BYTES)
+    return { from, end, bytes, highestMs: lastMs, leadMs: 0 }
   }
 
   #push(stretch: Stretch): void {
     const list = this.#list
     const last = list.at(-1)
-    if (last !== undefined && last.bytes < STRETCH_BYTES_MIN)
+    if (last !== undefined && last.bytes < STRETCH_BYTES.min)
       return this.#put(list.length - 1, joined(last, stretch))
     this.#put(list.length, stretch)
     if (list.length > STRETCHES_MAX) this.#joinSmallestPair()
@@ -112,7 +113,7 @@ function joined(first: Stretch, second: Stretch): Stretch {
   return {
     from: first.from,
     end: second.end,
-    bytes: first.bytes + second.bytes,
+    bytes: Math.min(STRETCH_BYTES.max, first.bytes + second.bytes),
     highestMs: Math.max(first.highestMs, second.highestMs),
     leadMs: Math.max(first.leadMs, second.leadMs),
   }

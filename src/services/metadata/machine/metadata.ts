@@ -202,6 +202,12 @@ export class Metadata extends RowMachine<MetadataApplied> {
     if (this.level > this.supportedLevels.max) throw unsupportedLevel(this.level, this.supportedLevels)
   }
 
+  /** The order of an object's fields depends on whether this replica has restored it from a row. */
+  override checksumOf({ key, value }: Row): number {
+    const sorted = JSON.stringify(JSON.parse(Buffer.from(value!).toString(), withSortedFields))
+    return super.checksumOf({ key, value: Buffer.from(sorted) })
+  }
+
   /** The changes that the last `restore` made, as events. */
   takeResetEvents(): readonly MetadataEvent[] {
     const events = [...resetEvents(this.#replaced, this.#tables)]
@@ -227,6 +233,8 @@ function* resetEvents(before: Tables, after: Tables): Generator<MetadataEvent> {
     const now = after.topics.get(topic.name)?.topic
     if (now?.id === topic.id) yield* termEvents(topic, now)
     else yield { kind: 'topic-deleted', topic, groups: topic.partitions.map(({ group }) => group) }
+    for (const { group } of now?.id === topic.id ? topic.partitions : [])
+      if (after.topics.partition(group) === undefined) yield { kind: 'partition-reset', topic, former: group }
   }
   // This event also creates, moves and retires the topic's replicas.
   for (const topic of after.topics.all()) yield { kind: 'topic-altered', topic }
@@ -234,4 +242,9 @@ function* resetEvents(before: Tables, after: Tables): Generator<MetadataEvent> {
     if (!isDeepStrictEqual(broker, before.members.get(broker.id)))
       yield { kind: broker.membership === 'removed' ? 'broker-removed' : 'broker-changed', broker }
   }
+}
+
+function withSortedFields(_name: string, value: unknown): unknown {
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return value
+  return Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))
 }

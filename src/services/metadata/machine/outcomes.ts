@@ -53,6 +53,8 @@ export type MetadataEvent =
     }
   /** Replicas became learners or voters, or are no longer needed. */
   | { readonly kind: 'placement-changed'; readonly topic: Topic; readonly placement: PartitionPlacement }
+  /** A partition has a new, empty group in place of `former`. A 'topic-altered' follows. */
+  | { readonly kind: 'partition-reset'; readonly topic: Topic; readonly former: GroupId }
   | { readonly kind: 'topic-altered'; readonly topic: Topic }
   /** The offsets of these partitions may get other records, so whatever remembers their ends must forget them. */
   | { readonly kind: 'term-opened'; readonly topic: Topic; readonly groups: readonly GroupId[] }

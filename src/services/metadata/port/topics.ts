@@ -48,6 +48,8 @@ export interface Topics {
   propagate(): Promise<unknown>
   /** Error: 'topic-not-found'. */
   delete(name: string, ifRevision: number | undefined, by: Author): Promise<void>
+  /** Discards all that a stopped partition of an internal topic holds. Errors: 'partition-not-found', 'invalid-parameter'. */
+  resetPartition(name: string, partition: number, by: Author): Promise<void>
   /** The live state of each partition, from its leader. Unknown fields are undefined. */
   describe(topic: Topic): Promise<readonly PartitionState[]>
   /**

@@ -42,6 +42,26 @@ test('groups of wide topics are bounded by their positions', () => {
   assert.equal(machine.groups().length * 1_000, GROUP_LIMITS.partitionsPerShard)
 })
 
+test('positions stay bounded when topics grow, and a small group can still follow its topic', () => {
+  const machine = new ShardMachine()
+  flood(machine, 500, (index) => createCommand(`g${index}`))
+  const results = flood(machine, 500, (index) => ({ kind: 'grow', group: index + 1, partitions: 1_000 }))
+  const wide = {
+    kind: 'lease',
+    group: 500,
+    request: 'a',
+    limit: 1,
+    logs: [{ partition: 999, start: 0, end: 1 }],
+  } as const
+  assert.deepEqual([results.at(-1)!, ...flood(machine, 1, () => wide)].map(errorOf), [
+    'too-many-groups',
+    'too-many-groups',
+  ])
+  assert.ok(machine.partitionCount <= GROUP_LIMITS.grownPartitionsPerShard)
+  flood(machine, 1, () => ({ kind: 'grow', group: 500, partitions: GROUP_LIMITS.partitionsOfSmallGroup }))
+  assert.equal(machine.group(500)!.partitions.length, GROUP_LIMITS.partitionsOfSmallGroup)
+})
+
 test('members and their former instances are bounded', () => {
   const machine = new ShardMachine()
   machine.apply(entryOf([createCommand('g', { partitions: 4 })]))

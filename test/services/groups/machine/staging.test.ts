@@ -228,8 +228,15 @@ test('Kafka: the last marker wins, but not over a seek or in a new group with th
 
 test('Kafka: the offsets of a transaction are bounded', () => {
   const group = new TestGroup('ordered', [9])
-  const metadata = 'x'.repeat(KAFKA_GROUP_LIMITS.transactionBytes)
-  assert.deepEqual(store(group, A, 1, {}, metadata), { rejected: 'INVALID_COMMIT_OFFSET_SIZE' })
+  const { transactionBytes, offsetMetadataChars } = KAFKA_GROUP_LIMITS
+  const metadata = 'x'.repeat(offsetMetadataChars)
+  const offsets = Array.from({ length: transactionBytes / offsetMetadataChars }, (_, partition) => ({
+    partition,
+    offset: 1,
+    metadata,
+  }))
+  const topics = [{ topicId: group.state.topicId, partitions: offsets.length, offsets }]
+  assert.deepEqual(store(group, A, 1, { topics }), { rejected: 'INVALID_COMMIT_OFFSET_SIZE' })
   assert.deepEqual(openSerials(group), [])
 })
 

@@ -318,8 +318,8 @@ export class SimulatedBroker {
       warn: say,
       error: (facts, message) => {
         say(facts, message)
-        // A broker survives a bug in its background work, but a simulation must not.
-        if (isBugInChore(facts)) this.#ended(incarnation, facts['error'])
+        // A broker survives a bug in its background work or in a state machine, but a simulation must not.
+        if (isBugInChore(facts) || 'stoppedGroup' in facts) this.#ended(incarnation, facts['error'])
       },
       child: () => logger,
     }

@@ -247,6 +247,7 @@ export class BrokerProcess {
       self,
       clock: this.clock,
       exchangeMs: swarm.digestEveryMs,
+      outvoted: (_group, sentence) => this.#host.fatal(new Error(sentence)),
       replicas: () => this.replicas.values(),
       replica: (group) => this.replicas.get(group),
       isAlive: (broker) => this.heartbeats.isAlive(broker),

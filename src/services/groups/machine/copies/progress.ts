@@ -29,6 +29,8 @@ import type { Backlog, ConsumerGroup, GroupPartition } from '../state.ts'
 /** Further records lose the reason of their failure, which bounds the size. */
 const REASONS_MAX = 4_096
 const DELAY_MS_MAX = 2 ** 40
+/** Lists and dead letters show this time in RFC 3339. */
+const PARKED_AT_MS_MAX = Date.UTC(9999, 11, 31)
 
 interface Failures {
   readonly attempts: number
@@ -75,7 +77,7 @@ const INT32 = mapped<number, number>(
 const FAILURES = { attempts: u32, expiries: u32, reason: optional(u16) }
 
 /** Backups and the log store this layout. A change needs a new version, and must still read the old one. */
-const PROGRESS = struct<Progress>({
+export const PROGRESS = struct<Progress>({
   version: oneOf([1]),
   reasons: upTo(REASONS_MAX, text(GROUP_LIMITS.reasonBytes)),
   positions: upTo(
@@ -84,7 +86,13 @@ const PROGRESS = struct<Progress>({
       ...FAILURES,
       retryInMs: u64,
       isUnset: bool,
-      metadata: optional(text(3 * KAFKA_GROUP_LIMITS.offsetMetadataChars)),
+      metadata: optional(
+        checked(
+          text(3 * KAFKA_GROUP_LIMITS.offsetMetadataChars),
+          ({ length }) => length <= KAFKA_GROUP_LIMITS.offsetMetadataChars,
+          'The metadata of an offset is within its limit.',
+        ),
+      ),
       leaderEpoch: optional(INT32),
     }),
   ),
@@ -188,7 +196,7 @@ export function restoreProgress(state: ShardState, group: ConsumerGroup, progres
       ...UNTRIED,
       ...failuresOf(record),
       state: isParked ? 'parked' : 'waiting',
-      time: isParked ? timeMs : dueAt(timeMs),
+      time: isParked ? Math.min(timeMs, PARKED_AT_MS_MAX) : dueAt(timeMs),
       key: isByKey ? key : undefined,
     })
   }

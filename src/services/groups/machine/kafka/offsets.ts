@@ -73,10 +73,7 @@ export class KafkaOffsets {
     const { topicId, partitions } = topic
     const state = this.#state
     const known = state.find(topicId, name)
-    if (known !== undefined) {
-      this.#admin.grow(known, partitions)
-      return offsetsObstacle(known) ?? known
-    }
+    if (known !== undefined) return this.#admin.grow(known, partitions) ?? offsetsObstacle(known) ?? known
     const request = `${CREATE_REQUEST_PREFIX}${state.serial}`
     const create = { kind: 'create', request, topicId, name, config: {}, partitions, starts: [] } as const
     const result = this.#admin.create(create)

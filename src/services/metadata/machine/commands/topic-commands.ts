@@ -5,6 +5,7 @@ import { groupId, topicId } from '../../../../base/ids.ts'
 import { describeDifferences } from '../../../../base/settings.ts'
 import { DEFAULT_TOPIC_CONFIG, topicSettings, type TopicConfig } from '../../../../base/topic-settings.ts'
 import {
+  isInternalTopic,
   PARTITIONS_PER_TOPIC_MAX,
   REPLICATION_FACTOR_MAX,
   replicationFactorOf,
@@ -230,7 +231,30 @@ const deleteTopic = defineCommand({
   },
 })
 
-export const TOPIC_COMMANDS = [createTopic, alterTopic, deleteTopic]
+/** Gives a partition of an internal topic an empty log. Whatever names the former group then counts as deleted. */
+const resetPartition = defineCommand({
+  kind: 'resetPartition',
+  effect: 'idempotent',
+  needs: 'admin',
+  fields: { group: FIELD.group },
+  apply({ group }, tables) {
+    const found = tables.topics.partition(group)
+    if (found === undefined || !isInternalTopic(found.topic.name)) return doneWith({})
+    const { partition, replicas } = found.placement
+    const partitions = found.topic.partitions.with(
+      partition,
+      newPartitions(partition, [replicas], tables)[0]!,
+    )
+    const topic = { ...found.topic, partitions }
+    tables.topics.put({ ...tables.topics.get(topic.name)!, topic })
+    return doneWith({}, [
+      { kind: 'partition-reset', topic, former: group },
+      { kind: 'topic-altered', topic },
+    ])
+  },
+})
+
+export const TOPIC_COMMANDS = [createTopic, alterTopic, deleteTopic, resetPartition]
 
 function existingTopic(name: string, { metadata }: ControllerView): Topic {
   const topic = metadata.topic(name)
