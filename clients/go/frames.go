@@ -68,9 +68,10 @@ type position struct {
 
 type frameRecord struct {
 	recordHead
-	Form    Form `json:"form"`
-	Size    *int `json:"size"`
-	Attempt int  `json:"attempt"`
+	Form    Form   `json:"form"`
+	Size    *int   `json:"size"`
+	Attempt int    `json:"attempt"`
+	Term    string `json:"term"`
 }
 
 // sizedRecord is a record with its cost in credit: the size of its key and value.
@@ -78,6 +79,7 @@ type sizedRecord struct {
 	record  Record
 	size    int
 	attempt int
+	term    string
 	// err is a decoding error. It is deferred, so that earlier records are still delivered.
 	err error
 }
@@ -126,7 +128,7 @@ func decodeFrame(message []byte) (*serverFrame, error) {
 			keySize = len(*head.Key)
 		}
 		record, err := head.record(head.Form, value)
-		frame.records = append(frame.records, sizedRecord{record, keySize + size, head.Attempt, err})
+		frame.records = append(frame.records, sizedRecord{record, keySize + size, head.Attempt, head.Term, err})
 	}
 	return frame, nil
 }

@@ -1,6 +1,7 @@
 package synod
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
@@ -30,6 +31,8 @@ type GroupRecord struct {
 	Record
 	// TopicID changes if the topic is deleted and created again, and its offsets begin at 0 again.
 	TopicID string
+	// Term, with the partition and the offset, names this record and no other, also after a recovery or a restore.
+	Term string
 	// Attempt starts at 1.
 	Attempt int
 	// Source identifies the group and the partition. A seek changes it.
@@ -46,7 +49,7 @@ func recordsOf(job *group.Job) (records []*GroupRecord) {
 		lease := leases[len(records)]
 		received := lease.Record.(sizedRecord)
 		if received.err == nil {
-			records = append(records, &GroupRecord{received.record, job.TopicID, lease.Attempt, lease.Source, lease.Fence, lease})
+			records = append(records, &GroupRecord{received.record, job.TopicID, cmp.Or(received.term, job.TopicID), lease.Attempt, lease.Source, lease.Fence, lease})
 			continue
 		}
 		reason, _ := explain(undecodable(lease.Partition, lease.Offset, received.err))

@@ -110,7 +110,7 @@ func (t *Table) reload(ctx context.Context) (string, error) {
 func (t *Table) keepCurrent(ctx context.Context, feed *feed) {
 	defer feed.close()
 	err := t.follow(ctx, feed)
-	for codeOf(err) == generated.ErrorCodeOffsetTrimmed && sleep(ctx, backoff(1)) {
+	for (codeOf(err) == generated.ErrorCodeOffsetTrimmed || codeOf(err) == generated.ErrorCodeHistoryLost) && sleep(ctx, backoff(1)) {
 		err = t.follow(ctx, feed)
 	}
 	if ctx.Err() != nil {

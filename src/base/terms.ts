@@ -1,6 +1,5 @@
 // An offset alone does not name a record, because a recovery or a restore gives the offsets of lost records to new ones. Each of them
 // therefore opens a term. src/services/metadata/DESIGN.md explains the rules.
-import type { TopicId } from './ids.ts'
 
 /** A period of a topic's history. Within one term, an offset of a partition only ever has one record. */
 export interface Term {
@@ -15,7 +14,7 @@ export interface Term {
 
 /** The fields of a `Topic` that name its records. */
 export interface History {
-  readonly id: TopicId
+  readonly id: string
   /** Oldest first. Absent while the topic is in its first term. */
   readonly terms?: readonly Term[] | undefined
 }

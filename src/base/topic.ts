@@ -1,5 +1,5 @@
 import type { LevelRange } from './feature-level.ts'
-import { PROCESS_ID_STEP, type BrokerId, type GroupId, type ReplicaId } from './ids.ts'
+import { PROCESS_ID_STEP, type BrokerId, type GroupId, type ReplicaId, type TopicId } from './ids.ts'
 import type { History } from './terms.ts'
 import type { TopicConfig } from './topic-settings.ts'
 
@@ -58,6 +58,7 @@ export interface PlacementChange {
 }
 
 export interface Topic extends History {
+  readonly id: TopicId
   readonly name: string
   readonly config: TopicConfig
   readonly partitions: readonly PartitionPlacement[]

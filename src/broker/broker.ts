@@ -15,7 +15,7 @@ import {
 } from './metrics.ts'
 import { buildTransport, bootstrapCalls, warnOfPlaintext } from './network.ts'
 import { Gateways } from './gateways.ts'
-import { findWorkingCluster, openBrokerStore } from './open-store.ts'
+import { findWorkingCluster, folderStamp, openBrokerStore } from './open-store.ts'
 import { BrokerSecrets, type SecretChange } from './secrets.ts'
 import type { BrokerConfig } from './config/config.ts'
 import { READER_SCHEDULER } from '../api/service/read/scheduler.ts'
@@ -200,6 +200,7 @@ class Broker implements RunningBroker {
       transport,
       secrets: secrets.cluster,
       describeTls: () => ({ encryption: secrets.encryption, certificates: secrets.expiries() }),
+      folderStamp: () => folderStamp(config.dataFolder),
       paceReads: (cost, turn) => READER_SCHEDULER.enter(cost, turn),
       bootstrapCalls: bootstrapCalls(config, secrets),
       clock: SYSTEM_CLOCK,

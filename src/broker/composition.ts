@@ -29,6 +29,7 @@ import { DamageMonitor } from './monitors/damage-monitor.ts'
 import { DiskMonitor, FullDisk } from './monitors/disk-monitor.ts'
 import { HealthMonitor } from './monitors/health-monitor.ts'
 import { SeedMonitor, type SeedParts } from './monitors/seed-monitor.ts'
+import { CopiedFolder } from './recovery/copied-folder.ts'
 import { heldMetadata, isGivenUp, peerAddresses } from './recovery/roll-call.ts'
 import { ServiceSet } from './services.ts'
 
@@ -39,6 +40,8 @@ export interface CompositionOptions extends NodeEnvironment {
   readonly describeTls?: () => Pick<HealthReport, 'encryption' | 'certificates'>
   /** Only a real event loop is shared with clients. */
   readonly paceReads?: ScanTools['pace']
+  /** Tells the data folder from its copies. Only a real disk has such a stamp. */
+  readonly folderStamp?: () => Promise<string>
   /** For audit events, which `logLevel` must not hide. Default: `logger`. */
   readonly auditLogger?: Logger
   /** The services add theirs when they start. */
@@ -72,6 +75,7 @@ export class Composition {
   readonly services: ServiceSet
   readonly ports: Ports
   readonly #duplicateId = new DuplicateIdDetector()
+  readonly #folder: CopiedFolder
   readonly #options: CompositionOptions
   #control: ControlPlane | undefined
   #registration: Registration | undefined
@@ -86,6 +90,7 @@ export class Composition {
     const warn = (sentence: string) => logger.warn({}, sentence)
     const metadata = new Metadata(config.overrides?.levels)
     const node = (this.node = buildNode(options, metadata, (error) => this.fail(error)))
+    this.#folder = new CopiedFolder(node)
     const { auditLogger = logger } = options
     const audit = (this.audit = new AuditLog({ ...node, auditLogger, broker: config.brokerId }))
     this.membership = new Membership({
@@ -190,6 +195,7 @@ export class Composition {
     for (const group of recovered) time.own.noteStoredDate(group.applied.lastAppendedAtMs)
     const start = await this.membership.join(recovered)
     if (start === undefined || this.#isStopped) return
+    await this.#folder.check(await this.#options.folderStamp?.(), this.#options.wallMs())
     const partitions = recovered.filter(({ group }) => group !== start.group)
     // A replay needs only settings that never change, so metadata that is not chosen yet will do.
     let held: Metadata | undefined
@@ -209,7 +215,8 @@ export class Composition {
     if (this.#isStopped) return
     const { addresses } = this.membership
     const control = new ControlPlane(start, { node, config, audit, addresses, onRemoved })
-    const { controller } = services.start(control.group)
+    const provided = services.start(control.group)
+    this.#folder.start(provided)
     if (metrics !== undefined) for (const service of services.running) service.describeMetrics?.(metrics)
     this.#control = control
     control.open()
@@ -221,13 +228,14 @@ export class Composition {
       ...node,
       config,
       group: control.group,
-      controller,
+      controller: provided.controller,
       publicUrl,
       kafkaAddress: () => this.#options.kafkaAddress?.(),
       onRemoved: () => this.#removedBefore(),
       isStopped: () => this.#isStopped,
     })
     await this.#registration.register()
+    if (!this.#isStopped && !this.#isRemoved) await this.#folder.settle()
     if (this.#isStopped || this.#isRemoved) return
     this.#isReady = true
     services.ready()
@@ -260,6 +268,7 @@ export class Composition {
     this.node.stoppedReplicas.stop()
     this.audit.stop()
     this.#registration?.stop()
+    this.#folder.stop()
     this.services.stop()
     for (const monitor of Object.values(this.monitors)) monitor.stop()
   }

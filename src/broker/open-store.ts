@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs'
+import { stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { makeFolder, readText } from '../replication/storage/folder.ts'
 import { parseIdentity } from '../replication/storage/identity.ts'
@@ -42,6 +43,12 @@ export async function openBrokerStore(folder: string, options: OpenStoreOptions)
     throw error
   }
   return store
+}
+
+/** A copy of a file is born later than the file. Where a file system does not record that, the copy has another inode. */
+export async function folderStamp(folder: string): Promise<string> {
+  const { birthtimeNs, ino } = await stat(join(folder, 'store.json'), { bigint: true })
+  return String(birthtimeNs > 0n ? birthtimeNs : ino)
 }
 
 function checkCluster(

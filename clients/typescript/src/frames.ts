@@ -91,7 +91,7 @@ export type ClientFrame =
 export interface RecordsFrame {
   readonly type: 'records'
   /** Empty if the frame only moves the cursor. */
-  readonly records: readonly (SynodRecord & { readonly attempt?: number })[]
+  readonly records: readonly (SynodRecord & { readonly attempt?: number; readonly term?: string })[]
   /** The stored bytes of each value. */
   readonly values: readonly (Uint8Array | undefined)[]
   /** The cost of each record in credit. */

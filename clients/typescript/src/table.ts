@@ -107,8 +107,9 @@ export class Table implements Iterable<[key: string, record: SynodRecord]> {
         await this.#follow(cursor)
       } catch (error) {
         if (signal.aborted) continue
-        const isTrimmed = error instanceof SynodProblem && error.code === 'offset-trimmed'
-        if (!isTrimmed && !isWorthAnother(error)) throw error
+        const isOutdated =
+          error instanceof SynodProblem && ['offset-trimmed', 'history-lost'].includes(error.code)
+        if (!isOutdated && !isWorthAnother(error)) throw error
         await pause(backoffMs(++failures), signal).catch(() => undefined)
       }
     }
@@ -132,8 +133,11 @@ export class Table implements Iterable<[key: string, record: SynodRecord]> {
   async #reload(): Promise<string> {
     const { records, cursor } = await this.#load()
     for (const key of this.#records.keys()) if (!records.has(key)) this.#set(key, undefined)
-    for (const [key, record] of records)
-      if (this.#records.get(key)?.offset !== record.offset) this.#set(key, record)
+    for (const [key, record] of records) {
+      const known = this.#records.get(key)
+      // After a recovery or a restore, another record can have the same offset.
+      if (known?.offset !== record.offset || known.timestamp !== record.timestamp) this.#set(key, record)
+    }
     return cursor
   }
 

@@ -114,6 +114,16 @@ export function cutTopics(
     .map((topic) => ({ topic, ends: topic.partitions.map(({ group }) => ends.get(group) ?? null) }))
 }
 
+/** Where the groups of these topics must go back to. */
+export function rewindsOf(cuts: readonly CutTopic[]) {
+  return cuts.flatMap(({ topic, ends: all }) => {
+    const ends = all.flatMap((nextOffset, partition) =>
+      nextOffset === null ? [] : { partition, nextOffset },
+    )
+    return ends.length === 0 ? [] : { topicId: topic.id, ends }
+  })
+}
+
 function continuation(
   group: GroupId,
   copies: readonly Copy[],

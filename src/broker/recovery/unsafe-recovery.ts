@@ -15,6 +15,7 @@ import type { Node, RunningService } from '../../replication/node.ts'
 import {
   cutTopics,
   planRecovery,
+  rewindsOf,
   type Copy,
   type CutTopic,
   type RecoveryPlan,
@@ -332,15 +333,6 @@ function noteOf({ lostBrokers, metadata, partitions }: RecoveryPlan, by: string)
   const what = `${metadata === undefined ? '' : 'the metadata and '}${partitions.length} partitions`
   const lost = lostBrokers.slice(0, 50).join(', ')
   return `${by.slice(0, 200)} recovered ${what} without broker ${lost}. Data that only those brokers had is lost.`
-}
-
-function rewindsOf(cuts: readonly CutTopic[]) {
-  return cuts.flatMap(({ topic, ends: all }) => {
-    const ends = all.flatMap((nextOffset, partition) =>
-      nextOffset === null ? [] : { partition, nextOffset },
-    )
-    return ends.length === 0 ? [] : { topicId: topic.id, ends }
-  })
 }
 
 function byBroker(rescues: readonly Rescue[]): Rescue[][] {

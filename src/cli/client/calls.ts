@@ -4,6 +4,7 @@ import { pages, type Schemas } from '../../../clients/typescript/src/api.ts'
 import type { RecordLine, SynodRecord } from '../../../clients/typescript/src/client.ts'
 import { itemSources, memberSources } from '../../base/codec/json-syntax.ts'
 import { TOPIC_NAME, TOPIC_NAME_HINT } from '../../base/topic.ts'
+import { latestTerm, survivingEnd } from '../../base/terms.ts'
 import { GROUP_STATES } from '../../services/groups/port/status.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import { printable } from '../process/text.ts'
@@ -174,14 +175,34 @@ export async function readNewest(
   return lines.toReversed()
 }
 
-/** Streams are opened by name and offset, which refer to other records after the topic is deleted and created again. */
-export async function checkSameTopic(
+/**
+ * Streams are opened by name and offset, which refer to other records after the topic is created again, restored or recovered.
+ * This checks that the offsets below `ends`, by partition, still have the records that they had in `before`, and returns the topic.
+ */
+export async function checkSameHistory(
   cluster: ClusterClient,
-  { name, id }: Schemas['Topic'],
+  name: string,
+  before: { readonly id: string; readonly term: string },
+  ends: Iterable<readonly [partition: number, end: number]>,
   hint: string,
-): Promise<void> {
-  if ((await getTopic(cluster, name)).id === id) return
-  throw new CommandError(EXIT.refused, `The topic ${name} was deleted and created again.`, { hint })
+): Promise<Schemas['Topic']> {
+  const topic = await getTopic(cluster, name)
+  if (topic.id !== before.id)
+    throw new CommandError(EXIT.refused, `The topic ${name} was deleted and created again.`, { hint })
+  for (const [partition, end] of ends) {
+    const kept = survivingEnd(topic, before.term, partition) ?? 0
+    if (end > kept)
+      throw new CommandError(
+        EXIT.refused,
+        `A recovery has replaced the records of ${name} from ${partition}@${kept} on.`,
+        { hint },
+      )
+  }
+  return topic
+}
+
+export function historyOf(topic: Schemas['Topic']): { id: string; term: string } {
+  return { id: topic.id, term: latestTerm(topic) }
 }
 
 /** Each record is JSON source text, so that its value is sent byte for byte. `headers` make the request safe to repeat. */

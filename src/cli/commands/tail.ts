@@ -4,7 +4,14 @@ import type { BatchOptions, RecordLine } from '../../../clients/typescript/src/c
 import { escapeLineSeparators } from '../../base/json-line.ts'
 import { isCompacted } from '../../base/topic-settings.ts'
 import type { GroupMode } from '../../services/groups/port/settings.ts'
-import { checkSameTopic, getTopic, listTopicNames, readNewest, resolveOffset } from '../client/calls.ts'
+import {
+  checkSameHistory,
+  getTopic,
+  historyOf,
+  listTopicNames,
+  readNewest,
+  resolveOffset,
+} from '../client/calls.ts'
 import { dataOf, type ClusterClient } from '../client/cluster-client.ts'
 import { explainFailure, isProblemWith } from '../client/errors.ts'
 import { keepTrying } from '../client/patience.ts'
@@ -121,7 +128,11 @@ export async function tail(name: string, options: TailOptions, output: Output): 
   // A caller with grants for record keys may read the topic, but not its description or its offsets.
   if (topic === undefined || next === undefined) return subscribe(name, read, cluster, output, print)
   // An open stream stays with its topic. A check before opening would miss a topic that is replaced in between.
-  const onOpen = () => checkSameTopic(cluster, topic, 'Run the command again to read the new topic.')
+  let history = historyOf(topic)
+  const onOpen = async () => {
+    const hint = 'Run the command again to read the present records.'
+    history = historyOf(await checkSameHistory(cluster, name, history, next, hint))
+  }
   await keepTrying({ seconds: Infinity, note: output.note }, async (onProgress) => {
     const from = next.size === 0 ? start : [...next].map((pair) => pair.join('@')).join(',')
     for await (const records of cluster.stream(name, { from, partition, follow, onOpen })) {

@@ -24,7 +24,7 @@ The command gets the record's value on standard input, and these variables:
   TRACEPARENT          the record's trace, if it has one; also TRACESTATE
   SYNOD_CONTENT_TYPE, SYNOD_TIMESTAMP, SYNOD_TOPIC, SYNOD_TOPIC_ID,
   SYNOD_PARTITION, SYNOD_OFFSET, SYNOD_ATTEMPT, SYNOD_SOURCE, SYNOD_FENCE,
-  SYNOD_RUN_ID, SYNOD_URL, and the worker's credentials (SYNOD_KEY)
+  SYNOD_TERM, SYNOD_RUN_ID, SYNOD_URL, and the worker's credentials (SYNOD_KEY)
 
 Its exit code decides what happens to the record:
   0      done

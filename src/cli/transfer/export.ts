@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { open, rm, type FileHandle } from 'node:fs/promises'
 import type { Schemas } from '../../../clients/typescript/src/api.ts'
 import type { RecordLine } from '../../../clients/typescript/src/client.ts'
-import { checkSameTopic, getTopic, fetchPartitionPage, resolveOffset } from '../client/calls.ts'
+import { checkSameHistory, getTopic, historyOf, fetchPartitionPage, resolveOffset } from '../client/calls.ts'
 import type { ClusterClient } from '../client/cluster-client.ts'
 import { keepTrying } from '../client/patience.ts'
 import { chosenSelection, type SelectionOptions } from '../client/selection.ts'
@@ -42,15 +42,32 @@ export async function exportTopic(name: string, options: ExportOptions, output: 
     )
   const selection = saved === undefined ? chosenSelection(options) : saved.selection
   const ranges = saved?.ranges ?? (await resolveRanges(topic, selection, { ...options, cluster }))
+  const history =
+    saved === undefined ? historyOf(topic) : { id: saved.topicId, term: saved.term ?? saved.topicId }
+  const ends = ranges.map(({ partition, untilOffset }) => [partition, untilOffset] as const)
+  if (saved !== undefined) await checkSameHistory(cluster, name, history, ends, 'Export into a new file.')
   let file: ExportFile | undefined
   if (path !== undefined)
     file =
       saved === undefined
-        ? await ExportFile.create(path, { topic: name, topicId: topic.id, selection, ranges, bytes: 0 })
+        ? await ExportFile.create(path, {
+            topic: name,
+            topicId: topic.id,
+            term: history.term,
+            selection,
+            ranges,
+            bytes: 0,
+          })
         : await ExportFile.resume(path, saved)
   try {
     const recordCount = await copy({ topic: name, selection, ranges }, file, options, output)
-    await checkSameTopic(cluster, topic, 'The output may mix records of both topics. Export again.')
+    await checkSameHistory(
+      cluster,
+      name,
+      history,
+      ends,
+      'The output may mix old and new records. Export again.',
+    )
     if (file === undefined) return
     await file.finish()
     output.line(
@@ -180,6 +197,8 @@ interface ExportProgress {
   readonly topic: string
   /** Distinguishes a re-created topic with the same name. */
   readonly topicId: string
+  /** The topic's term when the export began. Default: its first. */
+  readonly term?: string
   readonly selection: SelectionOptions | undefined
   readonly ranges: readonly ExportRange[]
   /** The file size at the checkpoint. Resuming truncates the file to this size. */

@@ -70,8 +70,8 @@ export function recordLine(record: SynodRecord, rawValue: Uint8Array | undefined
   return `${line.slice(0, -1)},"value":${onOneLine(new TextDecoder().decode(rawValue))}}`
 }
 
-function topicVariables({ topic, topicId }: GroupRecord): Record<string, string> {
-  return { SYNOD_TOPIC: topic, SYNOD_TOPIC_ID: topicId }
+function topicVariables({ topic, topicId, term }: GroupRecord): Record<string, string> {
+  return { SYNOD_TOPIC: topic, SYNOD_TOPIC_ID: topicId, SYNOD_TERM: term }
 }
 
 /** OpenTelemetry's names for a trace in the environment. A record without a trace leaves the command in that of the worker. */

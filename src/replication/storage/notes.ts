@@ -10,9 +10,10 @@ import { exists, readText, syncFolder, replaceFile } from './folder.ts'
  * - `starts`: the positions recovered by the latest startups.
  * - `fenced`: this store lost writes and must never vote again.
  * - `replaces`: this store replaces a fenced one, so it already belongs to a cluster.
+ * - `folder`: what tells this data folder from its copies.
  * - `short-runs`: the number of consecutive early crashes.
  */
-export type NoteName = 'clean' | 'seen' | 'starts' | 'fenced' | 'replaces' | 'short-runs'
+export type NoteName = 'clean' | 'seen' | 'starts' | 'fenced' | 'replaces' | 'folder' | 'short-runs'
 
 /** Existing data folders use this name. A broker that overlooked the file would let a fenced store vote. */
 export const FENCED_FILE = 'outsider.json'

@@ -141,8 +141,14 @@ export class TopicDirectory {
     return this.#mustFind(name, topicId)
   }
 
-  async openTerm({ name, id: topicId }: Topic, starts: Term['starts'], by?: Author): Promise<Topic> {
-    const term = { id: historyId(this.#calls.newRequestId()), starts }
+  /** Calls with the same `seed` open one term. */
+  async openTerm(
+    { name, id: topicId }: Topic,
+    starts: Term['starts'],
+    by?: Author,
+    seed = this.#calls.newRequestId(),
+  ): Promise<Topic> {
+    const term = { id: historyId(seed), starts }
     await this.#calls.change({ kind: 'openTerm', name, topicId, term, by })
     return this.#mustFind(name, topicId)
   }

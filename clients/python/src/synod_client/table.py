@@ -88,7 +88,7 @@ class Table(Mapping[Key, Record]):
             await self._feed.close()
 
     async def _follow(self) -> None:
-        """Returns if the next records were trimmed."""
+        """Returns if the next records were trimmed, or earlier ones were lost."""
         try:
             while True:
                 for each in (await self._feed.next()).records:
@@ -97,7 +97,7 @@ class Table(Mapping[Key, Record]):
                     if self._feed.session is not None:
                         await self._feed.session.done(each.size)
         except SynodProblem as problem:
-            if problem.code != "offset-trimmed":
+            if problem.code not in ("offset-trimmed", "history-lost"):
                 raise
 
     def _set(self, key: Key, record: Record | None) -> None:

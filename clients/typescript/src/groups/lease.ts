@@ -6,6 +6,8 @@ import { failureWithinBounds, delayWithinBounds, failureOf } from './failure.ts'
 export interface GroupRecord extends SynodRecord {
   /** Changes if the topic is deleted and created again, and its offsets begin at 0 again. */
   readonly topicId: string
+  /** With the partition and the offset, it names this record and no other, also after a recovery or a restore. */
+  readonly term: string
   /** Starts at 1. */
   readonly attempt: number
   /** Identifies the group and the partition. A seek changes it. */
@@ -181,6 +183,7 @@ export class Lease {
     this.group = group
     return Object.assign(new RecordHandle(this), this.#frame.records[this.#index] as SynodRecord, {
       topicId,
+      term: this.#frame.records[this.#index]?.term ?? topicId,
       attempt: this.attempt,
       source: this.source,
       fence: this.#frame.fence,

@@ -27,6 +27,8 @@ import {
 const TOMBSTONES_MAX = 100
 /** Lost entries have issued ids and fences that clients and output topics still know. New ones must be higher. */
 const SERIALS_SKIPPED = 1_000_000_000
+/** More than a shard issues in a millisecond. A delivery token has 48 bits for a serial number. */
+const SERIALS_BY_TIME = { perMs: 32, max: 2 ** 47 }
 
 interface Modes {
   readonly queue: QueueRecords
@@ -57,6 +59,7 @@ export class ConsumerGroupAdmin {
     const progress = restored?.progress === undefined ? undefined : decodeProgress(state, restored.progress)
     if (progress !== undefined && 'error' in progress) return progress
 
+    if (restored !== undefined) this.#passLostSerials()
     const id = ++state.serial
     const group = newGroup({
       id,
@@ -169,6 +172,7 @@ export class ConsumerGroupAdmin {
 
   /** Adapts a shard to an unsafe recovery, in which its own log and the consumed logs may each have lost their end. */
   recover({ topics }: RecoverCommand): void {
+    this.#passLostSerials()
     this.#state.serial += SERIALS_SKIPPED
     for (const { topicId, ends } of topics) {
       for (const group of sortedById(this.#state.topics.get(topicId) ?? new Map<string, ConsumerGroup>())) {
@@ -181,6 +185,12 @@ export class ConsumerGroupAdmin {
         }
       }
     }
+  }
+
+  /** A backup, or a shard that starts empty, does not show which fences were issued later. Only the time is sure to be beyond them. */
+  #passLostSerials(): void {
+    const { perMs, max } = SERIALS_BY_TIME
+    this.#state.serial = Math.max(this.#state.serial, Math.min(max, Math.floor(this.#state.wallMs) * perMs))
   }
 
   /**

@@ -21,6 +21,8 @@ class GroupRecord(Record):
 
     topic_id: str
     """Changes if the topic is deleted and created again, and its offsets begin at 0 again."""
+    term: str
+    """With the partition and the offset, it names this record and no other, also after a recovery or a restore."""
     attempt: int
     """Starts at 1."""
     source: str
@@ -40,6 +42,7 @@ class GroupRecord(Record):
         return cls(
             **{name: getattr(record, name) for name in _RECORD_FIELDS},
             topic_id=topic_id,
+            term=lease.record.head.get("term", topic_id),
             attempt=lease.attempt,
             source=lease.source,
             fence=lease.fence,

@@ -54,6 +54,11 @@ public final class GroupRecord {
     return topicId;
   }
 
+  /** With the partition and the offset, it names this record and no other, also after a recovery or a restore. */
+  public String term() {
+    return lease.term == null ? topicId : lease.term;
+  }
+
   /** Starts at 1. */
   public int attempt() {
     return lease.attempt;

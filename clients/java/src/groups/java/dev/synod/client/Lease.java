@@ -24,6 +24,9 @@ final class Lease {
   final String source;
   final long receivedAtMs;
 
+  /** Null if it is the topic's id. */
+  final String term;
+
   /** Null in queue mode. */
   final Long fence;
 
@@ -70,11 +73,12 @@ final class Lease {
 
   private record Output(ByteString digest, OutputState state) {}
 
-  private Lease(JsonObject header, Sized sized, int attempt, long nowMs) {
+  private Lease(JsonObject header, Sized sized, JsonObject head, long nowMs) {
     this.record = sized.record();
     this.id = record.partition() + "@" + record.offset();
     this.sizeBytes = sized.size();
-    this.attempt = attempt;
+    this.attempt = head.get("attempt").getAsInt();
+    this.term = head.has("term") ? head.get("term").getAsString() : null;
     this.source = header.get("source").getAsString();
     this.fence = header.has("fence") ? header.get("fence").getAsLong() : null;
     this.currentFence = fence;
@@ -85,7 +89,7 @@ final class Lease {
     Iterator<JsonElement> heads = frame.header().getAsJsonArray("records").iterator();
     List<Lease> all = new ArrayList<>();
     for (Sized each : frame.records()) {
-      all.add(new Lease(frame.header(), each, heads.next().getAsJsonObject().get("attempt").getAsInt(), nowMs));
+      all.add(new Lease(frame.header(), each, heads.next().getAsJsonObject(), nowMs));
     }
     return all;
   }

@@ -106,7 +106,7 @@ public final class Table implements AutoCloseable {
     try {
       return feed.next();
     } catch (SynodProblem problem) {
-      if (!problem.code().equals("offset-trimmed")) {
+      if (!problem.code().equals("offset-trimmed") && !problem.code().equals("history-lost")) {
         throw problem;
       }
       Brokers.sleep(Brokers.backoffMs(1));
