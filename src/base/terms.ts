@@ -2,7 +2,7 @@
 // therefore opens a term. src/services/metadata/DESIGN.md explains the rules.
 
 /** A period of a topic's history. Within one term, an offset of a partition only ever has one record. */
-export interface Term {
+export interface TopicTerm {
   /** Random. A topic's own first term has the topic's id. */
   readonly id: string
   /**
@@ -16,14 +16,14 @@ export interface Term {
 export interface History {
   readonly id: string
   /** Oldest first. Absent while the topic is in its first term. */
-  readonly terms?: readonly Term[] | undefined
+  readonly terms?: readonly TopicTerm[] | undefined
 }
 
 export const TERM_ID = /^[0-9a-f]{16}$/
 /** Beyond this number a topic forgets its oldest term, whose records then count as those of the next one. */
 export const TERMS_MAX = 16
 
-export function termsOf({ id, terms }: History): readonly Term[] {
+export function allTerms({ id, terms }: History): readonly TopicTerm[] {
   return terms ?? [{ id, starts: [] }]
 }
 
@@ -53,7 +53,7 @@ export function termBefore({ id, terms }: History, positions: ReadonlyMap<number
 
 /** Below this offset, the partition still has the records that it had in `term`. Undefined if the topic has no such term. */
 export function survivingEnd(history: History, term: string, partition: number): number | undefined {
-  const terms = termsOf(history)
+  const terms = allTerms(history)
   const index = terms.findIndex(({ id }) => id === term)
   if (index === -1) return undefined
   return Math.min(...terms.slice(index + 1).map((later) => startOf(later, partition)))
@@ -65,17 +65,17 @@ export function hasNewTerm(before: History, after: History, partition: number): 
 }
 
 /** Keeps the newest `TERMS_MAX`. The first of them covers all that no later one does. */
-export function boundedTerms(terms: readonly Term[]): Term[] {
+export function boundedTerms(terms: readonly TopicTerm[]): TopicTerm[] {
   const [first, ...later] = terms.slice(-TERMS_MAX)
   return [{ id: first!.id, starts: [] }, ...later]
 }
 
-function indexAt(terms: readonly Term[], partition: number, offset: number): number {
+function indexAt(terms: readonly TopicTerm[], partition: number, offset: number): number {
   let index = terms.length - 1
   while (index > 0 && startOf(terms[index]!, partition) > offset) index--
   return index
 }
 
-function startOf({ starts }: Term, partition: number): number {
+function startOf({ starts }: TopicTerm, partition: number): number {
   return partition < starts.length ? (starts[partition] ?? Infinity) : 0
 }

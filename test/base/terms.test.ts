@@ -7,7 +7,7 @@ import {
   termAt,
   termBefore,
   TERMS_MAX,
-  termsOf,
+  allTerms,
   type History,
 } from '../../src/base/terms.ts'
 
@@ -39,12 +39,12 @@ test('among all states of a topic and its restored copies, no name has two recor
           id: `term ${count}`,
           starts: logs.map((log, index) => (isTouched(index) ? log.length : null)),
         }
-        const terms = kind === 'append' ? before.terms : boundedTerms([...termsOf(before), term])
+        const terms = kind === 'append' ? before.terms : boundedTerms([...allTerms(before), term])
         const after = { id: kind === 'restore' ? term.id : before.id, terms, logs }
         live[kind === 'restore' ? live.length : at] = after
         states.push(after)
-        assert.ok(termsOf(after).length <= TERMS_MAX)
-        if (termsOf(before).length < TERMS_MAX)
+        assert.ok(allTerms(after).length <= TERMS_MAX)
+        if (allTerms(before).length < TERMS_MAX)
           for (const [index, log] of logs.entries())
             for (const [offset, record] of log.entries())
               if (before.logs[index]![offset] === record)

@@ -8,7 +8,7 @@ import {
   type TopicQuery,
   type TopicSpec,
 } from '../../base/topic.ts'
-import type { Term } from '../../base/terms.ts'
+import type { TopicTerm } from '../../base/terms.ts'
 import { patternsOf } from '../../services/access/grants.ts'
 import { authorOf } from '../../services/access/principal.ts'
 import { permits } from '../../services/access/requirements.ts'
@@ -159,7 +159,11 @@ export function findPartition(topic: Topic, partition: number): number {
  * Opens a term at the ends of the partitions. With `inherited`, that is the topic's own first term, which then follows those of a
  * backup. Errors: those of `findTopic`, `Log.resolve` and `Topics.inheritTerms`.
  */
-export async function beginTerm(caller: Caller, name: string, inherited?: readonly Term[]): Promise<Topic> {
+export async function beginTerm(
+  caller: Caller,
+  name: string,
+  inherited?: readonly TopicTerm[],
+): Promise<Topic> {
   const { ports, meter, principal } = caller
   rejectInternalTopic(name)
   const found = await findTopic(caller, name, { linearizable: true })

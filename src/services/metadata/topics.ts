@@ -11,7 +11,7 @@ import {
 } from '../../base/topic.ts'
 import type { TopicConfig } from '../../base/topic-settings.ts'
 import { rejectInternalTopic, requireLevel, SynodError } from '../../base/errors.ts'
-import type { Term } from '../../base/terms.ts'
+import type { TopicTerm } from '../../base/terms.ts'
 import { committedBut, type ControllerCalls } from './controller-calls.ts'
 import type { CommandRequest } from './machine/commands.ts'
 import type { MetadataGroup } from './machine/metadata-group.ts'
@@ -144,7 +144,7 @@ export class TopicDirectory {
   /** Calls with the same `seed` open one term. */
   async openTerm(
     { name, id: topicId }: Topic,
-    starts: Term['starts'],
+    starts: TopicTerm['starts'],
     by?: Author,
     seed = this.#calls.newRequestId(),
   ): Promise<Topic> {
@@ -155,7 +155,7 @@ export class TopicDirectory {
 
   async inheritTerms(
     { name, id: topicId }: Topic,
-    inherited: readonly Term[],
+    inherited: readonly TopicTerm[],
     ends: readonly number[],
     by: Author,
   ): Promise<Topic> {

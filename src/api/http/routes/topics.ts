@@ -2,7 +2,7 @@ import { z } from '@hono/zod-openapi'
 
 import { topicSettings } from '../../../base/topic-settings.ts'
 import type { Topic } from '../../../base/topic.ts'
-import { TERM_ID, TERMS_MAX, termsOf } from '../../../base/terms.ts'
+import { TERM_ID, TERMS_MAX, allTerms } from '../../../base/terms.ts'
 import { authorOf } from '../../../services/access/principal.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import { conditionalHeaders, etagOf, requiredRevision, requiredTag } from '../api/etag.ts'
@@ -296,7 +296,7 @@ async function describe({ ports }: RequestContext, topic: Topic): Promise<z.infe
 }
 
 export function termsJson(topic: Topic): z.infer<typeof termsSchema> {
-  return termsOf(topic).map(({ id, starts }) => ({ id, starts: [...starts] }))
+  return allTerms(topic).map(({ id, starts }) => ({ id, starts: [...starts] }))
 }
 
 /** The revision that If-Match requires, if any. Errors: 'topic-not-found', 'etag-mismatch'. */

@@ -1,6 +1,6 @@
 import type { BrokerId, GroupId } from '../../../base/ids.ts'
 import type { PaxosState } from '../../../base/status.ts'
-import type { Term } from '../../../base/terms.ts'
+import type { TopicTerm } from '../../../base/terms.ts'
 import type { Topic, TopicChange, TopicQuery, TopicSpec } from '../../../base/topic.ts'
 import type { Episode } from '../../../consensus/trace/event.ts'
 import type { RecentPast } from '../../../consensus/trace/recent-past.ts'
@@ -33,12 +33,17 @@ export interface Topics {
   /** Partitions can only be added. Errors: 'etag-mismatch' if the topic has changed since `ifRevision`. */
   alter(name: string, change: TopicChange, ifRevision: number | undefined, by: Author): Promise<Topic>
   /** From these offsets on, records belong to a new term. Error: 'topic-not-found'. */
-  openTerm(topic: Topic, starts: Term['starts'], by: Author): Promise<Topic>
+  openTerm(topic: Topic, starts: TopicTerm['starts'], by: Author): Promise<Topic>
   /**
    * Puts the terms of a backup before the topic's own, for the records below `ends`. Only the first call has an effect.
    * Errors: 'topic-not-found', 'topic-not-restoring', 'invalid-field'.
    */
-  inheritTerms(topic: Topic, inherited: readonly Term[], ends: readonly number[], by: Author): Promise<Topic>
+  inheritTerms(
+    topic: Topic,
+    inherited: readonly TopicTerm[],
+    ends: readonly number[],
+    by: Author,
+  ): Promise<Topic>
   /** Dry runs: they fail as `create` would for a new topic, and as `alter` would. */
   checkCreate(name: string, spec: TopicSpec, by: Author): Promise<void>
   checkAlter(name: string, change: TopicChange, by: Author): Promise<void>

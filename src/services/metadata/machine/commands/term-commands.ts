@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
 import { z } from 'zod'
 import { topicId as asTopicId, type TopicId } from '../../../../base/ids.ts'
-import { boundedTerms, TERM_ID, TERMS_MAX, termsOf, type Term } from '../../../../base/terms.ts'
+import { boundedTerms, TERM_ID, TERMS_MAX, allTerms, type TopicTerm } from '../../../../base/terms.ts'
 import { PARTITIONS_PER_TOPIC_MAX, type Topic } from '../../../../base/topic.ts'
 import { doneWith, rejectWith, termEvents, type MetadataApplied } from '../outcomes.ts'
 import type { Tables } from '../tables/tables.ts'
@@ -26,7 +26,7 @@ const openTerm = defineCommand({
   apply({ name, topicId, term: opened }, tables) {
     const topic = tables.topics.get(name)?.topic
     if (topic?.id !== topicId) return rejectWith(topicGone(name))
-    const terms = termsOf(topic)
+    const terms = allTerms(topic)
     if (terms.some(({ id }) => id === opened.id)) return doneWith({ topicId: topic.id })
     // A partition that was added since the starts were read has lost nothing.
     const starts = topic.partitions.map(({ partition }) => opened.starts[partition] ?? null)
@@ -43,7 +43,7 @@ const inheritTerms = defineCommand({
   apply({ name, topicId, inherited, ends }, tables) {
     const topic = tables.topics.get(name)?.topic
     if (topic?.id !== topicId) return rejectWith(topicGone(name))
-    const [first, ...later] = termsOf(topic)
+    const [first, ...later] = allTerms(topic)
     // An earlier attempt has succeeded, and the topic may have new records by now.
     if (first!.id !== topic.id) return doneWith({ topicId: topic.id })
     if (topic.config.origin === null) {
@@ -60,7 +60,7 @@ const inheritTerms = defineCommand({
 
 export const TERM_COMMANDS = [openTerm, inheritTerms]
 
-function withTerms(before: Topic, terms: readonly Term[], { topics }: Tables): MetadataApplied {
+function withTerms(before: Topic, terms: readonly TopicTerm[], { topics }: Tables): MetadataApplied {
   const topic = { ...before, terms: boundedTerms(terms) }
   topics.put({ ...topics.get(topic.name)!, topic })
   return doneWith({ topicId: topic.id }, termEvents(before, topic))
