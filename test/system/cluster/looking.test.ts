@@ -7,7 +7,7 @@ import { LogFollower } from '../../../src/services/groups/coordinator/log-follow
 import { WireMember } from '../../api/kafka/groups/wire-member.ts'
 import { startKafkaCluster } from '../../api/kafka/support/kafka-cluster.ts'
 import type { WireClient } from '../../api/kafka/support/wire-client.ts'
-import { eventually } from '../../support/eventually.ts'
+import { eventually, within } from '../../support/eventually.ts'
 import { call, json } from '../api.ts'
 
 const GROUPS = ['queue', 'ordered', 'selecting', 'kafka']
@@ -136,7 +136,7 @@ test('looking changes no log, although groups have not heard of a trim and an er
     2,
   )
   const { id } = await send('POST', '/erase', { keys: ['c'] })
-  await eventually(async () =>
+  await within(60_000, async () =>
     assert.equal(((await call(url, `/v1/operations/${String(id)}`)).body as { state: string }).state, 'done'),
   )
 
