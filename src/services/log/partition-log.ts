@@ -29,7 +29,7 @@ import type { CallSource, Router } from '../../replication/routing/router.ts'
 import { recordUnavailable, type BatchSource, type ReadLimits } from './batches/batch-source.ts'
 import type { CommittedBatch } from './port/record.ts'
 import type { Erased, Erasure } from './compaction/round.ts'
-import type { OffsetRange } from './records/compaction-steps.ts'
+import type { DroppedRange } from './records/compaction-steps.ts'
 import { Partition } from './replica/partition.ts'
 import { defineRecordCalls, dependsOnEnd, neededEnd } from './record-calls.ts'
 import { scanFieldsOf } from './scan/scan.ts'
@@ -248,7 +248,7 @@ export class PartitionLog implements Log {
   }
 
   /** A record that has vanished outside of these ranges was replaced by a later one of its key. Errors: those of `Router.atLeader`. */
-  dropped(topic: Topic, partition: number): Promise<readonly OffsetRange[]> {
+  dropped(topic: Topic, partition: number): Promise<readonly DroppedRange[]> {
     return this.atLeader(topic, partition, this.#calls.dropped, null, READ_TIMEOUT_MS)
   }
 

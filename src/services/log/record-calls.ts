@@ -22,7 +22,7 @@ import { isDamagedHere } from '../../replication/replica/serve.ts'
 import type { CallTable } from '../../replication/routing/call-table.ts'
 import { jsonCodec, type Codec } from '../../replication/routing/call.ts'
 import type { Erased, Erasure } from './compaction/round.ts'
-import type { OffsetRange } from './records/compaction-steps.ts'
+import type { DroppedRange } from './records/compaction-steps.ts'
 import { Partition } from './replica/partition.ts'
 import type { ScanRequest } from './scan/scan.ts'
 import type { Scanner } from './scan/scanner.ts'
@@ -163,7 +163,7 @@ function defineRemovalCalls(calls: CallTable, registry: Registry) {
     dropped: calls.define({
       name: 'dropped',
       request: jsonCodec<null>(),
-      reply: jsonCodec<readonly OffsetRange[]>(),
+      reply: jsonCodec<readonly DroppedRange[]>(),
       effect: () => 'read-only',
       async run(_, { group }) {
         const partition = registry.leading(group, Partition)

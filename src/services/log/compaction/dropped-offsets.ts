@@ -1,4 +1,4 @@
-import type { OffsetRange } from '../records/compaction-steps.ts'
+import type { DroppedRange } from '../records/compaction-steps.ts'
 
 /** The state of a partition holds this many ranges. */
 const RANGES_MAX = 128
@@ -9,7 +9,7 @@ const UNJOINED_MAX = 16 * RANGES_MAX
  * processed such a record has lost it. To stay small, the list joins the ranges that lie closest, so it may include other offsets.
  */
 export class DroppedOffsets {
-  #ranges: OffsetRange[] = []
+  #ranges: DroppedRange[] = []
 
   add(from: number, below = from + 1): void {
     if (from < below && this.#ranges.push({ from, below }) >= UNJOINED_MAX)
@@ -17,12 +17,12 @@ export class DroppedOffsets {
   }
 
   /** Ascending, and at most 128. It omits what lies below `logStart`, because groups count trimmed records anyway. */
-  joinedWith(earlier: readonly OffsetRange[], logStart: number): OffsetRange[] {
+  joinedWith(earlier: readonly DroppedRange[], logStart: number): DroppedRange[] {
     return fewest([...earlier, ...this.#ranges].filter(({ below }) => below > logStart))
   }
 }
 
-function fewest(ranges: readonly OffsetRange[]): OffsetRange[] {
+function fewest(ranges: readonly DroppedRange[]): DroppedRange[] {
   const apart = joined(
     ranges.toSorted((a, b) => a.from - b.from),
     0,
@@ -31,8 +31,8 @@ function fewest(ranges: readonly OffsetRange[]): OffsetRange[] {
   return joined(apart, distances.sort((a, b) => b - a)[RANGES_MAX - 1] ?? 0)
 }
 
-function joined(ascending: readonly OffsetRange[], distanceMax: number): OffsetRange[] {
-  const ranges: OffsetRange[] = []
+function joined(ascending: readonly DroppedRange[], distanceMax: number): DroppedRange[] {
+  const ranges: DroppedRange[] = []
   for (const { from, below } of ascending) {
     const last = ranges.at(-1)
     if (last === undefined || from - last.below > distanceMax) ranges.push({ from, below })

@@ -12,7 +12,7 @@ import { keyHash, type KeyHash } from '../port/key-hash.ts'
 import type { ReadResult } from '../port/log.ts'
 import { batchBody, encodedRecords, sparseBatch, type EncodedRecord } from '../records/committed-batch.ts'
 import { encodeStep, type CompactionProgress, type CompactionStep } from '../records/compaction-steps.ts'
-import { isKeysTombstone, recordsIn } from '../records/entry-records.ts'
+import { isKeysTombstone, recordsOfEntries } from '../records/entry-records.ts'
 import { RECORDS_PER_BATCH_MAX, SPARSE_ROW_BYTES } from '../records/record-batch.ts'
 import { isTombstoneRecord, keyOfRecord } from '../records/record-codec.ts'
 import type { AppliedBatch, RecordMachine } from '../records/record-machine.ts'
@@ -319,7 +319,7 @@ export class Round {
     for (let next = slot(afterSlot + 1); next <= last && this.#erased.size > 0;) {
       const entries = await host.store.readEntries(replica.group, next, last, PAGE.bytesMax)
       if (entries.length === 0) throw overtaken()
-      for (const records of recordsIn(entries, PAGE.recordsMax)) {
+      for (const records of recordsOfEntries(entries, PAGE.recordsMax)) {
         const keys = records.map(({ bytes }) => keyOfRecord(bytes))
         if (keys.some((key) => key !== undefined && this.#erased.has(this.#hashOf(key)))) return true
         await this.#pauseAfter(records)

@@ -20,10 +20,10 @@ export interface CompactionProgress {
   /** Epoch milliseconds. */
   readonly tombstonesSinceMs: number
   /** Ascending. They include each record that a round has removed although nothing had replaced it. See `DroppedOffsets`. */
-  readonly dropped: readonly OffsetRange[]
+  readonly dropped: readonly DroppedRange[]
 }
 
-export interface OffsetRange {
+export interface DroppedRange {
   readonly from: number
   readonly below: number
 }
@@ -41,7 +41,7 @@ export const PROGRESS_FIELDS = {
   compactedBelow: u64,
   tombstonesBelow: u64,
   tombstonesSinceMs: u64,
-  dropped: listOf(u8, struct<OffsetRange>({ from: u64, below: u64 })),
+  dropped: listOf(u8, struct<DroppedRange>({ from: u64, below: u64 })),
 }
 
 /** A round is named by the slot of its `begin`. */

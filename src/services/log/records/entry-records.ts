@@ -17,7 +17,10 @@ export function onlyDeletes(batch: Uint8Array): boolean {
 }
 
 /** In pages, because one entry may have too many to hash at once. Their offsets have no meaning. */
-export function* recordsIn(entries: readonly Entry[], countMax: number): Generator<readonly EncodedRecord[]> {
+export function* recordsOfEntries(
+  entries: readonly Entry[],
+  countMax: number,
+): Generator<readonly EncodedRecord[]> {
   const page: EncodedRecord[] = []
   for (const body of entries.flatMap(batchesIn)) {
     page.push(...encodedRecords(committedBatch(body, 0)))

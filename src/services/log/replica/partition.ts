@@ -34,7 +34,7 @@ import { Replica } from '../../../replication/replica/replica.ts'
 import { nextAppendTime } from '../records/time-steps.ts'
 import { Compactor } from '../compaction/compactor.ts'
 import type { Erased, Erasure } from '../compaction/round.ts'
-import { encodeStep, isCompactionStep, type OffsetRange } from '../records/compaction-steps.ts'
+import { encodeStep, isCompactionStep, type DroppedRange } from '../records/compaction-steps.ts'
 import { CommittedRecords, type Found } from './committed-records.ts'
 import type { Stretch } from '../records/stretches.ts'
 import { WaitingReaders } from './waiting-readers.ts'
@@ -233,7 +233,7 @@ export class Partition implements HostedGroup, Participant {
   }
 
   /** See `CompactionProgress.dropped`. */
-  get dropped(): readonly OffsetRange[] {
+  get dropped(): readonly DroppedRange[] {
     return this.#machine.rounds.state.dropped
   }
 
