@@ -3495,8 +3495,7 @@ components:
           description: "Instead of the fields of the record: all of it, byte for byte, as a list with `encoded=true` gives it."
         owner:
           type: string
-          pattern: ^key:[0-9A-Za-z]{12}$
-          description: "Only for an administrator who restores the topic: the key that owned the schedule, as `key:ID`. The schedule waits while the cluster lacks that key."
+          description: With `encoded`, as a list gives it. If an administrator restores the topic and this is `key:ID`, that key owns the schedule. Otherwise the caller does.
         key:
           type: string
           description: Records with the same key stay in one partition, in order.
@@ -9071,7 +9070,6 @@ paths:
       summary: Create or replace a named schedule
       description: The record is checked now, and is appended exactly once when it is due, or at each turn of `cron`. After an outage, a recurring schedule makes up for one turn only. Replacing a schedule before it is due postpones it. Needs `produce:{topic}`.
       x-problems:
-        - topic-not-restoring
         - topic-not-found
         - topic-deleted
         - no-leader

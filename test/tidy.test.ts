@@ -149,6 +149,8 @@ describe('the house', () => {
             'src/api/kafka/records/batch-format.ts',
             // Most brokers have no Kafka port.
             'src/broker/gateways.ts',
+            // Only the commands that read a backup need the library for schemas.
+            'src/cli/backup/format.ts',
             'src/cli/commands/program.ts',
             'src/cli/commands/options.ts',
             'src/cli/commands/serve.ts',

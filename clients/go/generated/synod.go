@@ -4395,7 +4395,7 @@ type ScheduleInput struct {
 	// KeyBase64 Instead of `key`: any bytes, in base64.
 	KeyBase64 *string `json:"keyBase64,omitempty"`
 
-	// Owner Only for an administrator who restores the topic: the key that owned the schedule, as `key:ID`. The schedule waits while the cluster lacks that key.
+	// Owner With `encoded`, as a list gives it. If an administrator restores the topic and this is `key:ID`, that key owns the schedule. Otherwise the caller does.
 	Owner *string `json:"owner,omitempty"`
 
 	// Partition The partition number, starting at 0.

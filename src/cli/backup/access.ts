@@ -4,7 +4,7 @@ import { dataOf, type ClusterClient } from '../client/cluster-client.ts'
 import { isProblemWith, withHint } from '../client/errors.ts'
 import { namesText } from '../process/text.ts'
 import type { SavedAccess } from './format.ts'
-import { isRefusal, unlessRefused, type RestoringJob } from './job.ts'
+import { isObjection, unlessRefused, type RestoringJob } from './job.ts'
 
 export const NO_ACCESS: SavedAccess = { keys: [], issuers: [] }
 
@@ -39,7 +39,7 @@ export async function restoreAccess(job: RestoringJob, { keys, issuers }: SavedA
     }
     for (const items of inRequests(keys))
       await post(items).catch(async (error: unknown) => {
-        if (!isRefusal(error)) throw error
+        if (!isObjection(error)) throw error
         // The cluster takes all keys of a request or none.
         for (const key of items) await unlessRefused(job, { kind: 'key', name: key.name }, post([key]))
       })

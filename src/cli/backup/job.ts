@@ -50,7 +50,7 @@ export interface RestoringJob extends BackupJob {
 const NOT_ABOUT_ITEM = /^(?:topic-|too-many-schedules$|unexpected-response$)/
 
 /** Whether the cluster objects to the content of a request. It does not if it lacks rights, or fails only for the moment. */
-export function isRefusal(error: unknown): error is ProblemError {
+export function isObjection(error: unknown): error is ProblemError {
   if (!(error instanceof ProblemError)) return false
   const { code, status, retryable } = error.problem
   return !retryable && status < 500 && status !== 401 && status !== 403 && !NOT_ABOUT_ITEM.test(code)
@@ -66,7 +66,7 @@ export async function unlessRefused(
     await request
     return true
   } catch (error) {
-    if (!isRefusal(error)) throw error
+    if (!isObjection(error)) throw error
     reporter.leaveOut({ ...item, reason: error.message })
     return false
   }

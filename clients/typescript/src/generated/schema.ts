@@ -3922,7 +3922,7 @@ export interface components {
             timeZone?: string;
             /** @description Instead of the fields of the record: all of it, byte for byte, as a list with `encoded=true` gives it. */
             encoded?: string;
-            /** @description Only for an administrator who restores the topic: the key that owned the schedule, as `key:ID`. The schedule waits while the cluster lacks that key. */
+            /** @description With `encoded`, as a list gives it. If an administrator restores the topic and this is `key:ID`, that key owns the schedule. Otherwise the caller does. */
             owner?: string;
             /** @description Records with the same key stay in one partition, in order. */
             key?: string;

@@ -69,10 +69,9 @@ const ownFields = z.object({
   ...recurringShape,
   owner: z
     .string()
-    .regex(/^key:[0-9A-Za-z]{12}$/, 'expected key:ID')
     .optional()
     .describe(
-      'Only for an administrator who restores the topic: the key that owned the schedule, as `key:ID`. The schedule waits while the cluster lacks that key.',
+      'With `encoded`, as a list gives it. If an administrator restores the topic and this is `key:ID`, that key owns the schedule. Otherwise the caller does.',
     ),
 })
 
@@ -162,7 +161,6 @@ export const SCHEDULE_ENDPOINTS: readonly Endpoint[] = [
         201: jsonResponse('Created.', scheduleReceiptSchema),
       },
       problems: [
-        'topic-not-restoring',
         ...CHANGE_PROBLEMS,
         ...INVALID_BODY,
         ...PARTITION_MISSING,
@@ -373,7 +371,7 @@ function parseSchedule({ body, incoming }: ApiRequest) {
       ...timing,
       placed: parseEncoded(encoded),
       isRestored: true,
-      ownerKeyId: owner?.slice('key:'.length),
+      ownerKeyId: /^key:([0-9A-Za-z]{12})$/.exec(owner ?? '')?.[1],
     }
   return { ...timing, placed: { ...placed, draft: withContext(placed.draft, contextOf(incoming)) } }
 }

@@ -4,7 +4,7 @@ import { hasCode, isChangeableRefusal, SynodError } from '../../../base/errors.t
 import type { Topic } from '../../../base/topic.ts'
 import { grantedKeys, may } from '../../../services/access/grants.ts'
 import { keyOwner } from '../../../services/access/owner.ts'
-import { requireRestoring } from '../../../services/log/port/copy.ts'
+import { permits } from '../../../services/access/requirements.ts'
 import { requireWritableTopic } from '../../../services/log/port/log.ts'
 import { GENERATED_NAME_PREFIX } from '../../../services/schedules/port/name.ts'
 import { encodeScheduled, type ScheduledRecord } from '../../../services/schedules/port/scheduled-record.ts'
@@ -38,7 +38,7 @@ export interface ScheduleRequest extends ScheduleTiming {
   readonly options: AppendOptions
   /** It is a copy, which may wait for a topic that is being restored. */
   readonly isRestored?: boolean
-  /** The key that owns a copy instead of the caller. */
+  /** The key that owned the original. Only an administrator can give it the copy. */
   readonly ownerKeyId?: string | undefined
 }
 
@@ -64,10 +64,7 @@ export async function scheduleRecord(
     )
   const isCopy = isRestored === true && topic.config.origin !== null
   if (isCopy) caller.authorize({ rule: 'manage', topic: topic.name })
-  if (ownerKeyId !== undefined) {
-    caller.authorize({ rule: 'admin' })
-    requireRestoring(topic)
-  }
+  const keepsOwner = isCopy && ownerKeyId !== undefined && permits(caller.principal.grants, 'admin')
   const judged = isCopy ? { ...topic, config: { ...topic.config, ...ANY_RECORD } } : topic
   let { refusal } = planAppend(caller, judged, placed, options)
   try {
@@ -84,7 +81,7 @@ export async function scheduleRecord(
   const request = {
     ...timing,
     name,
-    owner: ownerKeyId === undefined ? caller.ports.access.ownerOf(caller.principal) : keyOwner(ownerKeyId),
+    owner: keepsOwner ? keyOwner(ownerKeyId) : caller.ports.access.ownerOf(caller.principal),
     record: encodeScheduled({ ...placed.draft, partition: placed.partition } as ScheduledRecord),
     requestId,
     fingerprint: idempotency === undefined ? '' : digestOf(idempotency.fingerprint),

@@ -189,7 +189,10 @@ test('schedules', async (suite) => {
     assert.deepEqual((await to.list('?encoded=true')).items, items)
     await ports.topics.change(to.name, { origin: null })
     const owned = { at: items[0].at, encoded: items[0].encoded, owner: 'key:KijqdREQEUr1' }
-    await to.put('owned', owned).expect(problem('topic-not-restoring'))
+    await to.put('owned', owned).expect(201)
+    await to.api
+      .get(`${to.topic}/schedules/owned`)
+      .expect(({ body }) => assert.equal(body.owner, 'anonymous'))
     await to.api.post(`${to.topic}/schedules/${items[3].name}/run`).expect(202)
     await to.appended(3)
     await to.api
