@@ -188,17 +188,17 @@ test('schedules', async (suite) => {
     for (const { name, ...rest } of items) await to.put(name, rest).expect(201)
     assert.deepEqual((await to.list('?encoded=true')).items, items)
     await ports.topics.change(to.name, { origin: null })
-    const owned = { at: items[0].at, encoded: items[0].encoded, owner: 'key:KijqdREQEUr1' }
-    await to.put('owned', owned).expect(201)
-    await to.api
-      .get(`${to.topic}/schedules/owned`)
-      .expect(({ body }) => assert.equal(body.owner, 'anonymous'))
     await to.api.post(`${to.topic}/schedules/${items[3].name}/run`).expect(202)
     await to.appended(3)
     await to.api
       .get(`${to.topic}/partitions/1/records/0`)
       .expect(200, json)
       .expect('Record-Key-Base64', '/w==')
+    const owned = { at: items[0].at, encoded: items[0].encoded, owner: 'key:KijqdREQEUr1' }
+    await to.put('owned', owned).expect(201)
+    await to.api
+      .get(`${to.topic}/schedules/owned`)
+      .expect(({ body }) => assert.equal(body.owner, 'anonymous'))
   })
 
   await suite.test('bad times and records get a clear problem', async (t) => {
