@@ -37,6 +37,7 @@ const REQUESTS: Readonly<Record<string, (scene: Scene) => Request>> = {
   createTopic: ({ topic }) => ['PUT', `/v1/topics/${topic}.new`, {}],
   alterTopic: () => ['PATCH', '', { config: { maxLagMs: 5_000 } }],
   deleteTopic: () => ['DELETE', ''],
+  openTerm: () => ['POST', 'terms', {}],
   produceRecord: () => ['POST', 'records', 'new'],
   produceBatch: () => ['POST', 'batches', { records: RECORDS }],
   ingestRecords: () => ['POST', 'ingest?receipts=false', LINES],
@@ -90,9 +91,9 @@ const REQUESTS: Readonly<Record<string, (scene: Scene) => Request>> = {
 const LEFT_OUT = [
   // These store nothing.
   ...['createToken', 'createTicket', 'login', 'logout', 'testWebhook', 'killBroker'],
-  // These take one step, which needs other brokers, a member or a Kafka producer.
+  // These take one step, which needs other brokers, a member, a Kafka producer or a stopped partition.
   ...['moveLeader', 'moveReplicas', 'drainBroker', 'undrainBroker', 'removeBroker', 'rebalance'],
-  ...['cancelOperation', 'finishUpgrade', 'removeGroupMember', 'abortTransaction'],
+  ...['cancelOperation', 'finishUpgrade', 'removeGroupMember', 'abortTransaction', 'resetPartition'],
   // Its own tests interrupt it at each step.
   'recoverCluster',
 ]
@@ -255,6 +256,7 @@ async function stateOf(send: Broker['send'], scene: Scene): Promise<unknown> {
   const fields = [
     'config',
     'revision',
+    'terms',
     'logStart',
     'partitions',
     'records',
