@@ -20,7 +20,7 @@ export interface ChoreSpec {
   readonly run: () => Promise<unknown> | undefined
   /** The pause after a failure. It doubles with each further one. */
   readonly pauseMs?: { readonly min: number; readonly max: number }
-  /** For an owner that decides itself when to call `wake`. The chore calls this after each run and pause, instead of running again. */
+  /** For an owner that decides itself when to call `poll`. The chore calls this after each run and pause, instead of running again. */
   readonly onFree?: () => void
   /** The owner sets a condition of its own while this chore waits. */
   readonly reportsWaiting?: boolean
@@ -110,12 +110,12 @@ export class Chore {
 
   /** Asks for a run, at once or after `delayMs`. An earlier run that was asked for takes its place. A pause is not cut short. */
   wake(delayMs?: number): void {
-    if (this.#state === 'idle' && delayMs === undefined) return this.#start()
+    if (this.#state === 'idle' && delayMs === undefined) return this.poll()
     if (this.#state === 'stopped') return
     const dueMs = this.#host.clock.nowMs() + (delayMs ?? 0)
     if (dueMs >= this.#dueMs) return
     this.#dueMs = dueMs
-    if (this.#state === 'idle') this.#setTimer(() => this.#start(), delayMs!)
+    if (this.#state === 'idle') this.#setTimer(() => this.poll(), delayMs!)
   }
 
   /** Forgets the last failure. A long run calls it when it has got past the obstacle. */
@@ -132,7 +132,9 @@ export class Chore {
     this.recovered()
   }
 
-  #start(): void {
+  /** Runs now, unless it is busy or stopped. Every turn of a partition calls this, so it does little if no work is due. */
+  poll(): void {
+    if (this.#state !== 'idle') return
     if (this.#dueMs !== Infinity) {
       this.#dueMs = Infinity
       this.#timer?.cancel()
@@ -140,11 +142,13 @@ export class Chore {
     this.#state = 'running'
     try {
       const running = this.#spec.run()
-      if (running === undefined) return this.#succeeded(false)
-      running.then(
-        () => this.#succeeded(true),
-        (error: unknown) => this.#failed(error),
-      )
+      if (running !== undefined)
+        running.then(
+          () => this.#succeeded(true),
+          (error: unknown) => this.#failed(error),
+        )
+      else if (this.#failure !== undefined || this.#dueMs !== Infinity) this.#succeeded(false)
+      else if (this.#state === 'running') this.#state = 'idle'
     } catch (error) {
       this.#failed(error)
     }
@@ -159,13 +163,13 @@ export class Chore {
       this.#dueMs = Infinity
       onFree()
     } else if (this.#dueMs !== Infinity)
-      this.#setTimer(() => this.#start(), Math.max(0, this.#dueMs - this.#host.clock.nowMs()))
+      this.#setTimer(() => this.poll(), Math.max(0, this.#dueMs - this.#host.clock.nowMs()))
   }
 
   #failed(error: unknown): void {
     if (this.#state === 'stopped') return
     const { clock, logger, report } = this.#host
-    const { subject, pauseMs: { min, max } = PAUSE_MS, onFree = () => this.#start() } = this.#spec
+    const { subject, pauseMs: { min, max } = PAUSE_MS, onFree = () => this.poll() } = this.#spec
     const nowMs = clock.nowMs()
     const pauseMs = Math.min(max, Math.max(min, 2 * (this.#failure?.pauseMs ?? 0)))
     const sinceMs = this.#failure?.sinceMs ?? nowMs

@@ -79,7 +79,8 @@ export class Cell<Value> implements StoredPart {
   readonly #key: Buffer
   readonly #layout: Layout<Value>
   readonly #initial: Value
-  #value: Value
+  /** Only `set` and `restore` may change it. It is no getter, because every turn of a partition reads several cells. */
+  value: Value
   #isChanged = false
 
   constructor(stored: StoredState, tag: number, layout: Layout<Value>, initial: Value) {
@@ -87,23 +88,19 @@ export class Cell<Value> implements StoredPart {
     this.#stored = stored
     this.#key = Buffer.of(tag)
     this.#layout = layout
-    this.#value = this.#initial = initial
-  }
-
-  get value(): Value {
-    return this.#value
+    this.value = this.#initial = initial
   }
 
   set(value: Value): void {
-    if (value === this.#value) return
-    this.#value = value
+    if (value === this.value) return
+    this.value = value
     if (!this.#isChanged) this.#stored.noteChange(this)
     this.#isChanged = true
   }
 
   /** For a number that never falls. */
   raise(this: Cell<number>, value: number): void {
-    if (value > this.#value) this.set(value)
+    if (value > this.value) this.set(value)
   }
 
   takeRows(): readonly Row[] {
@@ -112,12 +109,12 @@ export class Cell<Value> implements StoredPart {
   }
 
   allRows(): readonly Row[] {
-    if (this.#value === this.#initial) return NO_ROWS
-    return [{ key: this.#key, value: toBytes(this.#layout, this.#value) }]
+    if (this.value === this.#initial) return NO_ROWS
+    return [{ key: this.#key, value: toBytes(this.#layout, this.value) }]
   }
 
   restore([row]: readonly Row[]): void {
-    this.#value = row === undefined ? this.#initial : fromBytes(this.#layout, row.value!)
+    this.value = row === undefined ? this.#initial : fromBytes(this.#layout, row.value!)
     this.#isChanged = false
   }
 }

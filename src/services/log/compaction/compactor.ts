@@ -69,9 +69,11 @@ export class Compactor {
       : new SynodError('overloaded', 'The log of its leader says why.', { hint: 'Its leader keeps trying.' })
   }
 
-  turnEnded(): void {
+  turnEnded(isLeader: boolean): void {
     this.dueMs = Infinity
-    if (!this.#chore.isBusy) this.#chore.wake()
+    if (isLeader) return this.#chore.poll()
+    this.#chore.recovered()
+    if (this.#waiting.size > 0) this.#waiting.clear()
   }
 
   #nextStep(): Promise<void> | undefined {
@@ -85,9 +87,9 @@ export class Compactor {
       return undefined
     const nowMs = host.loop.clock.nowMs()
     for (const { id, askedAtMs } of this.#waiting.values())
-      if (!replica.isLeader || nowMs - askedAtMs >= UNASKED_MS) this.#waiting.delete(id)
+      if (nowMs - askedAtMs >= UNASKED_MS) this.#waiting.delete(id)
     // The sizes below count from the start of the log, which is about to move.
-    if (!replica.isLeader || replica.paxos.logStart.slot <= machine.rounds.state.freeThrough) return undefined
+    if (replica.paxos.logStart.slot <= machine.rounds.state.freeThrough) return undefined
     const from = this.#uncompactedFrom
     const isUndated = from !== undefined && this.#oldest?.from !== from
     const rewriteInMs = this.#rewriteInMs(nowMs)

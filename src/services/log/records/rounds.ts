@@ -97,7 +97,8 @@ export class Rounds {
 
   /** The log may begin behind records that still exist, because a round has copied them. */
   get hasBegun(): boolean {
-    return this.state.active.slot > 0 || this.state.unfinished.slot > 0
+    const { active, unfinished } = this.#state.value
+    return active.slot > 0 || unfinished.slot > 0
   }
 
   /** The batches of the active round, in the order of their offsets. The first ones may be trimmed. */

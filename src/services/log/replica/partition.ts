@@ -97,6 +97,8 @@ export class Partition implements HostedGroup, Participant {
   #stampedMs: number
   /** It grows with each trim and each round. */
   #removals = 0
+  /** The start of the Paxos log when `#removals` was computed. -1 after any entry but an append, which may have removed records. */
+  #checkedStart = -1
   #stopError: SynodError | undefined
 
   constructor(options: PartitionOptions) {
@@ -454,7 +456,7 @@ export class Partition implements HostedGroup, Participant {
     if (result.kind === 'restored') this.#batches.add(entry, result.baseOffset, true)
     if (result.kind === 'marked' && result.baseOffset !== undefined)
       this.#batches.add(entry, result.baseOffset)
-    if (result.kind !== 'appended') return
+    if (result.kind !== 'appended') return void (this.#checkedStart = -1)
     this.#rates.add(entry.origin.broker, result.appendedAtMs, result.recordCount)
     this.#batches.add(entry, result.baseOffset)
   }
@@ -463,12 +465,15 @@ export class Partition implements HostedGroup, Participant {
     if (this.#allInSyncAcks.count > 0) this.#checkAllAcks()
     this.#batches.turnEnded()
     this.#ownLag.observe()
-    this.#trimming.turnEnded()
+    const { isLeader } = this.replica
+    this.#trimming.turnEnded(isLeader)
     this.#lateCheckpoints.turnEnded()
-    this.#compactor.turnEnded()
-    const removals = this.logStart + this.compactionSlot
+    this.#compactor.turnEnded(isLeader)
+    const start = this.replica.paxos.logStart.slot
+    const removals = start === this.#checkedStart ? this.#removals : this.logStart + this.compactionSlot
     if (removals !== this.#removals) this.#shared.onRemoval?.(this.group)
     this.#removals = removals
+    this.#checkedStart = start
     this.#readers.reached(this.#machine.stableOffset)
     this.#uncommittedReaders?.reached(this.logEnd)
   }

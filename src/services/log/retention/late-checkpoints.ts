@@ -55,12 +55,12 @@ export class LateCheckpoints {
   }
 
   turnEnded(): void {
-    if (!this.#chore.isBusy) this.#chore.wake()
+    this.#chore.poll()
   }
 
   #nextStep(): Promise<void> | undefined {
     const { replica, host, replays } = this.#parts
-    if (replica.isMarking || !this.#hasSurplus) {
+    if (!this.#hasSurplus || replica.isMarking) {
       this.dueMs = Infinity
       return undefined
     }

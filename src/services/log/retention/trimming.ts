@@ -30,7 +30,7 @@ const PRODUCER_BYTES = 200
 const KEY_BYTES = 120
 const ABORTED_BYTES = 40
 
-/** Creates a chore of one partition. Its owner wakes it at the end of each turn, and gets a turn after each run. `work` is a noun. */
+/** Creates a chore of one partition. Its owner polls it at the end of each turn, and gets a turn after each run. `work` is a noun. */
 export type AddChore = (
   work: string,
   run: ChoreSpec['run'],
@@ -154,10 +154,12 @@ export class Trimming {
     await this.#propose({ upTo: 0, beforeOffset }, timeoutMs)
   }
 
-  turnEnded(): void {
+  /** A follower has nothing to do but forget a failure from its time as the leader. */
+  turnEnded(isLeader: boolean): void {
     this.#dueMs = Infinity
     this.#ages.observe(this.#replica.paxos)
-    if (!this.#chore.isBusy) this.#chore.wake()
+    if (isLeader) this.#chore.poll()
+    else this.#chore.recovered()
   }
 
   #nextStep(): Promise<void> | undefined {
@@ -165,7 +167,7 @@ export class Trimming {
     const { shownFrom } = this.#machine
     const { logStart } = this.#replica.paxos
     const hasBound = retentionMs !== null || retentionBytes !== null || shownFrom > logStart.offset
-    if (!hasBound || !this.#replica.isLeader || this.#replica.isMarking) return undefined
+    if (!hasBound || this.#replica.isMarking) return undefined
     // Until the log starts at the last round, it holds its survivors twice.
     if (logStart.slot <= this.#machine.rounds.state.freeThrough) return undefined
     const wallMs = this.#time.nowMs()
