@@ -37,6 +37,8 @@ const MISSED_TIMEOUTS = 3
 
 /** Further clients, faults and oracles that take part in a run. */
 export interface Workload {
+  /** The timers that it may leave in an idle broker. */
+  readonly timerCount?: number
   /** Runs before the fault phase. */
   begin(): Promise<void>
   /** Runs after all faults and the other clients have ended. The brokers must become idle afterwards. */
@@ -77,6 +79,7 @@ class World implements BrokersContext {
   readonly #injected = new Set<string>()
   readonly #runner: Runner
   #healedAfterMs = 0
+  #spareTimerCount = 0
 
   constructor(seed: number, mutant: BrokersMutant, isTraced: boolean) {
     this.mutant = mutant
@@ -112,6 +115,7 @@ class World implements BrokersContext {
 
   async run(newWorkload: NewWorkload | undefined) {
     const workload = newWorkload?.(this.#clients, this.#runner, this.#injected)
+    this.#spareTimerCount = workload?.timerCount ?? 0
     const result = await this.#runner.run(this.mutant, () => this.#scenario(workload))
     for (const broker of this.brokers.values()) broker.crash()
     const statistics = {
@@ -155,7 +159,7 @@ class World implements BrokersContext {
     )
     this.#healedAfterMs = queue.nowMs - startMs
     if (losesMajority(swarm)) await this.#recover()
-    await this.#runner.until(IDLE_MAX_MS, () => whyNotIdle(this), 'idle')
+    await this.#runner.until(IDLE_MAX_MS, () => whyNotIdle(this, this.#spareTimerCount), 'idle')
     await this.#runner.pass(this.#indexedWithinMs() + this.#trimmedWithinMs())
     await this.#runner.finish(readEverything(this, this.#clients))
     // Scrub after the final reads, so that those had to fall back to other replicas.
@@ -169,7 +173,7 @@ class World implements BrokersContext {
 
   async #recover(): Promise<void> {
     const random = this.#random.fork('lost majority')
-    await this.#runner.until(IDLE_MAX_MS, () => whyNotIdle(this), 'idle')
+    await this.#runner.until(IDLE_MAX_MS, () => whyNotIdle(this, this.#spareTimerCount), 'idle')
     if (await loseMajority(this, random, this.#runner)) this.#injected.add('recovery')
     const probes = new Probes(this, this.#clients, random, 'recovered')
     await this.#runner.until(PROGRESS_MAX_MS, () => probes.whyNotDone() ?? whyNotConverged(this))
@@ -183,7 +187,7 @@ class World implements BrokersContext {
   async #search(broker: SimulatedBroker): Promise<void> {
     await scrubUntilClean(this, broker, this.#runner)
     if (repairedCount(broker) > 0) this.#injected.add('repair')
-    await this.#runner.until(IDLE_MAX_MS, () => whyNotIdle(this), 'idle')
+    await this.#runner.until(IDLE_MAX_MS, () => whyNotIdle(this, this.#spareTimerCount), 'idle')
   }
 
   /** Ends all faults and waits until the voters stop changing. */

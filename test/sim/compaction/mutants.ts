@@ -4,7 +4,7 @@ import { RecordMachine } from '../../../src/services/log/records/record-machine.
 import { Rounds } from '../../../src/services/log/records/rounds.ts'
 import { CommittedRecords } from '../../../src/services/log/replica/committed-records.ts'
 import { FAST_IO, type BrokersMutant } from '../brokers/mutants/mutant.ts'
-import { wrapping } from '../groups/mutants/mutant.ts'
+import { wrapping } from '../harness/mutant.ts'
 import { replaced } from '../harness/mutant.ts'
 
 const swarm = { ...FAST_IO, brokerCount: 3, isFormedFirst: true }

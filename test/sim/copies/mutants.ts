@@ -4,7 +4,7 @@ import { encodeStep, restoredSegmentOf } from '../../../src/services/log/records
 import { RecordMachine } from '../../../src/services/log/records/record-machine.ts'
 import { encodeSegment, recordsOfSegment } from '../../../src/services/log/records/segments.ts'
 import { FAST_IO, type BrokersMutant } from '../brokers/mutants/mutant.ts'
-import { wrapping } from '../groups/mutants/mutant.ts'
+import { wrapping } from '../harness/mutant.ts'
 
 /** The row of `PartitionTransactions.gapsBelow`. */
 const GAPS_TAG = 11

@@ -45,6 +45,12 @@ type BrokerRule =
   | 'register'
   | 'transaction'
   | 'schedule'
+  | 'record'
+  | 'gap'
+  | 'erasure'
+  | 'condition'
+  | 'cursor'
+  | 'backup'
 
 /** The guarantees of consumer groups (test/sim/brokers/README.md). */
 export const GROUP_RULES = [

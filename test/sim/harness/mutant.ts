@@ -31,3 +31,28 @@ export function replaced<Owner extends object, Name extends keyof Owner>(
     prototype[name] = original
   }
 }
+
+/** Builds the `install` of a mutant that wraps one method. `original` is bound to the instance. */
+export function wrapping<Owner extends object, Name extends keyof Owner>(
+  { prototype }: { readonly prototype: Owner },
+  name: Name,
+  wrap: (original: Owner[Name], self: Owner) => Owner[Name],
+): () => () => void {
+  type Method = (...given: unknown[]) => unknown
+  return () =>
+    replaced(
+      prototype,
+      name,
+      (original) =>
+        function (this: Owner, ...given: unknown[]) {
+          return (wrap((original as Method).bind(this) as Owner[Name], this) as Method)(...given)
+        } as Owner[Name],
+    )
+}
+
+export function together(...installs: (() => () => void)[]): () => () => void {
+  return () => {
+    const removals = installs.map((install) => install())
+    return () => removals.reverse().forEach((remove) => remove())
+  }
+}

@@ -1,3 +1,5 @@
+// The workload's simulator replaces the global one.
+import { setImmediate } from 'node:timers'
 import { InvariantError } from '../../../src/base/invariant.ts'
 import { pauseAsyncHooks } from '../../support/async-hooks.ts'
 import type { EventQueue } from '../../support/event-queue.ts'

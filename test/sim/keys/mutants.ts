@@ -1,7 +1,7 @@
 import { MetadataGroup } from '../../../src/services/metadata/machine/metadata-group.ts'
 import { AccessService } from '../../../src/services/metadata/access/access-service.ts'
 import { CallTable } from '../../../src/replication/routing/call-table.ts'
-import { wrapping } from '../groups/mutants/mutant.ts'
+import { wrapping } from '../harness/mutant.ts'
 import { FAST_IO, type BrokersMutant } from '../brokers/mutants/mutant.ts'
 
 const RESTARTS = { ...FAST_IO, brokerCount: 3, isFormedFirst: true, crashEveryMs: 500, downMeanMs: 200 }

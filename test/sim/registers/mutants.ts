@@ -6,7 +6,7 @@ import { ConditionGuards } from '../../../src/services/log/keys/guards.ts'
 import { WRITE_ROWS } from '../../../src/services/log/keys/rows.ts'
 import { Partition } from '../../../src/services/log/replica/partition.ts'
 import { FAST_IO, LEADER_CHURN, type BrokersMutant } from '../brokers/mutants/mutant.ts'
-import { together, wrapping } from '../groups/mutants/mutant.ts'
+import { together, wrapping } from '../harness/mutant.ts'
 import { replaced } from '../harness/mutant.ts'
 
 /** The other clients do little, so that a seed is cheap. */

@@ -3,7 +3,7 @@ import type { KeyCondition } from '../../../src/services/log/port/log.ts'
 import type { StoredRecord } from '../../../src/services/log/port/record.ts'
 import { committedBatch } from '../../../src/services/log/records/committed-batch.ts'
 import { RecordMachine } from '../../../src/services/log/records/record-machine.ts'
-import { wrapping } from '../groups/mutants/mutant.ts'
+import { wrapping } from '../harness/mutant.ts'
 import type { Judge } from '../harness/judge.ts'
 
 /** No other topic has such keys. */

@@ -5,7 +5,7 @@ import { SCHEDULE_LIMITS } from '../../../src/services/schedules/port/schedules.
 import { ScheduleTable } from '../../../src/services/schedules/schedule-table.ts'
 import { ShardLog } from '../../../src/services/schedules/shard-log.ts'
 import { FAST_IO, type BrokersMutant } from '../brokers/mutants/mutant.ts'
-import { wrapping } from '../groups/mutants/mutant.ts'
+import { wrapping } from '../harness/mutant.ts'
 import { replaced } from '../harness/mutant.ts'
 
 const CHURN = {

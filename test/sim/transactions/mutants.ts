@@ -9,7 +9,8 @@ import { Inquiries } from '../../../src/services/transactions/inquiries.ts'
 import { IdTable, type IdState } from '../../../src/services/transactions/machine/id-table.ts'
 import { TransactionMachine } from '../../../src/services/transactions/machine/transaction-machine.ts'
 import { MarkerSender } from '../../../src/services/transactions/marker-sender.ts'
-import { CALM, together, wrapping } from '../groups/mutants/mutant.ts'
+import { together, wrapping } from '../harness/mutant.ts'
+import { CALM } from '../groups/mutants/mutant.ts'
 import type { TransactionsMutant } from './run-transactions.ts'
 
 /** One broker without faults, so that a seed is cheap. */

@@ -4,7 +4,7 @@ import { MarkerSender } from '../../../src/services/transactions/marker-sender.t
 import { Random } from '../../support/random.ts'
 import { FAST_IO, type BrokersMutant } from '../brokers/mutants/mutant.ts'
 import { runBrokers } from '../brokers/world.ts'
-import { wrapping } from '../groups/mutants/mutant.ts'
+import { wrapping } from '../harness/mutant.ts'
 import { NO_MUTANT, replaced } from '../harness/mutant.ts'
 import type { RunOptions } from '../harness/runner.ts'
 import { TransactionStage } from './stage.ts'

@@ -18,6 +18,7 @@ export function brokerConfig(
     // The simulator starts scrubs itself.
     scrubIntervalHours: 0,
     leaderBalance: 'on',
+    webhooks: { allow: ['loopback'] },
     upgrade: { hold: false, delayMs: 600_000 },
     overrides: { checkpointEntries: swarm.checkpointEntries, groupIdleMs: 10_000, transactionSweepMs: 500 },
     memory: {

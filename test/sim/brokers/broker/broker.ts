@@ -44,6 +44,8 @@ export class SimulatedBroker {
   #wallErrorMs: number
   #wallErrorMaxMs: number
   isDiskFull = false
+  /** Called for each process, before it joins the cluster. */
+  onListening: ((process: BrokerProcess) => void) | undefined
 
   readonly #context: BrokersContext
   readonly machine: Machine
@@ -218,6 +220,7 @@ export class SimulatedBroker {
     })
     await composition.listen()
     this.#process = { composition, store, sockets, clock, onEnd: new Set() }
+    this.onListening?.(this.#process)
     await composition.join()
   }
 

@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { AnyReplica } from '../../../../src/replication/hosting/group-kind.ts'
 import { RecordMachine } from '../../../../src/services/log/records/record-machine.ts'
 import type { Checkpoint } from '../../../../src/consensus/paxos/state.ts'
@@ -29,7 +30,7 @@ export async function compareReplicas(context: BrokersContext): Promise<void> {
       return
     }
     // Let the simulation advance.
-    await new Promise<void>((resolve) => void setImmediate(resolve))
+    await nextTurn()
   }
 }
 

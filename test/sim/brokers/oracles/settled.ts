@@ -149,7 +149,7 @@ export function whyNotConverged(context: BrokersContext): string | undefined {
 }
 
 /** Returns undefined if all brokers are idle. An idle group has no timer and no entries in memory. */
-export function whyNotIdle(context: BrokersContext): string | undefined {
+export function whyNotIdle(context: BrokersContext, spareTimerCount = 0): string | undefined {
   for (const broker of context.brokers.values()) {
     const { process } = broker
     if (process === undefined) return `broker ${broker.id} does not run`
@@ -163,7 +163,7 @@ export function whyNotIdle(context: BrokersContext): string | undefined {
     // A broker follows the leadership of each shard of schedules, and its leader waits for the next due time.
     const shards = process.composition.node.metadata.topic(SCHEDULES_TOPIC)?.partitions.length ?? 0
     const spare = sweeps + 2 * shards + (changesMembers(context.swarm) ? CHANGE_TIMERS_MAX : 0)
-    if (process.clock.timerCount > TIMERS_MAX + spare)
+    if (process.clock.timerCount > TIMERS_MAX + spare + spareTimerCount)
       return `broker ${broker.id} has ${process.clock.timerCount} timers`
     if (process.store.isSyncing) return `broker ${broker.id} writes`
   }

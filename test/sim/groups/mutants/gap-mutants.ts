@@ -2,7 +2,8 @@ import { Lookahead } from '../../../../src/services/groups/coordinator/lookahead
 import { ConsumerGroupAdmin } from '../../../../src/services/groups/machine/group-admin.ts'
 import { KeyBacklogs } from '../../../../src/services/groups/machine/key-backlogs.ts'
 import { OrderedPartitions } from '../../../../src/services/groups/machine/ordered-partitions.ts'
-import { focused, wrapping, type GroupsMutant } from './mutant.ts'
+import { wrapping } from '../../harness/mutant.ts'
+import { focused, type GroupsMutant } from './mutant.ts'
 
 const MUTANTS: readonly GroupsMutant[] = [
   {

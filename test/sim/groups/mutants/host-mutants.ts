@@ -10,7 +10,8 @@ import { HeldPartitions } from '../../../../src/services/groups/members/held-par
 import { PartitionLog } from '../../../../src/services/log/partition-log.ts'
 import { ENTRY_KIND } from '../../../../src/consensus/paxos/state.ts'
 import { LEASE_MS } from '../swarm.ts'
-import { focused, together, wrapping, type GroupsMutant } from './mutant.ts'
+import { together, wrapping } from '../../harness/mutant.ts'
+import { focused, type GroupsMutant } from './mutant.ts'
 
 /** Lets a mutant change each new leadership. The parts of a coordinator create alarms before they do anything else. */
 function inLeadership(change: (leadership: ShardLeadership) => void) {

@@ -5,7 +5,8 @@ import { OrderedPartitions } from '../../../../src/services/groups/machine/order
 import { QueueRecords } from '../../../../src/services/groups/machine/queue-records.ts'
 import { ShardMachine } from '../../../../src/services/groups/machine/shard-machine.ts'
 import { ShardState } from '../../../../src/services/groups/machine/shard-state.ts'
-import { focused, wrapping, type GroupsMutant } from './mutant.ts'
+import { wrapping } from '../../harness/mutant.ts'
+import { focused, type GroupsMutant } from './mutant.ts'
 
 const MUTANTS: readonly GroupsMutant[] = [
   {

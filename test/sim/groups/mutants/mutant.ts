@@ -1,6 +1,6 @@
 import { Random } from '../../../support/random.ts'
 import { GROUP_RULES, type Rule } from '../../harness/judge.ts'
-import { replaced, type SharedMutant } from '../../harness/mutant.ts'
+import type { SharedMutant } from '../../harness/mutant.ts'
 import { FAST_IO } from '../../brokers/mutants/mutant.ts'
 import { drawGroupsSwarm, type GroupsSwarm } from '../swarm.ts'
 
@@ -45,29 +45,4 @@ export const CALM: Partial<GroupsSwarm> = {
 export function focused(mutant: GroupsMutant): GroupsMutant {
   const ignored = new Set<Rule>(GROUP_RULES.filter((rule) => rule !== mutant.rule))
   return { ...mutant, ignored, swarm: { ...CALM, ...mutant.swarm } }
-}
-
-/** Builds the `install` of a mutant that wraps one method. `original` is bound to the instance. */
-export function wrapping<Owner extends object, Name extends keyof Owner>(
-  { prototype }: { readonly prototype: Owner },
-  name: Name,
-  wrap: (original: Owner[Name], self: Owner) => Owner[Name],
-): () => () => void {
-  type Method = (...given: unknown[]) => unknown
-  return () =>
-    replaced(
-      prototype,
-      name,
-      (original) =>
-        function (this: Owner, ...given: unknown[]) {
-          return (wrap((original as Method).bind(this) as Owner[Name], this) as Method)(...given)
-        } as Owner[Name],
-    )
-}
-
-export function together(...installs: (() => () => void)[]): () => () => void {
-  return () => {
-    const removals = installs.map((install) => install())
-    return () => removals.reverse().forEach((remove) => remove())
-  }
 }

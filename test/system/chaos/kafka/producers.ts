@@ -3,7 +3,8 @@ import { recordBatch } from '../../../api/kafka/support/record-batches.ts'
 import type { ProducedRecord } from '../../../support/history/operation.ts'
 import { Producer, type ProducerOptions, type Sent } from '../load/producers.ts'
 import { textOf, valueOf } from '../load/sending.ts'
-import { KafkaLink } from './link.ts'
+import { KafkaLink } from '../../../api/kafka/support/link.ts'
+import { kafkaLogin } from '../credentials.ts'
 
 const TRANSACTIONAL = 16
 /** Long enough for most faults, and short enough that an abandoned transaction ends during the run. */
@@ -32,7 +33,11 @@ export class KafkaProducer extends Producer {
 
   constructor(options: ProducerOptions) {
     super(options, 'sequence')
-    this.link = new KafkaLink(options.kafkaAddresses!, options.random.integer(options.urls.length))
+    this.link = new KafkaLink(
+      options.kafkaAddresses!,
+      options.random.integer(options.urls.length),
+      kafkaLogin(),
+    )
   }
 
   override async stop(): Promise<void> {

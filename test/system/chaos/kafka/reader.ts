@@ -3,7 +3,8 @@ import { KAFKA_ERROR } from '../../../../src/api/kafka/wire/errors.ts'
 import { recordsIn } from '../../../api/kafka/support/record-batches.ts'
 import { firstOffsets } from '../load/first-offsets.ts'
 import { Reader } from '../load/readers.ts'
-import { KafkaLink, RETRIED } from './link.ts'
+import { KafkaLink, RETRIED } from '../../../api/kafka/support/link.ts'
+import { kafkaLogin } from '../credentials.ts'
 
 const READ_COMMITTED = 1
 const RETRY_MS = 200
@@ -12,7 +13,7 @@ const RETRY_MS = 200
 export class KafkaReader extends Reader {
   protected async run(): Promise<void> {
     const { topic, kafkaAddress } = this.options
-    const link = new KafkaLink([kafkaAddress!])
+    const link = new KafkaLink([kafkaAddress!], 0, kafkaLogin())
     this.seek()
     while (!this.isStopped) {
       const partitions = [...this.positions].map(([partition, fetchOffset]) => ({

@@ -1,10 +1,8 @@
 import { connect } from 'node:net'
-import { setTimeout as pause } from 'node:timers/promises'
 import { connect as connectTls } from 'node:tls'
 import { KAFKA_ERROR } from '../../../../src/api/kafka/wire/errors.ts'
 import type { ApiName, Decoded, Request, Sparse } from '../../../../src/api/kafka/wire/messages.ts'
-import { ConnectionClosed, WireClient } from '../../../api/kafka/support/wire-client.ts'
-import { chaosKey } from '../credentials.ts'
+import { ConnectionClosed, WireClient } from './wire-client.ts'
 
 const TRY_MS = 3_000
 const PAUSE_MS = 50
@@ -23,15 +21,24 @@ export const RETRIED: readonly number[] = [
   KAFKA_ERROR.KAFKA_STORAGE_ERROR,
 ]
 
+export interface KafkaLogin {
+  readonly key: string | undefined
+  readonly isTls: boolean
+}
+
+const pause = () => new Promise((resolve) => setTimeout(resolve, PAUSE_MS))
+
 /** A connection to one broker after the other. It is no client library, so that none can hide a fault. */
 export class KafkaLink {
   /** The requests that got no response. A paused broker may still run them, much later. */
   lostCount = 0
   readonly #addresses: readonly string[]
+  readonly #login: KafkaLogin
   #turn: number
   #client: WireClient | undefined
 
-  constructor(addresses: readonly string[], first = 0) {
+  constructor(addresses: readonly string[], first: number, login: KafkaLogin) {
+    this.#login = login
     this.#addresses = addresses
     this.#turn = first
   }
@@ -45,7 +52,7 @@ export class KafkaLink {
       if (!(error instanceof ConnectionClosed)) throw error
       this.lostCount++
       this.close()
-      await pause(PAUSE_MS)
+      await pause()
       return undefined
     } finally {
       clearTimeout(timeout)
@@ -64,9 +71,22 @@ export class KafkaLink {
       const part = partOf(response)
       if (!RETRIED.includes(part.errorCode)) return part
       if (part.errorCode !== KAFKA_ERROR.CONCURRENT_TRANSACTIONS) this.close()
-      await pause(PAUSE_MS)
+      await pause()
     }
     return undefined
+  }
+
+  /** Leaves the present connection, if there is one. The request arrives on it later, and nobody reads its response. */
+  abandon<Name extends ApiName>(
+    name: Name,
+    request: Sparse<Request<Name>>,
+    version: number,
+    delayMs: number,
+  ): void {
+    const client = this.#client
+    const close = () => client?.close()
+    this.#client = undefined
+    setTimeout(() => void client?.call(name, request, version).then(close, close), delayMs)
   }
 
   /** The next request goes to the next broker. */
@@ -77,9 +97,9 @@ export class KafkaLink {
 
   async #connect(): Promise<WireClient> {
     const [host, port] = this.#addresses[this.#turn++ % this.#addresses.length]!.split(':')
-    const key = chaosKey()
+    const { key, isTls } = this.#login
     const address = { host: host!, port: Number(port), noDelay: true }
-    const client = (this.#client = new WireClient(key === undefined ? connect(address) : connectTls(address)))
+    const client = (this.#client = new WireClient(isTls ? connectTls(address) : connect(address)))
     if (key === undefined) return client
     await client.call('SaslHandshake', { mechanism: 'PLAIN' })
     const { errorCode } = await client.call('SaslAuthenticate', { authBytes: Buffer.from(`\0chaos\0${key}`) })

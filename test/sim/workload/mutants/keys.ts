@@ -1,0 +1,43 @@
+import { MetadataGroup } from '../../../../src/services/metadata/machine/metadata-group.ts'
+import { AccessService } from '../../../../src/services/metadata/access/access-service.ts'
+import { CallTable } from '../../../../src/replication/routing/call-table.ts'
+import { wrapping } from '../../harness/mutant.ts'
+import { CALM, CHURN, type WorkloadMutant } from './mutant.ts'
+
+const GUESTS = { ...CHURN, plan: { ...CALM.plan, features: ['revocations'] } } as const
+
+export const KEY_MUTANTS: readonly WorkloadMutant[] = [
+  {
+    name: 'no-check-on-apply',
+    about: 'A command does not name its author, so only the broker that was asked checks the key.',
+    ...GUESTS,
+    install: wrapping(
+      MetadataGroup,
+      'submit',
+      (submit) => (command) => submit({ ...command, by: undefined }),
+    ),
+  },
+  {
+    name: 'early-revocation-response',
+    about: 'A revocation is answered without waiting for the other brokers.',
+    ...GUESTS,
+    install: wrapping(
+      CallTable,
+      'at',
+      (at, { self }) =>
+        (broker, call, ...rest) =>
+          call.name === 'applied' && broker !== self
+            ? Promise.resolve(undefined as never)
+            : at(broker, call, ...rest),
+    ),
+  },
+  {
+    name: 'stale-keys-after-restart',
+    about: 'A restarted broker checks keys before it has caught up.',
+    ...GUESTS,
+    install: wrapping(AccessService, 'identify', (identify, service) => (caller) => {
+      service.caughtUp()
+      return identify(caller)
+    }),
+  },
+]

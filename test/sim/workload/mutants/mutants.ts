@@ -1,0 +1,13 @@
+import { COMPACTION_MUTANTS } from './compaction.ts'
+import { CONDITION_MUTANTS } from './conditions.ts'
+import { KEY_MUTANTS } from './keys.ts'
+import { SCHEDULE_MUTANTS } from './schedules.ts'
+import { TRANSACTION_MUTANTS } from './transactions.ts'
+
+export const MUTANTS = [
+  ...COMPACTION_MUTANTS,
+  ...CONDITION_MUTANTS,
+  ...KEY_MUTANTS,
+  ...SCHEDULE_MUTANTS,
+  ...TRANSACTION_MUTANTS,
+]

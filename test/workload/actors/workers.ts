@@ -1,0 +1,128 @@
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { text } from 'node:stream/consumers'
+import type { WebSocket } from 'ws'
+import type { GroupBatch } from '../../../clients/typescript/src/client.ts'
+import type { Entry } from '../model.ts'
+import { Failure, sleep, type Client, type Stage } from '../stage.ts'
+
+const GROUP_CONFIG = { leaseMs: 5_000, attemptsMax: null, retryMs: 50, retryMaxMs: 500 }
+const KINDS = [
+  { feature: 'ordered-groups', mode: 'ordered', config: {} },
+  { feature: 'queues', mode: 'queue', config: {} },
+  { feature: 'keyed-queues', mode: 'queue', config: { order: 'key' } },
+] as const
+/** Long enough for compaction or retention to take a record that the worker holds. */
+const HOLD_MS_MAX = 2_500
+const WEBHOOK = 'hook'
+
+export function jobOf(group: string, input: Entry): string {
+  return `${group}:${input.id}`
+}
+
+/** Groups of the library's workers, and a webhook. Each has a job for every input. */
+export async function startWorkers(stage: Stage): Promise<void> {
+  const { api } = stage.connect()
+  for (const { feature, mode, config } of KINDS.filter((kind) => stage.has(kind.feature))) {
+    const params = { path: { topic: stage.inputs, group: feature } }
+    const body = { mode, from: 'earliest', config: { ...GROUP_CONFIG, ...config } }
+    await stage.must(() => api.PUT('/v1/topics/{topic}/groups/{group}', { params, body }))
+    stage.groups.set(feature, () => true)
+    const outputs = new Map<string, Entry>()
+    for (let count = 0; count < 2; count++)
+      stage.spawn(`worker of ${feature}`, () => work(stage, feature, outputs))
+  }
+  if (stage.has('webhooks')) await startWebhook(stage, api)
+}
+
+/** With transactions it stores its outputs and its acks together. Otherwise it produces each output `from` its input. */
+async function work(stage: Stage, group: (typeof KINDS)[number]['feature'], outputs: Map<string, Entry>) {
+  const { model, random, signal } = stage
+  const sockets: WebSocket[] = []
+  const client = stage.connect({ sockets })
+  const isTransactional = stage.has('http-transactions')
+  const handle = async (records: GroupBatch): Promise<void> => {
+    const jobs = records.map((record) => jobOf(group, model.saw(record)))
+    if (stage.mishap()) await sleep(random.between(0, HOLD_MS_MAX))
+    if (stage.mishap()) throw new JobFailed()
+    if (stage.mishap()) setTimeout(() => sockets.at(-1)?.terminate(), random.exponential(5))
+    if (isTransactional) await transact(stage, client, records, jobs)
+    else {
+      const job = jobs[0]!
+      const entry = outputs.get(job) ?? stage.draft({ topic: stage.outputs, job })
+      outputs.set(job, entry)
+      const sending = client.produce(entry.topic, [stage.recordOf(entry)], { from: records[0], signal })
+      const result = await stage.attempt(sending, 'producer-fenced')
+      if (result instanceof Failure) throw new JobFailed()
+      model.settle(entry, 'stored', result[0]!.offset)
+    }
+    for (const topic of stage.run.topics) stage.met(topic, group)
+  }
+  const onError = (error: unknown): void => {
+    if (!(error instanceof JobFailed)) throw error
+  }
+  const options = {
+    group,
+    limit: isTransactional ? 8 : 1,
+    waitMs: Math.ceil(stage.plan.pauseMs / 3),
+    stopTimeoutMs: 0,
+    signal,
+    onError,
+  }
+  await client.workBatch(stage.inputs, options, handle)
+}
+
+class JobFailed extends Error {}
+
+async function transact(
+  stage: Stage,
+  client: Client,
+  done: GroupBatch,
+  jobs: readonly string[],
+): Promise<void> {
+  const entries = jobs.map((job) => stage.draft({ topic: stage.outputs, job }))
+  for (const entry of entries) entry.batch = entries.map(({ id }) => id)
+  const records = entries.map((entry) => ({ ...stage.recordOf(entry), topic: entry.topic }))
+  const result = await stage.attempt(
+    client.transact(records, { done, signal: stage.signal }),
+    'delivery-lost',
+  )
+  if (!(result instanceof Failure)) {
+    for (const [index, entry] of entries.entries()) stage.model.settle(entry, 'stored', result[index]!.offset)
+    return stage.met(stage.outputs, 'http-transactions')
+  }
+  if (result.isDefinite) stage.model.settle(entries[0]!, 'absent')
+  // The hint of this problem tells a worker to drop its outputs and go on.
+  if (result.problem?.code !== 'delivery-lost') throw new JobFailed()
+}
+
+async function startWebhook(stage: Stage, api: Client['api']): Promise<void> {
+  const { model, inputs: topic } = stage
+  const receiver = createServer(({ headers }, response) => {
+    stage.spawn('receiver', async () => {
+      const value = await text(response.req).catch(() => undefined)
+      if (value === undefined || stage.mishap()) return void response.writeHead(500).end()
+      const [partition, offset] = [Number(headers['record-partition']), Number(headers['record-offset'])]
+      if (value !== '' && !model.isClosed)
+        model.handled.add(jobOf(WEBHOOK, model.saw({ topic, partition, offset, text: value })))
+      stage.met(topic, 'webhooks')
+      response.writeHead(204).end()
+    })
+  })
+  await once(receiver.listen({ host: '127.0.0.1', port: 0 }), 'listening')
+  stage.signal.addEventListener('abort', () => receiver.close().closeAllConnections())
+  const url = `http://127.0.0.1:${(receiver.address() as AddressInfo).port}/`
+  const params = { path: { topic, webhook: WEBHOOK } }
+  const { attemptsMax, retryMs, retryMaxMs } = GROUP_CONFIG
+  const body = { url, from: 'earliest', config: { attemptsMax, retryMs, retryMaxMs } }
+  const { data } = await stage.must(() => api.PUT('/v1/topics/{topic}/webhooks/{webhook}', { params, body }))
+  // A restored webhook waits for its operator.
+  await stage.must(() =>
+    api.PATCH('/v1/topics/{topic}/groups/{group}', {
+      params: { path: { topic, group: data!.group } },
+      body: { paused: false },
+    }),
+  )
+  stage.groups.set(WEBHOOK, ({ isTombstone }) => !isTombstone)
+}

@@ -1,0 +1,66 @@
+import { readCatalog, chooseBackup } from '../../src/cli/backup/catalog.ts'
+import { createBackup } from '../../src/cli/backup/create.ts'
+import type { BackupJob } from '../../src/cli/backup/job.ts'
+import { planRestore } from '../../src/cli/backup/restore-plan.ts'
+import { restoreTopics } from '../../src/cli/backup/restore.ts'
+import type { BackupStore } from '../../src/cli/backup/stores/store.ts'
+import { verifyBackups } from '../../src/cli/backup/verify.ts'
+import { ClusterClient } from '../../src/cli/client/cluster-client.ts'
+import { CommandError, EXIT } from '../../src/cli/process/errors.ts'
+import { Violation } from '../sim/harness/judge.ts'
+import type { Run } from './stage.ts'
+
+/** The code of `synod backup`, with a target in memory. */
+export class Backups {
+  /** When the latest backup began. */
+  savedAtMs: number | undefined
+  readonly #run: Run
+  readonly #job: BackupJob
+  #id = ''
+
+  constructor(run: Run) {
+    const { urls, key } = run.target
+    const cluster = new ClusterClient(urls, { key: () => key, tls: () => undefined })
+    this.#run = run
+    this.#job = {
+      cluster: cluster.with({ retry: { seconds: 120, note() {} }, isRepeatable: true, tryMs: 5_000 }),
+      store: memoryStore(),
+      reporter: { begin() {}, advance() {}, warn() {} },
+    }
+  }
+
+  /** Each one builds on those before it. A backup may give up, if it says so. */
+  async take(): Promise<void> {
+    const startMs = performance.now()
+    try {
+      this.#id = (await createBackup(this.#job, { topics: this.#run.topics })).id
+    } catch (error) {
+      if (error instanceof CommandError && error.exitCode === EXIT.tryAgain) return
+      throw error
+    }
+    this.savedAtMs = startMs
+    const [damage] = (await verifyBackups(this.#job, [this.#id]))[0]!.damage
+    if (damage !== undefined) throw new Violation('backup', `a new backup is damaged: ${damage.problem}`)
+  }
+
+  async restore(): Promise<void> {
+    const job = this.#job
+    const backup = await chooseBackup(job.store, await readCatalog(job.store), { backup: this.#id })
+    const { replicationFactor } = this.#run.target
+    await restoreTopics(job, await planRestore(job, backup, { retention: 'keep', replicationFactor }))
+  }
+}
+
+function memoryStore(): BackupStore {
+  const files = new Map<string, Buffer>()
+  return {
+    target: 'memory',
+    put: async (name, bytes) => void files.set(name, Buffer.from(bytes)),
+    get: async (name) => files.get(name),
+    remove: async (name) => void files.delete(name),
+    list: async (folder) =>
+      [...files]
+        .filter(([name]) => name.startsWith(`${folder}/`))
+        .map(([name, { length }]) => ({ name, bytes: length, modifiedMs: Date.now() })),
+  }
+}

@@ -1,0 +1,75 @@
+import type { Random } from '../support/random.ts'
+
+export const FEATURES = [
+  'retention',
+  'trims',
+  'compaction',
+  'conditions',
+  'erasure',
+  'http-transactions',
+  'kafka-transactions',
+  'ordered-groups',
+  'queues',
+  'keyed-queues',
+  'kafka-groups',
+  'schedules',
+  'webhooks',
+  'added-partitions',
+  'recreation',
+  'revocations',
+  'restore',
+] as const
+export type Feature = (typeof FEATURES)[number]
+
+/** Conditions need the key index, which fixes the number of partitions. */
+export const EXCLUSIVE: readonly Feature[] = ['conditions', 'added-partitions']
+
+/** What a seed chooses. A rate is a probability for each request. */
+export interface Plan {
+  readonly features: readonly Feature[]
+  /** How long the clients write to one generation of the topics. */
+  readonly durationMs: number
+  /** The mean pause of a writer. */
+  readonly pauseMs: number
+  readonly partitions: number
+  readonly keyCount: number
+  /** Whether retention, trims and compaction also apply to the outputs. They then excuse many a missing one. */
+  readonly cleansOutputs: boolean
+  /** Of records so large that a round of compaction needs several batches. */
+  readonly largeRate: number
+  /** A request is slow or late, its response is lost, or a worker loses its socket. */
+  readonly mishapRate: number
+  /** Of Kafka's transactions (KIP-890). */
+  readonly protocol: 1 | 2
+  readonly transactionMs: number
+  readonly abortRate: number
+  /** A Kafka producer pauses for up to twice `transactionMs`. */
+  readonly stallRate: number
+  /** For each transaction: another process starts with the same id, and the old one dies or goes on. */
+  readonly restartRate: number
+  /** For each transaction: the other producer takes the group over. */
+  readonly rebalanceRate: number
+}
+
+export function drawPlan(random: Random): Plan {
+  const share = random.pick([0.25, 0.4, 0.6])
+  const excluded = random.pick(EXCLUSIVE)
+  const features = FEATURES.filter((feature) => random.chance(share) && feature !== excluded)
+  return {
+    features,
+    durationMs: 3_000,
+    // Each feature adds actors, or work for each record. This keeps the cost of a seed about the same.
+    pauseMs: 150 * Math.max(2, features.length),
+    partitions: random.pick([1, 2]),
+    keyCount: random.pick([2, 8]),
+    cleansOutputs: random.chance(0.3),
+    largeRate: random.pick([0, 0, 0.05]),
+    mishapRate: random.pick([0, 0.03, 0.1]),
+    protocol: random.pick([1, 2] as const),
+    transactionMs: random.pick([700, 2_000]),
+    abortRate: random.pick([0.05, 0.4]),
+    stallRate: random.pick([0, 0.03]),
+    restartRate: random.pick([0, 0.1]),
+    rebalanceRate: random.pick([0.02, 0.2]),
+  }
+}

@@ -1,0 +1,266 @@
+import { setMaxListeners } from 'node:events'
+import { WebSocket } from 'ws'
+import { createApi } from '../../clients/typescript/src/api.ts'
+import {
+  createSynodClient,
+  NoResponse,
+  SynodProblem,
+  type Problem,
+  type SynodClient,
+} from '../../clients/typescript/src/client.ts'
+import { hashPartition } from '../../src/services/log/port/partitioner.ts'
+import { Violation } from '../sim/harness/judge.ts'
+import type { Random } from '../support/random.ts'
+import type { Effects } from './meetings.ts'
+import type { Entry, Model } from './model.ts'
+import type { Feature, Plan } from './plan.ts'
+
+const RETRY_MS = 100
+const TRY_MS = 4_000
+/** A request that the client has given up arrives at most this late. */
+export const LATE_MS_MAX = 600
+const LARGE_BYTES = 70_000
+/** Longer than any fault, and than the growing pauses of the brokers' own retries. */
+const PATIENCE_MS = 150_000
+
+/** All that the workload knows of its world. The brokers are simulated, or real processes. */
+export interface Target {
+  readonly urls: readonly string[]
+  readonly kafkaAddresses: readonly string[]
+  /** It has the grant `admin`. */
+  readonly key: string
+  readonly replicationFactor: number | undefined
+}
+
+/** What all generations of the topics share. */
+export interface Run {
+  readonly target: Target
+  readonly plan: Plan
+  readonly random: Random
+  /** The topic that groups consume, and the topic of their outputs. */
+  readonly topics: readonly [inputs: string, outputs: string]
+  readonly effects: Effects
+  /** Ends the run. */
+  fail(error: unknown): void
+  recordCount: number
+}
+
+/** A call that failed in a way that faults explain. */
+export class Failure {
+  /** Undefined without a response. */
+  readonly problem: Problem | undefined
+  /** The call certainly had no effect. */
+  readonly isDefinite: boolean
+
+  constructor(error: SynodProblem | NoResponse) {
+    this.problem = error instanceof SynodProblem ? error.problem : undefined
+    this.isDefinite =
+      error instanceof SynodProblem ? error.problem.sideEffects === 'none' : !error.mayHaveArrived
+  }
+}
+
+export function sleep(delayMs: number): Promise<void> {
+  return new Promise((resolve) => setTimeout(resolve, delayMs))
+}
+
+/** What the actors share during one generation of the topics, from their creation or restore to their deletion. */
+export class Stage {
+  readonly run: Run
+  readonly plan: Plan
+  readonly random: Random
+  readonly model: Model
+  readonly inputs: string
+  readonly outputs: string
+  readonly partitionCounts = new Map<string, number>()
+  /** For each group, whether it must do a job for this input. */
+  readonly groups = new Map<string, (input: Entry) => boolean>()
+  /** Afterwards, workers only catch up, and there are no mishaps. */
+  isLoading = true
+  #loadingSinceMs: number | undefined
+  readonly #stopping = new AbortController()
+  readonly signal = this.#stopping.signal
+  readonly #running = new Set<{ readonly name: string; readonly isLoad: boolean }>()
+
+  constructor(run: Run, model: Model) {
+    this.run = run
+    this.plan = run.plan
+    this.random = run.random
+    this.model = model
+    ;[this.inputs, this.outputs] = run.topics
+    setMaxListeners(0, this.signal)
+  }
+
+  has(feature: Feature): boolean {
+    return this.plan.features.includes(feature)
+  }
+
+  met(topic: string, feature: Feature): void {
+    this.run.effects.get(topic)!.add(feature)
+  }
+
+  mishap(rate = this.plan.mishapRate): boolean {
+    return this.isLoading && this.random.chance(rate)
+  }
+
+  rest(meanMs: number): Promise<void> {
+    return sleep(Math.min(3 * meanMs, this.random.exponential(meanMs)))
+  }
+
+  /** A client of the real library, which starts at a random broker. `sockets` collects its WebSockets. */
+  connect({ urls = this.run.target.urls, key = this.run.target.key, sockets = [] as WebSocket[] } = {}) {
+    const first = this.random.integer(urls.length)
+    const client = createSynodClient([...urls.slice(first), ...urls.slice(0, first)], {
+      key,
+      tryMs: TRY_MS,
+      onWarning: () => {},
+      fetch: (url, init) => this.#fetch(url, init),
+      WebSocket: class extends WebSocket {
+        constructor(url: string, protocol: string, options?: object) {
+          super(url, protocol, options)
+          sockets.push(this)
+        }
+      },
+    })
+    const send: SynodClient['send'] = (request) => client.send(request, { isRepeatable: true })
+    return Object.assign(client, { api: createApi(urls[0]!, { fetch: send }) })
+  }
+
+  async #fetch(url: Parameters<typeof fetch>[0], init: RequestInit | undefined): Promise<Response> {
+    // Only a request with an identity is safe if it arrives after its retry.
+    if (!/idempotency-key|producer-id/.test(Object.keys(init?.headers ?? {}).join()) || !this.mishap())
+      return fetch(url, init)
+    const mishap = this.random.pick(['slow', 'late', 'lost', 'lost'] as const)
+    const delayMs = mishap === 'lost' ? 0 : this.random.between(0, LATE_MS_MAX)
+    const sending = sleep(delayMs).then(() => fetch(url, init))
+    if (mishap === 'slow') return sending
+    const reading = sending.then((response) => response.arrayBuffer()).catch(() => {})
+    if (mishap === 'lost') await reading
+    throw new Error('The workload has broken the connection.')
+  }
+
+  /** Registers a record before it is sent. By default it has one of the few keys that all writers use. */
+  draft(fields: Partial<Entry> = {}): Entry {
+    const id = `r${++this.run.recordCount}`
+    const { topic = this.anyTopic(), key = fields.job === undefined ? this.anyKey() : id } = fields
+    const partition = hashPartition('crc32', key, this.partitionCounts.get(topic)!)
+    const sentAtMs = performance.now()
+    const times = { sentAtMs, settledAtMs: Infinity, showsFromMs: sentAtMs }
+    return this.model.add({
+      id,
+      topic,
+      key,
+      partition,
+      isTombstone: false,
+      fate: 'unknown',
+      ...times,
+      ...fields,
+    })
+  }
+
+  /** The record as the library takes it. Its value is its id, and a tombstone has that in a header. */
+  recordOf({ id, key, partition, isTombstone }: Entry, mayBeLarge = false) {
+    if (isTombstone) return { key, partition, headers: { id } }
+    const isLarge = mayBeLarge && this.random.chance(this.plan.largeRate)
+    return { key, partition, text: id.padEnd(isLarge ? LARGE_BYTES : 0) }
+  }
+
+  anyTopic(): string {
+    return this.random.chance(0.8) ? this.inputs : this.outputs
+  }
+
+  anyKey(): string {
+    return `k${this.random.integer(this.plan.keyCount)}`
+  }
+
+  /** Throws if the call fails with a problem that is neither `expected` nor explained by faults. */
+  async attempt<Value>(call: Promise<Value>, ...expected: string[]): Promise<Value | Failure> {
+    try {
+      return await call
+    } catch (error) {
+      if (error instanceof NoResponse) return new Failure(error)
+      if (!(error instanceof SynodProblem)) throw error
+      const { code, retryable } = error.problem
+      if (code !== 'internal' && (retryable || code === 'outcome-unknown' || expected.includes(code)))
+        return new Failure(error)
+      throw new Violation('rejection', `a correct client got ${JSON.stringify(error.problem)}`)
+    }
+  }
+
+  /** Repeats the call until it succeeds, or fails with one of the `final` codes. */
+  async insist<Value>(call: () => Promise<Value>, ...final: string[]): Promise<Value | Failure> {
+    for (let isDefinite = true; ; await sleep(RETRY_MS)) {
+      this.signal.throwIfAborted()
+      const result = await this.attempt(call(), ...final)
+      if (!(result instanceof Failure)) return result
+      isDefinite &&= result.isDefinite
+      if (final.includes(result.problem?.code ?? '')) return Object.assign(result, { isDefinite })
+    }
+  }
+
+  /** Repeats the call until it succeeds. */
+  must<Value>(call: () => Promise<Value>): Promise<Value> {
+    return this.insist(call) as Promise<Value>
+  }
+
+  /** Waits until `whyNot` returns undefined. Its last reason becomes the violation. */
+  async until(whyNot: () => Promise<string | undefined> | string | undefined): Promise<void> {
+    const endMs = performance.now() + PATIENCE_MS
+    for (let pauseMs = RETRY_MS; ; pauseMs = Math.min(1.5 * pauseMs, 10_000)) {
+      const reason = await whyNot()
+      if (reason === undefined) return
+      if (performance.now() > endMs) throw new Violation('progress', `after ${PATIENCE_MS} ms ${reason}`)
+      await sleep(pauseMs)
+    }
+  }
+
+  /** Runs an actor. One that `isLoad` ends by itself when the load does, and the others at `signal`. */
+  spawn(name: string, act: () => Promise<unknown>, isLoad = false): void {
+    const actor = { name, isLoad }
+    this.#running.add(actor)
+    void act()
+      .catch((error: unknown) => {
+        const isStopped = this.signal.aborted && !(error instanceof Violation)
+        if (!isStopped && !this.model.isClosed) this.run.fail(error)
+      })
+      .finally(() => this.#running.delete(actor))
+  }
+
+  /** Runs an actor that repeats a step until the load ends. */
+  repeat(name: string, meanMs: number, step: () => Promise<unknown>): void {
+    const act = async () => {
+      for (
+        await this.rest(meanMs / 3);
+        this.isLoading;
+        await this.rest(Math.min(5_000, meanMs * this.#slowness))
+      )
+        await step()
+    }
+    this.spawn(name, act, true)
+  }
+
+  /** Faults can delay a backup for long. The load goes on meanwhile, but ever more slowly. */
+  get #slowness(): number {
+    this.#loadingSinceMs ??= performance.now()
+    return Math.max(1, (performance.now() - this.#loadingSinceMs) / this.plan.durationMs) ** 2
+  }
+
+  endLoad(): Promise<void> {
+    this.isLoading = false
+    return this.#untilEnded(({ isLoad }) => isLoad)
+  }
+
+  stop(): Promise<void> {
+    this.isLoading = false
+    this.#stopping.abort()
+    return this.#untilEnded(() => true)
+  }
+
+  #untilEnded(isAwaited: (actor: { readonly isLoad: boolean }) => boolean): Promise<void> {
+    return this.until(() => {
+      const actor = [...this.#running].find(isAwaited)
+      return actor && `the ${actor.name} still waits`
+    })
+  }
+}
+
+export type Client = ReturnType<Stage['connect']>

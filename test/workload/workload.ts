@@ -1,0 +1,188 @@
+import type { Random } from '../support/random.ts'
+import { startKafka } from './actors/kafka.ts'
+import { startOperators } from './actors/operators.ts'
+import { checkOldCursor, readEverything, startReaders, type Reader } from './actors/readers.ts'
+import { startSchedules } from './actors/schedules.ts'
+import { jobOf, startWorkers } from './actors/workers.ts'
+import { startWriters } from './actors/writers.ts'
+import { Backups } from './backups.ts'
+import type { Effects } from './meetings.ts'
+import { Model, type Cleanup } from './model.ts'
+import type { Feature, Plan } from './plan.ts'
+import { Failure, LATE_MS_MAX, sleep, Stage, type Run, type Target } from './stage.ts'
+
+const RETENTION_MS = 2_500
+/** No wrong clock makes a partition forget an idempotency key. */
+const DEDUP_MS = 7 * 24 * 3_600_000
+const TOPIC = '/v1/topics/{topic}'
+
+/** One run of the workload (README.md). It uses only the public ports, and the timers and sockets of its process. */
+export class Workload implements Run {
+  readonly target: Target
+  readonly plan: Plan
+  readonly random: Random
+  readonly topics: Run['topics']
+  readonly effects: Effects
+  recordCount = 0
+  fail: (error: unknown) => void = () => {}
+  /** Called when the first clients have started. */
+  onLoading = (): void => {}
+  readonly #backups: Backups
+  /** The operator's own requests outlive the generations. */
+  readonly #director: Stage
+  #stage: Stage
+
+  /** `name` begins the names of its topics. */
+  constructor(target: Target, plan: Plan, random: Random, name: string) {
+    this.target = target
+    this.plan = plan
+    this.random = random
+    this.topics = [`${name}-inputs`, `${name}-outputs`]
+    this.effects = new Map(this.topics.map((topic) => [topic, new Set()]))
+    this.#backups = new Backups(this)
+    const model = new Model(
+      (topic) => this.#cleanupOf(topic),
+      (topic, feature) => this.#director.met(topic, feature),
+    )
+    this.#director = new Stage(this, model)
+    this.#stage = new Stage(this, model)
+  }
+
+  /** Rejects with the first violation. Otherwise it deletes its topics at the end. */
+  run(): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.fail = (error) => {
+        this.#stage.model.isClosed = true
+        for (const stage of [this.#stage, this.#director]) stage.stop().catch(() => {})
+        reject(error as Error)
+      }
+      this.#generations().then(resolve, this.fail)
+    })
+  }
+
+  async #generations(): Promise<void> {
+    const changes = (['restore', 'recreation'] as const).filter((feature) => this.#stage.has(feature))
+    if (this.random.chance(0.5)) changes.reverse()
+    await this.#create()
+    let formerReaders: Reader[] = []
+    for (const change of changes) {
+      const readers = await this.#load(change === 'restore')
+      formerReaders = [...readers.values()].filter(({ cursor }) => cursor !== undefined)
+      await this.#replaceTopics(change)
+    }
+    await this.#load(false)
+    await this.#finish()
+    for (const reader of formerReaders) await checkOldCursor(this.#stage, reader)
+    await this.#delete()
+  }
+
+  async #load(isBackedUp: boolean): Promise<ReadonlyMap<string, Reader>> {
+    const stage = this.#stage
+    const { durationMs } = this.plan
+    await this.#untilKnown()
+    await startWorkers(stage)
+    startWriters(stage)
+    startOperators(stage)
+    if (stage.has('schedules')) startSchedules(stage)
+    if (stage.has('kafka-transactions') || stage.has('kafka-groups')) startKafka(stage)
+    const readers = startReaders(stage)
+    this.onLoading()
+    const ending = sleep(durationMs)
+    if (isBackedUp) {
+      for (let count = 0; count < 2 || this.#backups.savedAtMs === undefined; count++) {
+        await sleep(this.random.between(0, durationMs / 2))
+        await this.#backups.take()
+      }
+      await sleep(this.random.between(0, durationMs / 4))
+    }
+    await ending
+    return readers
+  }
+
+  /** Deletes the topics under the running clients. New clients then get them empty, or as the latest backup has them. */
+  async #replaceTopics(change: Feature): Promise<void> {
+    const former = this.#stage
+    const deletedAtMs = performance.now()
+    former.model.check()
+    former.model.isClosed = true
+    await this.#delete()
+    await former.stop()
+    await sleep(LATE_MS_MAX)
+    const isRestored = change === 'restore'
+    const model = former.model.successor(deletedAtMs, isRestored ? this.#backups.savedAtMs : undefined)
+    this.#stage = new Stage(this, model)
+    await (isRestored ? this.#backups.restore() : this.#create())
+    for (const topic of this.topics) former.met(topic, change)
+  }
+
+  async #finish(): Promise<void> {
+    const stage = this.#stage
+    const { model } = stage
+    await stage.endLoad()
+    const whyUnfinished = async (urls: readonly string[]): Promise<string | undefined> => {
+      const present = await readEverything(stage, stage.connect({ urls }))
+      if (typeof present === 'string') return present
+      const inputs = present.filter(({ topic }) => topic === stage.inputs)
+      const jobs = [...stage.groups].flatMap(([group, isDue]) =>
+        inputs.filter(isDue).map((input) => jobOf(group, input)),
+      )
+      const undone = jobs.find((job) => !model.isDone(job))
+      return model.whyIncomplete(present) ?? (undone && `the job ${undone} is not done`)
+    }
+    for (const url of this.target.urls) await stage.until(() => whyUnfinished([url]))
+    await stage.stop()
+    model.check()
+  }
+
+  #cleanupOf(topic: string): Cleanup {
+    const has = (feature: Feature) =>
+      this.plan.features.includes(feature) && (topic === this.topics[0] || this.plan.cleansOutputs)
+    return { retentionMs: has('retention') ? RETENTION_MS : null, isCompacted: has('compaction') }
+  }
+
+  async #create(): Promise<void> {
+    const director = this.#director
+    const { api } = director.connect()
+    const { replicationFactor } = this.target
+    for (const topic of this.topics) {
+      const { retentionMs, isCompacted } = this.#cleanupOf(topic)
+      const config = {
+        retentionMs,
+        cleanup: isCompacted ? (retentionMs === null ? 'compact' : 'compact-delete') : 'delete',
+        compactWithinMs: 1_000,
+        tombstoneMs: 1_000,
+        dedupWindowMs: DEDUP_MS,
+        keyIndex: director.has('conditions') && topic === director.inputs,
+        keyPlacement: director.has('added-partitions') ? 'free' : 'checked',
+      } as const
+      const body = {
+        partitions: this.plan.partitions,
+        config,
+        ...(replicationFactor && { replicationFactor }),
+      }
+      const create = () => api.PUT(TOPIC, { params: { path: { topic } }, body })
+      // An operator may be draining a broker.
+      while ((await director.insist(create, 'not-enough-brokers')) instanceof Failure) await sleep(500)
+    }
+  }
+
+  /** Waits until every broker knows the present topics. A broker that is behind would serve the former ones. */
+  async #untilKnown(): Promise<void> {
+    const stage = this.#stage
+    for (const url of this.target.urls) {
+      const client = stage.connect({ urls: [url] })
+      for (const topic of this.topics) {
+        const found = await stage.must(() => client.get(`/v1/topics/${topic}?linearizable=true`))
+        stage.partitionCounts.set(topic, (found as { partitions: unknown[] }).partitions.length)
+      }
+    }
+  }
+
+  /** The id keeps a late request from deleting the next generation. */
+  async #delete(): Promise<void> {
+    const director = this.#director
+    const { api } = director.connect()
+    for (const topic of this.topics)
+      await director.insist(() => api.DELETE(TOPIC, { params: { path: { topic } } }), 'topic-not-found')
+  }
+}
