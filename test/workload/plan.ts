@@ -24,6 +24,13 @@ export type Feature = (typeof FEATURES)[number]
 /** Conditions need the key index, which fixes the number of partitions. */
 export const EXCLUSIVE: readonly Feature[] = ['conditions', 'added-partitions']
 
+/**
+ * What goes wrong at a client. The response to a request is `lost`, or the request arrives `late`, after its retry. A worker
+ * `reconnects` while its request is on its way, `holds` its records for seconds, or `fails` its job.
+ */
+const MISHAPS = ['lost', 'late', 'reconnects', 'holds', 'fails'] as const
+export type Mishap = (typeof MISHAPS)[number]
+
 /** What a seed chooses. A rate is a probability for each request. */
 export interface Plan {
   readonly features: readonly Feature[]
@@ -37,7 +44,7 @@ export interface Plan {
   readonly cleansOutputs: boolean
   /** Of records so large that a round of compaction needs several batches. */
   readonly largeRate: number
-  /** A request is slow or late, its response is lost, or a worker loses its socket. */
+  readonly mishaps: readonly Mishap[]
   readonly mishapRate: number
   /** Of Kafka's transactions (KIP-890). */
   readonly protocol: 1 | 2
@@ -61,10 +68,11 @@ export function drawPlan(random: Random): Plan {
     // Each feature adds actors, or work for each record. This keeps the cost of a seed about the same.
     pauseMs: 150 * Math.max(2, features.length),
     partitions: random.pick([1, 2]),
-    keyCount: random.pick([2, 8]),
+    keyCount: random.pick([2, 8, 20]),
     cleansOutputs: random.chance(0.3),
     largeRate: random.pick([0, 0, 0.05]),
-    mishapRate: random.pick([0, 0.03, 0.1]),
+    mishaps: MISHAPS.filter(() => random.chance(0.6)),
+    mishapRate: random.pick([0.03, 0.15]),
     protocol: random.pick([1, 2] as const),
     transactionMs: random.pick([700, 2_000]),
     abortRate: random.pick([0.05, 0.4]),

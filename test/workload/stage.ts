@@ -13,7 +13,7 @@ import { Violation } from '../sim/harness/judge.ts'
 import type { Random } from '../support/random.ts'
 import type { Effects } from './meetings.ts'
 import type { Entry, Model } from './model.ts'
-import type { Feature, Plan } from './plan.ts'
+import type { Feature, Mishap, Plan } from './plan.ts'
 
 const RETRY_MS = 100
 const TRY_MS = 4_000
@@ -98,22 +98,28 @@ export class Stage {
     this.run.effects.get(topic)!.add(feature)
   }
 
-  mishap(rate = this.plan.mishapRate): boolean {
+  /** Nothing goes wrong at a client after the load has ended. */
+  chance(rate: number): boolean {
     return this.isLoading && this.random.chance(rate)
+  }
+
+  mishap(kind: Mishap): boolean {
+    return this.plan.mishaps.includes(kind) && this.chance(this.plan.mishapRate)
   }
 
   rest(meanMs: number): Promise<void> {
     return sleep(Math.min(3 * meanMs, this.random.exponential(meanMs)))
   }
 
-  /** A client of the real library, which starts at a random broker. `sockets` collects its WebSockets. */
-  connect({ urls = this.run.target.urls, key = this.run.target.key, sockets = [] as WebSocket[] } = {}) {
+  /** A client of the real library, which starts at a random broker. */
+  connect({ urls = this.run.target.urls, key = this.run.target.key } = {}) {
+    const sockets: WebSocket[] = []
     const first = this.random.integer(urls.length)
     const client = createSynodClient([...urls.slice(first), ...urls.slice(0, first)], {
       key,
       tryMs: TRY_MS,
       onWarning: () => {},
-      fetch: (url, init) => this.#fetch(url, init),
+      fetch: (url, init) => this.#fetch(url, init, sockets),
       WebSocket: class extends WebSocket {
         constructor(url: string, protocol: string, options?: object) {
           super(url, protocol, options)
@@ -125,16 +131,18 @@ export class Stage {
     return Object.assign(client, { api: createApi(urls[0]!, { fetch: send }) })
   }
 
-  async #fetch(url: Parameters<typeof fetch>[0], init: RequestInit | undefined): Promise<Response> {
+  async #fetch(url: Parameters<typeof fetch>[0], init: RequestInit | undefined, sockets: WebSocket[]): Promise<Response> {
     // Only a request with an identity is safe if it arrives after its retry.
-    if (!/idempotency-key|producer-id/.test(Object.keys(init?.headers ?? {}).join()) || !this.mishap())
-      return fetch(url, init)
-    const mishap = this.random.pick(['slow', 'late', 'lost', 'lost'] as const)
-    const delayMs = mishap === 'lost' ? 0 : this.random.between(0, LATE_MS_MAX)
-    const sending = sleep(delayMs).then(() => fetch(url, init))
-    if (mishap === 'slow') return sending
-    const reading = sending.then((response) => response.arrayBuffer()).catch(() => {})
-    if (mishap === 'lost') await reading
+    if (!/idempotency-key|producer-id/.test(Object.keys(init?.headers ?? {}).join())) return fetch(url, init)
+    const sendLater = () => sleep(this.random.between(0, LATE_MS_MAX)).then(() => fetch(url, init))
+    const discard = (sending: Promise<Response>) => sending.then((each) => each.arrayBuffer()).catch(() => {})
+    if (sockets.length > 0 && this.mishap('reconnects')) {
+      sockets.pop()!.terminate()
+      return sendLater()
+    }
+    if (this.mishap('late')) void discard(sendLater())
+    else if (this.mishap('lost')) await discard(fetch(url, init))
+    else return fetch(url, init)
     throw new Error('The workload has broken the connection.')
   }
 

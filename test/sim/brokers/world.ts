@@ -164,7 +164,7 @@ class World implements BrokersContext {
     await this.#runner.finish(readEverything(this, this.#clients))
     // Scrub after the final reads, so that those had to fall back to other replicas.
     for (const victim of this.victims) await this.#search(this.brokers.get(victim) as SimulatedBroker)
-    await this.#runner.finish(compareReplicas(this))
+    await this.#runner.finish(compareReplicas(this, this.#indexedWithinMs()))
     this.#clients.topicOracle.finish()
     this.#clients.operator?.finish()
     for (const reason of this.#clients.trims.finish(this.#clients.histories)) this.#injected.add(reason)

@@ -166,7 +166,7 @@ class KafkaClient {
     if (next !== undefined) await this.#stagePosition(next)
     this.#disturb()
 
-    const committed = !stage.mishap(plan.abortRate)
+    const committed = !stage.chance(plan.abortRate)
     if (committed) for (const entry of entries) entry.showsFromMs = performance.now()
     const request = { ...this.#fields, committed }
     const { producerId, producerEpoch } = await this.#request('EndTxn', VERSIONS[plan.protocol].end, request)
@@ -267,8 +267,8 @@ class KafkaClient {
 
   #disturb(): void {
     const [stage, seat] = [this.#stage, this.#seat]
-    if (stage.mishap(stage.plan.rebalanceRate)) this.#seats.find((other) => other !== seat)!.wantsGroup = true
-    if (seat.latest !== this || !stage.mishap(stage.plan.restartRate)) return
+    if (stage.chance(stage.plan.rebalanceRate)) this.#seats.find((other) => other !== seat)!.wantsGroup = true
+    if (seat.latest !== this || !stage.chance(stage.plan.restartRate)) return
     this.#isDead = stage.random.chance(0.3)
     new KafkaClient(stage, seat, this.#seats).start()
   }
@@ -277,11 +277,11 @@ class KafkaClient {
   async #request<Name extends ApiName>(name: Name, version: number, request: Sparse<Request<Name>>) {
     const stage = this.#stage
     const { stallRate, transactionMs, protocol } = stage.plan
-    if (stage.mishap(stallRate)) await sleep(stage.random.between(0, 2 * transactionMs))
+    if (stage.chance(stallRate)) await sleep(stage.random.between(0, 2 * transactionMs))
     // Protocol 1 cannot detect a late TxnOffsetCommit, nor a late EndTxn that is the first request of its connection.
     const mayBeLate =
       name === 'Produce' || name === 'EndTxn' || (name === 'TxnOffsetCommit' && protocol === 2)
-    if (mayBeLate && stage.mishap())
+    if (mayBeLate && stage.mishap('late'))
       this.#link.abandon(
         name,
         request,

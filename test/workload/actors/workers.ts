@@ -2,7 +2,6 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
-import type { WebSocket } from 'ws'
 import type { GroupBatch } from '../../../clients/typescript/src/client.ts'
 import type { Entry } from '../model.ts'
 import { Failure, sleep, type Client, type Stage } from '../stage.ts'
@@ -29,6 +28,7 @@ export async function startWorkers(stage: Stage): Promise<void> {
     const body = { mode, from: 'earliest', config: { ...GROUP_CONFIG, ...config } }
     await stage.must(() => api.PUT('/v1/topics/{topic}/groups/{group}', { params, body }))
     stage.groups.set(feature, () => true)
+    stage.repeat('observer', 1_000, () => stage.attempt(api.GET('/v1/topics/{topic}/groups/{group}', { params })))
     const outputs = new Map<string, Entry>()
     for (let count = 0; count < 2; count++)
       stage.spawn(`worker of ${feature}`, () => work(stage, feature, outputs))
@@ -39,14 +39,12 @@ export async function startWorkers(stage: Stage): Promise<void> {
 /** With transactions it stores its outputs and its acks together. Otherwise it produces each output `from` its input. */
 async function work(stage: Stage, group: (typeof KINDS)[number]['feature'], outputs: Map<string, Entry>) {
   const { model, random, signal } = stage
-  const sockets: WebSocket[] = []
-  const client = stage.connect({ sockets })
+  const client = stage.connect()
   const isTransactional = stage.has('http-transactions')
   const handle = async (records: GroupBatch): Promise<void> => {
     const jobs = records.map((record) => jobOf(group, model.saw(record)))
-    if (stage.mishap()) await sleep(random.between(0, HOLD_MS_MAX))
-    if (stage.mishap()) throw new JobFailed()
-    if (stage.mishap()) setTimeout(() => sockets.at(-1)?.terminate(), random.exponential(5))
+    if (stage.mishap('holds')) await sleep(random.between(0, HOLD_MS_MAX))
+    if (stage.mishap('fails')) throw new JobFailed()
     if (isTransactional) await transact(stage, client, records, jobs)
     else {
       const job = jobs[0]!
@@ -102,7 +100,7 @@ async function startWebhook(stage: Stage, api: Client['api']): Promise<void> {
   const receiver = createServer(({ headers }, response) => {
     stage.spawn('receiver', async () => {
       const value = await text(response.req).catch(() => undefined)
-      if (value === undefined || stage.mishap()) return void response.writeHead(500).end()
+      if (value === undefined || stage.mishap('fails')) return void response.writeHead(500).end()
       const [partition, offset] = [Number(headers['record-partition']), Number(headers['record-offset'])]
       if (value !== '' && !model.isClosed)
         model.handled.add(jobOf(WEBHOOK, model.saw({ topic, partition, offset, text: value })))

@@ -11,7 +11,7 @@ import type { Topic } from '../../../../src/base/topic.ts'
 import type { BrokerProcess, SimulatedBroker } from '../broker/broker.ts'
 import { rejectionOf } from '../broker/connection.ts'
 import { ALL_NAMES, type Clients } from '../clients/clients.ts'
-import type { BrokersContext } from '../context.ts'
+import { sleep, type BrokersContext } from '../context.ts'
 import { seenRecords } from './histories.ts'
 import { replicasOf, sharedTopicsOf, whyNotConverged } from './settled.ts'
 
@@ -20,10 +20,12 @@ const ALL = 1_000_000_000
 const LOCATIONS_MAX = 1_000_000
 
 /** Compares the entries, offsets and state machine rows of all replicas of each group. */
-export async function compareReplicas(context: BrokersContext): Promise<void> {
+export async function compareReplicas(context: BrokersContext, indexedWithinMs: number): Promise<void> {
   for (;;) {
     const commits = commitsOf(context)
-    const difference = await findDifference(context)
+    let difference = await findDifference(context)
+    // The index may still lack an entry that a broker has written by itself, such as an event of the audit log.
+    if (difference !== undefined) difference = await sleep(context, indexedWithinMs).then(() => findDifference(context))
     // Retention may trim during the comparison, so the result counts only if nothing was committed meanwhile.
     if (whyNotConverged(context) === undefined && commits === commitsOf(context)) {
       context.judge.demand(difference === undefined, 'replicas', () => difference ?? '')

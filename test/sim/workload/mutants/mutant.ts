@@ -26,7 +26,7 @@ export const CALM = {
     offlineCorruptionsMax: 0,
     turnDelayMsMax: 0,
   },
-  plan: { pauseMs: 150, mishapRate: 0, largeRate: 0, cleansOutputs: false },
+  plan: { pauseMs: 150, mishaps: ['lost', 'late'], mishapRate: 0, largeRate: 0, cleansOutputs: false },
   aimed: {
     leaderCrashEveryMs: Infinity,
     deposeEveryMs: Infinity,
