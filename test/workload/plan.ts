@@ -18,6 +18,7 @@ export const FEATURES = [
   'recreation',
   'revocations',
   'restore',
+  'copies',
 ] as const
 export type Feature = (typeof FEATURES)[number]
 

@@ -9,6 +9,7 @@ import {
   type SynodClient,
 } from '../../clients/typescript/src/client.ts'
 import { hashPartition } from '../../src/services/log/port/partitioner.ts'
+import { KafkaLink } from '../api/kafka/support/link.ts'
 import { Violation } from '../sim/harness/judge.ts'
 import type { Random } from '../support/random.ts'
 import type { Effects } from './meetings.ts'
@@ -131,7 +132,17 @@ export class Stage {
     return Object.assign(client, { api: createApi(urls[0]!, { fetch: send }) })
   }
 
-  async #fetch(url: Parameters<typeof fetch>[0], init: RequestInit | undefined, sockets: WebSocket[]): Promise<Response> {
+  connectKafka(): KafkaLink {
+    const { kafkaAddresses, key, urls } = this.run.target
+    const login = { key, isTls: urls[0]!.startsWith('https') }
+    return new KafkaLink(kafkaAddresses, this.random.integer(kafkaAddresses.length), login)
+  }
+
+  async #fetch(
+    url: Parameters<typeof fetch>[0],
+    init: RequestInit | undefined,
+    sockets: WebSocket[],
+  ): Promise<Response> {
     // Only a request with an identity is safe if it arrives after its retry.
     if (!/idempotency-key|producer-id/.test(Object.keys(init?.headers ?? {}).join())) return fetch(url, init)
     const sendLater = () => sleep(this.random.between(0, LATE_MS_MAX)).then(() => fetch(url, init))
@@ -188,7 +199,12 @@ export class Stage {
       if (error instanceof NoResponse) return new Failure(error)
       if (!(error instanceof SynodProblem)) throw error
       const { code, retryable } = error.problem
-      if (code !== 'internal' && (retryable || code === 'outcome-unknown' || expected.includes(code)))
+      // A broker may not know of an added partition yet.
+      const isBehind = code === 'partition-not-found' && this.has('added-partitions')
+      if (
+        code !== 'internal' &&
+        (retryable || isBehind || code === 'outcome-unknown' || expected.includes(code))
+      )
         return new Failure(error)
       throw new Violation('rejection', `a correct client got ${JSON.stringify(error.problem)}`)
     }

@@ -1,5 +1,7 @@
+import type { Schemas } from '../../clients/typescript/src/api.ts'
 import type { Random } from '../support/random.ts'
-import { startKafka } from './actors/kafka.ts'
+import { startCopiers } from './actors/copiers.ts'
+import { deleteKafkaGroup, startKafka } from './actors/kafka.ts'
 import { startOperators } from './actors/operators.ts'
 import { checkOldCursor, readEverything, startReaders, type Reader } from './actors/readers.ts'
 import { startSchedules } from './actors/schedules.ts'
@@ -31,6 +33,9 @@ export class Workload implements Run {
   /** The operator's own requests outlive the generations. */
   readonly #director: Stage
   #stage: Stage
+  /** The topic that the copiers fill. */
+  #copy: string | undefined
+  #copyCount = 0
 
   /** `name` begins the names of its topics. */
   constructor(target: Target, plan: Plan, random: Random, name: string) {
@@ -73,6 +78,7 @@ export class Workload implements Run {
     await this.#load(false)
     await this.#finish()
     for (const reader of formerReaders) await checkOldCursor(this.#stage, reader)
+    if (this.#stage.has('kafka-groups')) await deleteKafkaGroup(this.#director)
     await this.#delete()
   }
 
@@ -80,9 +86,14 @@ export class Workload implements Run {
     const stage = this.#stage
     const { durationMs } = this.plan
     await this.#untilKnown()
+    if (stage.has('copies')) {
+      this.#copy = `${stage.inputs}-copy-${++this.#copyCount}`
+      await this.#put(this.#copy, { partitions: 1, config: { origin: 'the workload' } })
+    }
     await startWorkers(stage)
     startWriters(stage)
     startOperators(stage)
+    if (stage.has('copies')) startCopiers(stage, this.#copy!)
     if (stage.has('schedules')) startSchedules(stage)
     if (stage.has('kafka-transactions') || stage.has('kafka-groups')) startKafka(stage)
     const readers = startReaders(stage)
@@ -142,8 +153,6 @@ export class Workload implements Run {
 
   async #create(): Promise<void> {
     const director = this.#director
-    const { api } = director.connect()
-    const { replicationFactor } = this.target
     for (const topic of this.topics) {
       const { retentionMs, isCompacted } = this.#cleanupOf(topic)
       const config = {
@@ -155,15 +164,17 @@ export class Workload implements Run {
         keyIndex: director.has('conditions') && topic === director.inputs,
         keyPlacement: director.has('added-partitions') ? 'free' : 'checked',
       } as const
-      const body = {
-        partitions: this.plan.partitions,
-        config,
-        ...(replicationFactor && { replicationFactor }),
-      }
-      const create = () => api.PUT(TOPIC, { params: { path: { topic } }, body })
-      // An operator may be draining a broker.
-      while ((await director.insist(create, 'not-enough-brokers')) instanceof Failure) await sleep(500)
+      await this.#put(topic, { partitions: this.plan.partitions, config })
     }
+  }
+
+  async #put(topic: string, spec: Schemas['TopicSpec']): Promise<void> {
+    const { api } = this.#director.connect()
+    const { replicationFactor } = this.target
+    const body = { ...spec, ...(replicationFactor && { replicationFactor }) }
+    const create = () => api.PUT(TOPIC, { params: { path: { topic } }, body })
+    // An operator may be draining a broker.
+    while ((await this.#director.insist(create, 'not-enough-brokers')) instanceof Failure) await sleep(500)
   }
 
   /** Waits until every broker knows the present topics. A broker that is behind would serve the former ones. */
@@ -178,11 +189,10 @@ export class Workload implements Run {
     }
   }
 
-  /** The id keeps a late request from deleting the next generation. */
   async #delete(): Promise<void> {
     const director = this.#director
     const { api } = director.connect()
-    for (const topic of this.topics)
+    for (const topic of [...this.topics, this.#copy ?? []].flat())
       await director.insist(() => api.DELETE(TOPIC, { params: { path: { topic } } }), 'topic-not-found')
   }
 }

@@ -24,6 +24,7 @@ test('keeps all guarantees under crashes, pauses, network partitions and disk lo
     retentionMs: null,
     hasGroups: true,
     hasKafkaPort: true,
+    hasWorkload: true,
     say: (sentence) => t.diagnostic(sentence),
   })
   assert.ok(isClean(report), `${showReport(report)}\n\nThe history is ${report.historyPath}.`)

@@ -6,6 +6,12 @@ import { eventually } from '../../support/eventually.ts'
 import { call, json } from '../api.ts'
 
 let authorization: string | undefined
+let isTls = false
+
+/** How Kafka's clients connect. */
+export function kafkaLogin() {
+  return { key: chaosKey(), isTls }
+}
 
 export function chaosKey(): string | undefined {
   return authorization?.replace('Bearer ', '')
@@ -20,8 +26,9 @@ export class WebSocket extends BareWebSocket {
 
 /** Closes the cluster by creating its first key. From then on, `fetch` and `WebSocket` send that key. */
 export async function closeCluster(urls: readonly string[]): Promise<void> {
+  isTls = urls[0]!.startsWith('https')
   // Node 20 cannot be given another CA after its start. Other tests check certificates.
-  process.env['NODE_TLS_REJECT_UNAUTHORIZED'] = '0'
+  if (isTls) process.env['NODE_TLS_REJECT_UNAUTHORIZED'] = '0'
   const { status, body } = await call(
     urls[0]!,
     '/v1/keys',
@@ -32,7 +39,9 @@ export async function closeCluster(urls: readonly string[]): Promise<void> {
     await eventually(async () => assert.equal((await call(url, '/v1/topics')).status, 401))
   authorization = `Bearer ${String(body['key'])}`
   subscribe('undici:request:create', (message) => {
-    const { request } = message as { request: { addHeader(name: string, value: string | undefined): void } }
-    request.addHeader('authorization', authorization)
+    const { request } = message as {
+      request: { headers: unknown; addHeader(name: string, value: string | undefined): void }
+    }
+    if (!/authorization/i.test(String(request.headers))) request.addHeader('authorization', authorization)
   })
 }

@@ -7,11 +7,12 @@ import { isClean, showReport } from './report.ts'
 import { runChaos } from './run-chaos.ts'
 import { DISK_KINDS, FAULT_KINDS } from './schedule.ts'
 
-const USAGE = `npm run stress -- chaos --minutes N [--brokers 3] [--partitions 12] [--seed S] [--retention-s 60] [--only KIND,KIND] [--groups] [--kafka] [--secure] [--keep]
+const USAGE = `npm run stress -- chaos --minutes N [--brokers 3] [--partitions 12] [--seed S] [--retention-s 60] [--only KIND,KIND] [--groups] [--kafka] [--workload] [--secure] [--keep]
 kinds: ${FAULT_KINDS.join(', ')}
 --retention-s: how long the topic keeps records; 0: until they are trimmed.
 --groups adds consumer groups, and kills and freezes their workers, members and coordinators.
---kafka adds Kafka's producers and readers, and transactions of both protocols and over HTTP.
+--kafka adds Kafka's producers and readers.
+--workload adds them too, and runs test/workload: random sets of all features on the same topics.
 --secure uses TLS on both ports, and a key.
 --keep keeps the history, data and logs of a run that is clean, too.`
 
@@ -25,6 +26,7 @@ async function main(): Promise<number> {
       only: { type: 'string' },
       groups: { type: 'boolean', default: false },
       kafka: { type: 'boolean', default: false },
+      workload: { type: 'boolean', default: false },
       secure: { type: 'boolean', default: false },
       keep: { type: 'boolean', default: false },
       seed: { type: 'string', default: String(Math.floor(Math.random() * 2 ** 31)) },
@@ -67,7 +69,8 @@ async function main(): Promise<number> {
     quietMs: { min: 2_000, max: 6_000 },
     kinds,
     hasGroups: values.groups,
-    hasKafkaPort: values.kafka,
+    hasKafkaPort: values.kafka || values.workload,
+    hasWorkload: values.workload,
     isSecure: values.secure,
     diskShim: 'library' in shim ? shim.library : undefined,
     producerPauseMs: 20,

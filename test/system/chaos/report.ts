@@ -1,3 +1,4 @@
+import type { Meetings } from '../../workload/meetings.ts'
 import { ANOMALIES } from '../../support/history/findings.ts'
 import type { Verdict } from '../../support/history/check-history.ts'
 import { GROUP_ANOMALIES, type GroupAnomalyName } from '../../support/history/groups/anomalies.ts'
@@ -24,30 +25,24 @@ export interface ChaosReport {
   readonly recoveries: readonly Recovery[]
   readonly trims: TrimCounts
   readonly groups: readonly GroupReport[]
-  /** Of the topic with transactions. */
-  readonly transactions: Verdict | undefined
+  readonly meetings: Meetings | undefined
   /** Failures other than anomalies in the history. */
   readonly wrongs: readonly string[]
 }
 
-export function isClean({ verdict, groups, transactions = verdict, wrongs }: ChaosReport): boolean {
-  return (
-    [verdict, transactions, ...groups].every(({ anomalies }) => anomalies.size === 0) && wrongs.length === 0
-  )
+export function isClean({ verdict, groups, wrongs }: ChaosReport): boolean {
+  return [verdict, ...groups].every(({ anomalies }) => anomalies.size === 0) && wrongs.length === 0
 }
 
 /** Formats the report as text. */
 export function showReport(report: ChaosReport): string {
-  const { verdict, operations, faults, startMs, gaps, memory, recoveries, trims, transactions, wrongs } =
-    report
-  const verdicts = transactions === undefined ? [verdict] : [verdict, transactions]
+  const { verdict, operations, faults, startMs, gaps, memory, recoveries, trims, meetings, wrongs } = report
   const sections = [
     table(
       ['operations', 'ok', 'unknown', 'failed'],
       [...operations].map(([name, counts]) => [name, counts.ok, counts.unknown, counts.failed]),
     ),
     showRecords('records', verdict),
-    ...(transactions === undefined ? [] : [showRecords('in the topic with transactions', transactions)]),
     table(
       ['faults', 'times', 'longest gap ms', 'p50', 'of', 'from s', 'after healing ms'],
       [...new Set([...faults.keys(), ...gaps.keys()])].map((kind) => [
@@ -71,16 +66,15 @@ export function showReport(report: ChaosReport): string {
       ]),
     ),
     table(
-      ['anomalies', 'count', 'with transactions'].slice(0, 1 + verdicts.length),
+      ['anomalies', 'count'],
       (Object.keys(ANOMALIES) as (keyof typeof ANOMALIES)[]).map((name) => [
         name,
-        ...verdicts.map(({ anomalies }) => anomalies.get(name)?.count ?? 0),
+        verdict.anomalies.get(name)?.count ?? 0,
       ]),
     ),
-    ...verdicts
-      .flatMap(({ anomalies }) => [...anomalies])
-      .map(([name, { examples }]) => `${name}:\n${examples.map(indented).join('\n')}`),
+    ...[...verdict.anomalies].map(([name, { examples }]) => `${name}:\n${examples.map(indented).join('\n')}`),
     ...(report.groups.length === 0 ? [] : showGroups(report.groups)),
+    ...(meetings === undefined ? [] : [meetings.toString()]),
     ...(wrongs.length === 0 ? [] : [`also wrong:\n${wrongs.map(indented).join('\n')}`]),
   ]
   return sections.join('\n\n')

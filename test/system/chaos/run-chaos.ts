@@ -12,7 +12,8 @@ import { inflict } from './faults.ts'
 import { compareBrokers, untilEqualFirstOffsets, untilInSync } from './final-state.ts'
 import { GapWatch, type PastEpisode } from './gaps.ts'
 import { GroupLoad } from './groups/group-load.ts'
-import { TransactionLoad } from './kafka/transaction-load.ts'
+import { chaosKey, closeCluster } from './credentials.ts'
+import { WorkloadLoad } from './workload-load.ts'
 import type { ChaosReport } from './report.ts'
 import { MemoryWatch } from './memory.ts'
 import { Operator } from './disk/operator.ts'
@@ -50,8 +51,10 @@ export interface ChaosOptions {
   readonly retentionMs: number | null
   /** Adds consumer groups to the load. */
   readonly hasGroups: boolean
-  /** Adds Kafka's clients and transactions to the load. */
+  /** Adds Kafka's producers and readers to the load. */
   readonly hasKafkaPort?: boolean
+  /** Adds the workload of test/workload. It needs the Kafka port. */
+  readonly hasWorkload?: boolean
   /** See `ChaosClusterOptions`. */
   readonly isSecure?: boolean
   say(sentence: string): void
@@ -68,6 +71,8 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
   const cluster = await ChaosCluster.start(options)
   const run = new ChaosRun(options, cluster)
   try {
+    // The workload revokes keys, and the first key closes a cluster.
+    if (options.hasWorkload && !options.isSecure) await closeCluster(cluster.urls)
     return await run.run()
   } finally {
     await cluster.stop()
@@ -127,15 +132,14 @@ class ChaosRun {
       trimmed: (partition: number, logStart: number) => trimmer.observed(partition, logStart),
       unexpected: (sentence: string) => this.#wrong(sentence),
     }
-    const transactionLoad =
-      kafkaAddresses &&
-      (await TransactionLoad.start({
-        ...clients,
-        folder,
-        replicas,
-        random: this.#random.fork('transactions'),
-        count: (operation) => this.#count(operation),
-      }))
+    const workload = this.#options.hasWorkload
+      ? new WorkloadLoad({
+          target: { urls, kafkaAddresses: kafkaAddresses!, key: chaosKey()!, replicationFactor: replicas },
+          random: this.#random.fork('workload'),
+          say: this.#options.say,
+          wrong,
+        })
+      : undefined
     const producers = startProducers(clients)
     const readers = startReaders(clients)
     const sampling = setInterval(() => this.#sampleMemory(), SAMPLE_MS)
@@ -146,24 +150,23 @@ class ChaosRun {
       say: this.#options.say,
     })
     let trims: TrimCounts
-    let transactions: ChaosReport['transactions']
+    let finishing: Promise<ChaosReport['meetings']> | undefined
     let groups: ChaosReport['groups']
     try {
       await this.#inject(groupLoad)
       groupLoad?.endFaults()
+      finishing = workload?.finish()
       await Promise.all([trimmer, ...producers].map((each) => each.stop()))
-      await transactionLoad?.stopProducers()
       await this.#untilWell(operator)
+      await finishing
       await disableRetention(urls, TOPIC).catch((error: unknown) => this.#wrong(String(error)))
       await this.#settle(readers, { replicas, trimmer })
       await groupLoad?.drain().catch((error: unknown) => this.#wrong(String(error)))
-      await transactionLoad?.drain(HEAL_MS_MAX).catch((error: unknown) => this.#wrong(String(error)))
     } finally {
       clearInterval(sampling)
       await Promise.all([operator, trimmer, ...producers, ...readers].map((each) => each.stop()))
       trims = trimmer.finish((partition, below) => this.#history.add({ type: 'trim', partition, below }))
       await this.#history.close()
-      transactions = await transactionLoad?.finish()
       groups = (await groupLoad?.finish()) ?? []
     }
     const { unexpectedEnds } = this.#cluster
@@ -181,7 +184,7 @@ class ChaosRun {
       recoveries: this.#damagedDisks.recoveries,
       trims,
       groups,
-      transactions,
+      meetings: await finishing,
       wrongs: this.#wrongs,
     }
   }

@@ -1,7 +1,7 @@
 import type { SynodRecord } from '../../../clients/typescript/src/client.ts'
 import { KAFKA_ERROR } from '../../../src/api/kafka/wire/errors.ts'
 import type { ApiName, Decoded, Request, Sparse } from '../../../src/api/kafka/wire/messages.ts'
-import { KafkaLink, RETRIED } from '../../api/kafka/support/link.ts'
+import { RETRIED, type KafkaLink } from '../../api/kafka/support/link.ts'
 import { recordBatch } from '../../api/kafka/support/record-batches.ts'
 import { upTo } from '../../support/lists.ts'
 import type { Entry } from '../model.ts'
@@ -63,6 +63,19 @@ export function startKafka(stage: Stage): void {
   for (const seat of seats) new KafkaClient(stage, seat, seats).start()
 }
 
+/** Even an empty group has a deadline, for which its coordinator keeps writing. */
+export async function deleteKafkaGroup(stage: Stage): Promise<void> {
+  const link = stage.connectKafka()
+  const groupId = `${stage.inputs}-${GROUP}`
+  await stage.until(async () => {
+    await link.call('LeaveGroup', { groupId, members: [{ groupInstanceId: INSTANCE }] }, 3)
+    const response = await link.call('DeleteGroups', { groupsNames: [groupId] }, 2)
+    link.close()
+    const isGone = [0, KAFKA_ERROR.GROUP_ID_NOT_FOUND].includes(response?.results[0]!.errorCode ?? -1)
+    return isGone ? undefined : `DeleteGroups gets ${JSON.stringify(response)}`
+  })
+}
+
 class KafkaClient {
   readonly #stage: Stage
   readonly #seat: Seat
@@ -78,12 +91,10 @@ class KafkaClient {
   #isDead = false
 
   constructor(stage: Stage, seat: Seat, seats: readonly Seat[]) {
-    const { kafkaAddresses, key, urls } = stage.run.target
     this.#stage = stage
     this.#seat = seat
     this.#seats = seats
-    const isTls = urls[0]!.startsWith('https')
-    this.#link = new KafkaLink(kafkaAddresses, stage.random.integer(kafkaAddresses.length), { key, isTls })
+    this.#link = stage.connectKafka()
     this.#http = stage.connect()
     this.#groupId = `${stage.inputs}-${GROUP}`
   }

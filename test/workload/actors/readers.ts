@@ -1,8 +1,10 @@
 import type { SynodRecord } from '../../../clients/typescript/src/client.ts'
+import { recordsIn } from '../../api/kafka/support/record-batches.ts'
 import type { Entry } from '../model.ts'
 import { Failure, type Client, type Stage } from '../stage.ts'
 
 const TRIMMED = 'offset-trimmed'
+const READ_COMMITTED = 1
 
 /** One pass through a topic from its beginning. It tells the model what it gets, and what it does not get. */
 export class Reader {
@@ -10,18 +12,24 @@ export class Reader {
   readonly topic: string
   cursor: string | undefined
   readonly #stage: Stage
+  readonly #source: string
   readonly #nextOffsets: number[] = []
 
-  constructor(stage: Stage, topic: string) {
+  /** The records of a copy are judged as those of its `source`. */
+  constructor(stage: Stage, topic: string, source = topic) {
+    this.#source = source
     this.#stage = stage
     this.topic = topic
   }
 
   got(record: SynodRecord, askedAtMs?: number): void {
-    const { topic, partition, offset } = record
+    const { partition, offset } = record
+    const topic = this.#source
     this.#stage.model.passed({ topic, partition, from: this.#nextOffsets[partition] ?? 0, next: offset })
     this.#nextOffsets[partition] = offset + 1
-    this.entries.push(this.#stage.model.saw(record, askedAtMs))
+    this.entries.push(
+      this.#stage.model.saw({ ...record, topic }, topic === this.topic ? askedAtMs : undefined),
+    )
   }
 
   /** Returns the failure, if a page fails with one that faults explain or that is `expected`. */
@@ -37,7 +45,7 @@ export class Reader {
       if (!stage.model.isClosed) this.cursor = page.cursor
       if (page.upToDate) return undefined
       sameCount = page.cursor === cursor ? sameCount + 1 : 0
-      stage.model.demand(sameCount < 100, 'progress', `a read of ${topic} does not advance`)
+      stage.model.demand(sameCount < 20, 'progress', `a read of ${topic} does not advance`)
       if (stage.model.isClosed) return undefined
     }
   }
@@ -62,7 +70,28 @@ export function startReaders(stage: Stage): ReadonlyMap<string, Reader> {
   stage.spawn('subscriber', async () => {
     while (!stage.signal.aborted) await stage.attempt(subscribe(), TRIMMED).then(() => stage.rest(200))
   })
+  if (stage.has('kafka-transactions')) stage.repeat('Kafka reader', 1_000, () => fetchOnce(stage))
   return readers
+}
+
+/** Reads the beginning of a partition through Kafka's port, which has its own way to hide aborted records. */
+async function fetchOnce(stage: Stage): Promise<void> {
+  const [topic, link] = [stage.anyTopic(), stage.connectKafka()]
+  const partitions = [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1024 * 1024 }]
+  const response = await link.call(
+    'Fetch',
+    { isolationLevel: READ_COMMITTED, topics: [{ topic, partitions }] },
+    12,
+  )
+  link.close()
+  const reader = new Reader(stage, topic)
+  for (const { offset, key, value, headers, isControl } of recordsIn(
+    response?.responses[0]?.partitions[0]?.records ?? null,
+  )) {
+    if (isControl) continue
+    const content = value === null ? { headers: { id: String(headers[0]?.[1]) } } : { text: String(value) }
+    reader.got({ topic, partition: 0, offset, timestamp: '', key: String(key), ...content })
+  }
 }
 
 /** Reads all topics. Returns the reason if that fails. */

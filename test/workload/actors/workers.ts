@@ -28,7 +28,9 @@ export async function startWorkers(stage: Stage): Promise<void> {
     const body = { mode, from: 'earliest', config: { ...GROUP_CONFIG, ...config } }
     await stage.must(() => api.PUT('/v1/topics/{topic}/groups/{group}', { params, body }))
     stage.groups.set(feature, () => true)
-    stage.repeat('observer', 1_000, () => stage.attempt(api.GET('/v1/topics/{topic}/groups/{group}', { params })))
+    stage.repeat('observer', 1_000, () =>
+      stage.attempt(api.GET('/v1/topics/{topic}/groups/{group}', { params })),
+    )
     const outputs = new Map<string, Entry>()
     for (let count = 0; count < 2; count++)
       stage.spawn(`worker of ${feature}`, () => work(stage, feature, outputs))

@@ -25,7 +25,8 @@ export async function compareReplicas(context: BrokersContext, indexedWithinMs: 
     const commits = commitsOf(context)
     let difference = await findDifference(context)
     // The index may still lack an entry that a broker has written by itself, such as an event of the audit log.
-    if (difference !== undefined) difference = await sleep(context, indexedWithinMs).then(() => findDifference(context))
+    if (difference !== undefined)
+      difference = await sleep(context, indexedWithinMs).then(() => findDifference(context))
     // Retention may trim during the comparison, so the result counts only if nothing was committed meanwhile.
     if (whyNotConverged(context) === undefined && commits === commitsOf(context)) {
       context.judge.demand(difference === undefined, 'replicas', () => difference ?? '')

@@ -1,13 +1,19 @@
 import { LatestOffsets } from '../../../../src/services/log/compaction/latest-offsets.ts'
 import { Round } from '../../../../src/services/log/compaction/round.ts'
+import { RecordMachine } from '../../../../src/services/log/records/record-machine.ts'
 import { Rounds } from '../../../../src/services/log/records/rounds.ts'
 import { CommittedRecords } from '../../../../src/services/log/replica/committed-records.ts'
 import { wrapping } from '../../harness/mutant.ts'
 import { replaced } from '../../harness/mutant.ts'
 import { CALM, type WorkloadMutant } from './mutant.ts'
 
-const COMPACTED = { ...CALM, plan: { ...CALM.plan, features: ['compaction'], keyCount: 8 } } as const
-const RESTARTED = { ...COMPACTED, swarm: { ...CALM.swarm, crashEveryMs: 1_500, downMeanMs: 200 } }
+/** The rows of `Rounds.survivors`. */
+const SURVIVORS_TAG = 6
+const COMPACTED = {
+  ...CALM,
+  plan: { ...CALM.plan, features: ['compaction'], keyCount: 20, durationMs: 5_000 },
+} as const
+const RESTARTED = { ...COMPACTED, swarm: { ...CALM.swarm, crashEveryMs: 1_000, downMeanMs: 100 } }
 
 export const COMPACTION_MUTANTS: readonly WorkloadMutant[] = [
   {
@@ -35,6 +41,8 @@ export const COMPACTION_MUTANTS: readonly WorkloadMutant[] = [
     name: 'frees-at-begin',
     about: 'Replicas drop the old entries when a round begins, instead of when it ends.',
     ...RESTARTED,
+    swarm: { ...RESTARTED.swarm, brokerCount: 3, downMeanMs: 1_500 },
+    aimed: { ...CALM.aimed, stepCrashRate: 0.2 },
     install: wrapping(Rounds, 'apply', (apply) => (step, at) => {
       apply(step, at)
       if (step.kind === 'begin') apply({ kind: 'free', throughSlot: at.slot }, at)
@@ -45,9 +53,13 @@ export const COMPACTION_MUTANTS: readonly WorkloadMutant[] = [
     about: 'A restart forgets where the survivors are.',
     ...RESTARTED,
     install: wrapping(
-      Rounds,
+      RecordMachine,
       'restore',
-      (restore) => (rows) => restore(rows.filter(({ key }) => key.length === 1)),
+      (restore) => (rows, applied) =>
+        restore(
+          rows.filter(({ key }) => key[0] !== SURVIVORS_TAG),
+          applied,
+        ),
     ),
   },
   {
@@ -80,7 +92,8 @@ export const COMPACTION_MUTANTS: readonly WorkloadMutant[] = [
   {
     name: 'stops-at-gap',
     about: 'A read that finds only a gap does not advance.',
-    ...COMPACTED,
+    ...CALM,
+    plan: { ...CALM.plan, features: ['erasure'], keyCount: 1, pauseMs: 1_500 },
     install: () =>
       replaced(
         CommittedRecords.prototype,
@@ -88,9 +101,7 @@ export const COMPACTION_MUTANTS: readonly WorkloadMutant[] = [
         (find) =>
           async function (this: CommittedRecords, from, limits) {
             const found = await find.call(this, from, limits)
-            return found.batches.length === 0 && limits.holder === undefined && 'waitMs' in limits
-              ? { ...found, nextOffset: from }
-              : found
+            return found.batches.length === 0 && 'waitMs' in limits ? { ...found, nextOffset: from } : found
           },
       ),
   },

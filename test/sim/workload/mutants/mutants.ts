@@ -1,5 +1,6 @@
 import { COMPACTION_MUTANTS } from './compaction.ts'
 import { CONDITION_MUTANTS } from './conditions.ts'
+import { COPY_MUTANTS } from './copies.ts'
 import { KEY_MUTANTS } from './keys.ts'
 import { SCHEDULE_MUTANTS } from './schedules.ts'
 import { TRANSACTION_MUTANTS } from './transactions.ts'
@@ -7,6 +8,7 @@ import { TRANSACTION_MUTANTS } from './transactions.ts'
 export const MUTANTS = [
   ...COMPACTION_MUTANTS,
   ...CONDITION_MUTANTS,
+  ...COPY_MUTANTS,
   ...KEY_MUTANTS,
   ...SCHEDULE_MUTANTS,
   ...TRANSACTION_MUTANTS,

@@ -1,21 +1,9 @@
-import { KAFKA_ERROR } from '../../../../src/api/kafka/wire/errors.ts'
 import { recordBatch } from '../../../api/kafka/support/record-batches.ts'
 import type { ProducedRecord } from '../../../support/history/operation.ts'
 import { Producer, type ProducerOptions, type Sent } from '../load/producers.ts'
 import { textOf, valueOf } from '../load/sending.ts'
 import { KafkaLink } from '../../../api/kafka/support/link.ts'
 import { kafkaLogin } from '../credentials.ts'
-
-const TRANSACTIONAL = 16
-/** Long enough for most faults, and short enough that an abandoned transaction ends during the run. */
-const TRANSACTION_MS = 5_000
-/** What a producer may hear after its transaction has timed out. */
-const AFTER_TIMEOUT: readonly number[] = [
-  KAFKA_ERROR.INVALID_PRODUCER_EPOCH,
-  KAFKA_ERROR.PRODUCER_FENCED,
-  KAFKA_ERROR.INVALID_TXN_STATE,
-  KAFKA_ERROR.TRANSACTION_ABORTABLE,
-]
 
 interface Session {
   readonly id: number
@@ -26,10 +14,8 @@ interface Session {
 
 /** Sends batches with sequence numbers, and repeats each until it is stored. */
 export class KafkaProducer extends Producer {
-  protected readonly link: KafkaLink
-  protected transactionalId: string | null = null
-  protected session: Session | undefined
-  protected produceVersion = 11
+  private readonly link: KafkaLink
+  private session: Session | undefined
 
   constructor(options: ProducerOptions) {
     super(options, 'sequence')
@@ -56,7 +42,7 @@ export class KafkaProducer extends Producer {
       : { outcome: 'ok', records: stored }
   }
 
-  protected draw(name: string, partition: number) {
+  private draw(name: string, partition: number) {
     const { random } = this.options
     const texts = Array.from({ length: 1 + random.integer(4) }, (_, index) =>
       textOf(`${this.name}-${name}-${index}`, random),
@@ -64,9 +50,9 @@ export class KafkaProducer extends Producer {
     return { partition, texts, records: texts.map((text) => ({ value: valueOf(text), partition })) }
   }
 
-  protected async init(): Promise<boolean> {
+  private async init(): Promise<boolean> {
     if (this.session !== undefined) return true
-    const request = { transactionalId: this.transactionalId, transactionTimeoutMs: TRANSACTION_MS }
+    const request = { transactionalId: null }
     const response = await this.link.repeat(['InitProducerId', 5], request, (each) => each)
     if (!this.succeeded('InitProducerId', response)) return false
     this.session = { id: response.producerId, epoch: response.producerEpoch, seqs: [] }
@@ -74,21 +60,20 @@ export class KafkaProducer extends Producer {
   }
 
   /** Returns the records with their offsets, if they were stored. */
-  protected async write({
+  private async write({
     partition,
     texts,
     records,
   }: ReturnType<KafkaProducer['draw']>): Promise<ProducedRecord[] | undefined> {
-    const { transactionalId, session } = this
+    const { session } = this
     const seq = session!.seqs[partition] ?? 0
     const batch = recordBatch(texts, {
       producer: { ...session!, seq },
-      attributes: transactionalId === null ? 0 : TRANSACTIONAL,
     })
     const topicData = [{ name: this.options.topic, partitionData: [{ index: partition, records: batch }] }]
     const part = await this.link.repeat(
-      ['Produce', this.produceVersion],
-      { transactionalId, acks: -1, topicData },
+      ['Produce', 11],
+      { acks: -1, topicData },
       ({ responses }) => responses[0]!.partitionResponses[0]!,
     )
     if (!this.succeeded('Produce', part)) return undefined
@@ -96,82 +81,12 @@ export class KafkaProducer extends Producer {
     return records.map((record, index) => ({ ...record, offset: part.baseOffset + index }))
   }
 
-  protected succeeded<Part extends { readonly errorCode: number }>(
+  private succeeded<Part extends { readonly errorCode: number }>(
     api: string,
     part: Part | undefined,
   ): part is Part {
     if (part === undefined || part.errorCode === 0) return part !== undefined
-    if (this.transactionalId === null || !AFTER_TIMEOUT.includes(part.errorCode))
-      this.options.unexpected(`${this.name}: ${api} got ${JSON.stringify(part)}.`)
+    this.options.unexpected(`${this.name}: ${api} got ${JSON.stringify(part)}.`)
     return false
   }
-}
-
-/** Writes to several partitions in each transaction. It aborts some, and abandons a few. */
-export class KafkaTransactions extends KafkaProducer {
-  /** Protocol 2 of KIP-890. */
-  protected readonly isNewProtocol: boolean = true
-
-  protected override async send(count: number): Promise<Sent> {
-    const { random, partitions } = this.options
-    const chosen = new Set(Array.from({ length: 3 }, () => random.integer(partitions)))
-    const batches = [...chosen].map((partition) => this.draw(`${count}-${partition}`, partition))
-    const unsent = { records: batches.flatMap(({ records }) => records), isTransaction: true }
-    this.transactionalId ??= `${this.name}-${count}`
-    this.produceVersion = this.isNewProtocol ? 12 : 11
-    const isOpen = (await this.init()) && (this.isNewProtocol || (await this.#add([...chosen])))
-    const { lostCount } = this.link
-    const records: ProducedRecord[] = []
-    for (const batch of isOpen ? batches : []) {
-      const stored = await this.write(batch)
-      if (stored === undefined) break
-      records.push(...stored)
-    }
-    const isAbandoned = random.chance(0.005)
-    if (isAbandoned) this.transactionalId = null
-    if (isAbandoned || records.length < unsent.records.length) {
-      this.session = undefined
-      return { ...unsent, outcome: 'failed' }
-    }
-    const isCommit = random.chance(0.8)
-    const isEnded = await this.#end(isCommit, lostCount)
-    if (!isCommit) return { ...unsent, outcome: 'failed' }
-    return isEnded ? { ...unsent, records, outcome: 'ok' } : { ...unsent, outcome: 'unknown' }
-  }
-
-  async #add(partitions: number[]): Promise<boolean> {
-    const request = {
-      v3AndBelowTransactionalId: this.transactionalId!,
-      v3AndBelowProducerId: this.session!.id,
-      v3AndBelowProducerEpoch: this.session!.epoch,
-      v3AndBelowTopics: [{ name: this.options.topic, partitions }],
-    }
-    const part = await this.link.repeat(
-      ['AddPartitionsToTxn', 3],
-      request,
-      ({ resultsByTopicV3AndBelow: [topic] }) => ({
-        errorCode: topic!.resultsByPartition[0]!.partitionErrorCode,
-      }),
-    )
-    return this.succeeded('AddPartitionsToTxn', part)
-  }
-
-  /** `lostAtStart` is the link's count when the transaction began. */
-  async #end(committed: boolean, lostAtStart: number): Promise<boolean> {
-    const { id: producerId, epoch: producerEpoch } = this.session!
-    const request = { transactionalId: this.transactionalId!, producerId, producerEpoch, committed }
-    const isSameConnection = this.link.lostCount === lostAtStart
-    const response = await this.link.repeat(['EndTxn', this.isNewProtocol ? 5 : 4], request, (each) => each)
-    const isEnded = this.succeeded('EndTxn', response)
-    // Under protocol 1, a late EndTxn that is the first request of its connection can end the next transaction, as in Kafka.
-    const mayBeLate = this.link.lostCount > lostAtStart + (isSameConnection ? 1 : 0)
-    if (isEnded && this.isNewProtocol)
-      this.session = { id: response.producerId, epoch: response.producerEpoch, seqs: [] }
-    else if (!isEnded || mayBeLate) this.session = undefined
-    return isEnded
-  }
-}
-
-export class OldKafkaTransactions extends KafkaTransactions {
-  protected override readonly isNewProtocol = false
 }

@@ -1,0 +1,44 @@
+import type { Random } from '../../support/random.ts'
+import { Meetings } from '../../workload/meetings.ts'
+import { drawPlan } from '../../workload/plan.ts'
+import type { Target } from '../../workload/stage.ts'
+import { Workload } from '../../workload/workload.ts'
+
+interface Options {
+  readonly target: Target
+  readonly random: Random
+  say(sentence: string): void
+  wrong(sentence: string): void
+}
+
+/** Real brokers take more load than simulated ones, and a generation of the topics should meet a fault. */
+const PACE = { durationMs: 6_000, pauseMs: 250 }
+
+/** Runs the workload of test/workload again and again, each time with other features and new topics. */
+export class WorkloadLoad {
+  readonly #meetings = new Meetings()
+  readonly #running: Promise<void>
+  #isStopping = false
+
+  constructor(options: Options) {
+    this.#running = this.#run(options)
+  }
+
+  /** Waits for the end of the present run. */
+  async finish(): Promise<Meetings> {
+    this.#isStopping = true
+    await this.#running
+    return this.#meetings
+  }
+
+  async #run({ target, random, say, wrong }: Options): Promise<void> {
+    for (let number = 1; !this.#isStopping; number++) {
+      const name = `workload-${number}`
+      const plan = { ...drawPlan(random.fork(`plan of ${name}`)), ...PACE }
+      const workload = new Workload(target, plan, random.fork(name), name)
+      say(`${name}: ${plan.features.join(', ')}`)
+      await workload.run().catch((error: Error) => wrong(`${name}: ${error.stack}\n${JSON.stringify(plan)}`))
+      this.#meetings.add(workload.effects)
+    }
+  }
+}
