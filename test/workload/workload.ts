@@ -2,7 +2,7 @@ import type { Schemas } from '../../clients/typescript/src/api.ts'
 import type { Random } from '../support/random.ts'
 import { startCopiers } from './actors/copiers.ts'
 import { deleteKafkaGroup, startKafka } from './actors/kafka.ts'
-import { startOperators } from './actors/operators.ts'
+import { checkNoIntruder, startOperators } from './actors/operators.ts'
 import { checkOldCursor, readEverything, startReaders, type Reader } from './actors/readers.ts'
 import { startSchedules } from './actors/schedules.ts'
 import { jobOf, startWorkers } from './actors/workers.ts'
@@ -141,6 +141,7 @@ export class Workload implements Run {
       return model.whyIncomplete(present) ?? (undone && `the job ${undone} is not done`)
     }
     for (const url of this.target.urls) await stage.until(() => whyUnfinished([url]))
+    if (stage.has('revocations')) await checkNoIntruder(stage)
     await stage.stop()
     model.check()
   }

@@ -1,3 +1,4 @@
+import { SynodError } from '../../../src/base/errors.ts'
 import { SCHEDULES_TOPIC } from '../../../src/base/topic.ts'
 import { Replica } from '../../../src/replication/replica/replica.ts'
 import { LatestOffsets } from '../../../src/services/log/compaction/latest-offsets.ts'
@@ -26,7 +27,7 @@ export interface AimedFaults {
   readonly stepCrashRate: number
   /** A round of compaction has room for this many keys. */
   readonly roundKeysMax: number
-  /** A broker sends a transaction's write or marker again, much later. */
+  /** A broker sends a transaction's write or marker late, or again. */
   readonly repeatRate: number
   /** Participants remember only one ended transaction. The rules assume that no marker is that late. */
   readonly isForgetful: boolean
@@ -104,8 +105,10 @@ function setClock({ context, random, note }: Tools): void {
 /** Installs the faults that strike inside the brokers' code. Returns the function that removes them. */
 export function installInnerFaults(context: BrokersContext, aimed: AimedFaults, random: Random): () => void {
   const { queue } = context
-  const sometimesLater = (rate: number, delayMs: number, run: () => void): void => {
-    if (!context.isHealed && random.chance(rate)) queue.after(random.exponential(delayMs), run)
+  const sometimesLater = (rate: number, delayMs: number, run: () => void): boolean => {
+    const isChosen = !context.isHealed && random.chance(rate)
+    if (isChosen) queue.after(random.exponential(delayMs), run)
+    return isChosen
   }
   return together(
     wrapping(Replica, 'propose', (propose, replica) => (value) => {
@@ -132,8 +135,14 @@ export function installInnerFaults(context: BrokersContext, aimed: AimedFaults, 
           },
       ),
     wrapping(PartitionLog, 'append', (append) => (request, ...rest) => {
-      if (request.transaction !== undefined && request.idempotency !== undefined)
-        sometimesLater(aimed.repeatRate, 200, () => void append(request, ...rest).catch(() => {}))
+      const again = () => void append(request, ...rest).catch(() => {})
+      if (request.transaction === undefined) return append(request, ...rest)
+      // Only a write with an identity may arrive twice.
+      if (
+        sometimesLater(aimed.repeatRate, 200, again) &&
+        (request.idempotency === undefined || random.chance(0.5))
+      )
+        return Promise.reject(new SynodError('outcome-unknown', 'The simulator delays this write.'))
       return append(request, ...rest)
     }),
     aimed.isForgetful

@@ -1,4 +1,3 @@
-import { createApi } from '../../../clients/typescript/src/api.ts'
 import { Failure, type Client, type Stage } from '../stage.ts'
 import { draftScheduled } from './schedules.ts'
 
@@ -89,20 +88,26 @@ function startGuests(stage: Stage, admin: Client): void {
     })
 }
 
+function intruderTopic({ inputs }: Stage): string {
+  return `${inputs}-intruder`
+}
+
+/** The guest itself may never get the response. */
+export async function checkNoIntruder(stage: Stage): Promise<void> {
+  const client = stage.connect()
+  const found = await stage.insist(() => client.get(`/v1/topics/${intruderTopic(stage)}`), 'topic-not-found')
+  stage.model.demand(found instanceof Failure, 'revocation', 'a revoked key has created a topic')
+}
+
 async function visit(stage: Stage, { key, behind }: Guest, url: string): Promise<void> {
   const { model, random, inputs: topic } = stage
   const client = stage.connect({ urls: [url], key })
   const once = { triesMax: 1, signal: stage.signal }
   const choice = random.integer(4)
-  if (choice === 0) {
-    const api = createApi(url, { fetch: (request) => client.send(request, once) })
-    const creating = api.POST('/v1/keys', { body: { name: 'intruder', grants: ['observe'] } })
-    const isRejected = (await stage.attempt(creating, ...REJECTIONS)) instanceof Failure
-    return model.demand(
-      isRejected || behind === undefined,
-      'revocation',
-      `a revoked key created a key at ${url}`,
-    )
+  // Even a broker that is behind must fail here, because the metadata checks the author of a change.
+  if (choice === 0 && behind !== undefined) {
+    const creating = client.createTopic(intruderTopic(stage), {}, once)
+    return void (await stage.attempt(creating, ...REJECTIONS, 'not-enough-brokers'))
   }
   // A revocation may hold up the schedule, so its record is not promised.
   const isScheduled = choice === 1 && stage.has('schedules')

@@ -7,7 +7,7 @@ import { WRITE_ROWS } from '../../../../src/services/log/keys/rows.ts'
 import { Partition } from '../../../../src/services/log/replica/partition.ts'
 import { together, wrapping } from '../../harness/mutant.ts'
 import { replaced } from '../../harness/mutant.ts'
-import { CALM, CHURN, type WorkloadMutant } from './mutant.ts'
+import { CALM, CHURN, SLOW_DISK, type WorkloadMutant } from './mutant.ts'
 
 const RACES = {
   ...CHURN,
@@ -19,20 +19,22 @@ export const CONDITION_MUTANTS: readonly WorkloadMutant[] = [
     name: 'checks-before-the-old-tail',
     about: 'A new leader reports a failed condition before it has applied the entries of its predecessor.',
     ...RACES,
+    swarm: { ...CALM.swarm, brokerCount: 3, resignEveryMs: 150, delayMeanMs: 5 },
+    plan: { ...RACES.plan, pauseMs: 5, keyCount: 1, partitions: 1 },
     install: skipBarriers(({ canServeReads }) => !canServeReads),
   },
   {
     name: 'ignores-proposals-in-flight',
     about: 'A check ignores the entries that are proposed but not yet chosen.',
-    ...CALM,
-    plan: RACES.plan,
+    ...RACES,
+    swarm: { ...SLOW_DISK, brokerCount: 3, delayMeanMs: 20, diskMeanMs: 1 },
     install: wrapping(ConditionGuards, 'admit', (admit) => (queue) => admit(queue, () => [])),
   },
   {
     name: 'ignores-the-queue',
     about: 'A check ignores the proposals that wait for a slot before it.',
-    ...CALM,
-    plan: RACES.plan,
+    ...RACES,
+    swarm: SLOW_DISK,
     install: wrapping(
       ConditionGuards,
       'admit',
@@ -42,8 +44,8 @@ export const CONDITION_MUTANTS: readonly WorkloadMutant[] = [
   {
     name: 'trusts-an-old-lookup',
     about: 'A check ignores the entries that were applied between its lookup and its proposal.',
-    ...CALM,
-    plan: RACES.plan,
+    ...RACES,
+    swarm: SLOW_DISK,
     install: wrapping(ConditionGuards, 'applied', () => () => {}),
   },
   {

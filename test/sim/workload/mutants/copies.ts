@@ -4,7 +4,7 @@ import { encodeStep, restoredSegmentOf } from '../../../../src/services/log/reco
 import { RecordMachine } from '../../../../src/services/log/records/record-machine.ts'
 import { encodeSegment, recordsOfSegment } from '../../../../src/services/log/records/segments.ts'
 import { wrapping } from '../../harness/mutant.ts'
-import { CALM, type WorkloadMutant } from './mutant.ts'
+import { CALM, SLOW_DISK, type WorkloadMutant } from './mutant.ts'
 
 /** The row of `PartitionTransactions.gapsBelow`. */
 const GAPS_TAG = 11
@@ -28,7 +28,7 @@ export const COPY_MUTANTS: readonly WorkloadMutant[] = [
     name: 'trusts-the-leader',
     about: 'The state machine takes a segment that overlaps the log.',
     ...COPIED,
-    swarm: { ...CALM.swarm, diskMeanMs: 30, diskMaxMs: 200 },
+    swarm: SLOW_DISK,
     install: wrapping(RecordMachine, 'apply', (apply, machine) => (entry) => {
       const stored = restoredSegmentOf(entry.body)
       const [segment] = stored === undefined ? [] : segmentsOf(Buffer.from(stored))

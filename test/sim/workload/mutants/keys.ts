@@ -4,13 +4,14 @@ import { CallTable } from '../../../../src/replication/routing/call-table.ts'
 import { wrapping } from '../../harness/mutant.ts'
 import { CALM, CHURN, type WorkloadMutant } from './mutant.ts'
 
-const GUESTS = { ...CHURN, plan: { ...CALM.plan, features: ['revocations'] } } as const
+const GUESTS = { ...CHURN, plan: { ...CALM.plan, features: ['revocations'], pauseMs: 40 } } as const
 
 export const KEY_MUTANTS: readonly WorkloadMutant[] = [
   {
     name: 'no-check-on-apply',
     about: 'A command does not name its author, so only the broker that was asked checks the key.',
     ...GUESTS,
+    swarm: { ...CALM.swarm, brokerCount: 3, crashEveryMs: 2_000, clogEveryMs: 200, clogMaxMs: 3_000 },
     install: wrapping(
       MetadataGroup,
       'submit',
@@ -35,6 +36,7 @@ export const KEY_MUTANTS: readonly WorkloadMutant[] = [
     name: 'stale-keys-after-restart',
     about: 'A restarted broker checks keys before it has caught up.',
     ...GUESTS,
+    swarm: { ...GUESTS.swarm, resignEveryMs: Infinity, downMeanMs: 20, crashEveryMs: 400, togetherRate: 0.6 },
     install: wrapping(AccessService, 'identify', (identify, service) => (caller) => {
       service.caughtUp()
       return identify(caller)

@@ -37,6 +37,9 @@ export const CALM = {
   },
 } as const satisfies Partial<WorkloadMutant>
 
+/** Commands overlap while the disk writes. */
+export const SLOW_DISK = { ...CALM.swarm, diskMeanMs: 30, diskMaxMs: 200 } as const
+
 /** Three brokers whose leaders keep changing. */
 export const CHURN = {
   ...CALM,

@@ -6,10 +6,14 @@ import { ScheduleTable } from '../../../../src/services/schedules/schedule-table
 import { ShardLog } from '../../../../src/services/schedules/shard-log.ts'
 import { wrapping } from '../../harness/mutant.ts'
 import { replaced } from '../../harness/mutant.ts'
-import { CALM, CHURN, type WorkloadMutant } from './mutant.ts'
+import { CALM, CHURN, SLOW_DISK, type WorkloadMutant } from './mutant.ts'
 
 const plan = { ...CALM.plan, features: ['schedules'] } as const
-const WRONG_CLOCK = { ...CHURN, plan, aimed: { ...CALM.aimed, wrongClockEveryMs: 700 } }
+const WRONG_CLOCK = {
+  swarm: { ...CALM.swarm, brokerCount: 3, transferEveryMs: 100 },
+  plan: { ...plan, pauseMs: 400, durationMs: 6_000 },
+  aimed: { ...CALM.aimed, wrongClockEveryMs: 700 },
+}
 
 export const SCHEDULE_MUTANTS: readonly WorkloadMutant[] = [
   {
@@ -31,14 +35,15 @@ export const SCHEDULE_MUTANTS: readonly WorkloadMutant[] = [
     name: 'ends-outside-transaction',
     about: 'A schedule ends even if the transaction with its record is aborted.',
     ...CHURN,
-    plan,
+    plan: { ...plan, pauseMs: 50 },
     install: wrapping(ShardLog, 'write', (write) => (schedules) => write(schedules)),
   },
   {
     name: 'record-outside-transaction',
     about: 'A record stays even if the transaction that ends its schedule is aborted.',
-    ...CHURN,
+    ...CALM,
     plan,
+    aimed: { ...CALM.aimed, repeatRate: 0.2 },
     install: wrapping(
       PartitionLog,
       'append',
@@ -53,7 +58,8 @@ export const SCHEDULE_MUTANTS: readonly WorkloadMutant[] = [
     name: 'fires-changed-schedule',
     about: 'A firing does not check that its schedules are unchanged.',
     ...CALM,
-    plan,
+    swarm: { ...SLOW_DISK, diskMeanMs: 10 },
+    plan: { ...plan, pauseMs: 10, durationMs: 6_000 },
     install: wrapping(
       ScheduleTable,
       'offsetOf',

@@ -22,6 +22,8 @@ const STEADY = {
   rebalanceRate: 0,
 } as const
 
+const BOTH_KINDS = ['kafka-transactions', 'http-transactions'] as const
+
 const MUTANTS: readonly WorkloadMutant[] = [
   {
     name: 'reads-past-open',
@@ -39,6 +41,7 @@ const MUTANTS: readonly WorkloadMutant[] = [
   {
     name: 'marker-ignores-serial',
     about: 'A marker ends whatever its producer has open.',
+    plan: { features: ['kafka-transactions'], pauseMs: 10, abortRate: 0.4, partitions: 1 },
     aimed: { repeatRate: 0.2 },
     install: wrapping(Participation<unknown>, 'mark', (mark, self) => (marker) => {
       return mark({ ...marker, serial: self.openOf(marker.producerId)?.serial ?? marker.serial })
@@ -47,14 +50,14 @@ const MUTANTS: readonly WorkloadMutant[] = [
   {
     name: 'forgets-ended',
     about: 'A participant accepts a write of a transaction that has ended.',
-    plan: { protocol: 1 },
+    plan: { protocol: 1, features: BOTH_KINDS },
     aimed: { repeatRate: 0.2 },
     install: wrapping(Participation<unknown>, 'refusal', () => () => undefined),
   },
   {
     name: 'caches-in-protocol-1',
     about: 'A connection keeps the serial for further writes under protocol 1.',
-    plan: { protocol: 1 },
+    plan: { protocol: 1, features: BOTH_KINDS },
     aimed: { isForgetful: true },
     install: wrapping(ProducerSession, 'forWrite', (forWrite) => (port, producer, participants) => {
       return forWrite(port, producer, participants, 2)
@@ -63,6 +66,7 @@ const MUTANTS: readonly WorkloadMutant[] = [
   {
     name: 'no-inquiry',
     about: 'Participants never ask about an old transaction.',
+    plan: { features: BOTH_KINDS },
     aimed: { repeatRate: 0.2, isForgetful: true },
     install: wrapping(Inquiries, 'sweep', () => async () => {}),
   },
@@ -126,7 +130,8 @@ const MUTANTS: readonly WorkloadMutant[] = [
   {
     name: 'unstable-position',
     about: 'A worker gets a position while a transaction has staged another.',
-    plan: { rebalanceRate: 0.5, stallRate: 0.1, transactionMs: 300 },
+    swarm: { diskMeanMs: 20, diskMaxMs: 100 },
+    plan: { rebalanceRate: 0.5, stallRate: 0.03, transactionMs: 700, durationMs: 8_000 },
     install: wrapping(KafkaGroupCalls, 'offsets', (offsets) => async (group, topics) => {
       const found = await offsets(group, topics)
       return 'topics' in found ? { topics: found.topics.map((each) => ({ ...each, unstable: [] })) } : found
@@ -146,7 +151,7 @@ const UNBOUND = new WeakSet<ProducerSession>()
 
 export const TRANSACTION_MUTANTS: readonly WorkloadMutant[] = MUTANTS.map((mutant) => ({
   ...mutant,
-  swarm: CALM.swarm,
+  swarm: { ...CALM.swarm, ...mutant.swarm },
   plan: { ...STEADY, ...mutant.plan },
   aimed: { ...CALM.aimed, ...mutant.aimed },
 }))
