@@ -9,12 +9,11 @@ const PROGRAMS = {
     core: ['test/sim/core/main', 'Paxos, replicas and storage under faults that a seed chooses'],
     brokers: ['test/sim/brokers/main', 'whole brokers, with producers, readers and an operator'],
     groups: ['test/sim/groups/main', 'the same with consumer groups and their workers'],
-    copies: ['test/sim/copies/main', 'the same with a partition that is being restored'],
-    compaction: ['test/sim/compaction/main', 'the same with a partition that is compacted and erased'],
     keys: ['test/sim/keys/main', 'the same with keys that are created and revoked'],
-    registers: ['test/sim/registers/main', 'the same with latest values and conditional writes'],
-    schedules: ['test/sim/schedules/main', 'the same with records for later, and one wrong clock'],
-    transactions: ['test/sim/transactions/main', 'the same with workers that copy an input exactly once'],
+    workload: [
+      'test/sim/workload/main',
+      'random sets of all features on the same topics, through the client library',
+    ],
   },
   stress: {
     chaos: [

@@ -1,6 +1,4 @@
 import { MetadataGroup } from '../../../src/services/metadata/machine/metadata-group.ts'
-import { AccessService } from '../../../src/services/metadata/access/access-service.ts'
-import { CallTable } from '../../../src/replication/routing/call-table.ts'
 import { wrapping } from '../harness/mutant.ts'
 import { FAST_IO, type BrokersMutant } from '../brokers/mutants/mutant.ts'
 
@@ -16,28 +14,5 @@ export const KEY_MUTANTS: readonly BrokersMutant[] = [
       'submit',
       (submit) => (command) => submit({ ...command, by: undefined }),
     ),
-  },
-  {
-    name: 'early-revocation-response',
-    about: 'A revocation is answered without waiting for the other brokers.',
-    swarm: { brokerCount: 3, isFormedFirst: true },
-    install: wrapping(
-      CallTable,
-      'at',
-      (at, { self }) =>
-        (broker, call, ...rest) =>
-          call.name === 'applied' && broker !== self
-            ? Promise.resolve(undefined as never)
-            : at(broker, call, ...rest),
-    ),
-  },
-  {
-    name: 'stale-keys-after-restart',
-    about: 'A restarted broker checks keys before it has caught up.',
-    swarm: RESTARTS,
-    install: wrapping(AccessService, 'identify', (identify, service) => (caller) => {
-      service.caughtUp()
-      return identify(caller)
-    }),
   },
 ]

@@ -17,11 +17,13 @@ const PACE = { durationMs: 6_000, pauseMs: 250 }
 /** Runs the workload of test/workload again and again, each time with other features and new topics. */
 export class WorkloadLoad {
   readonly #meetings = new Meetings()
-  readonly #running: Promise<void>
+  readonly #running: Promise<unknown>
+  #count = 0
   #isStopping = false
 
   constructor(options: Options) {
-    this.#running = this.#run(options)
+    // A run often waits for a fault to end, so two share the cluster.
+    this.#running = Promise.all([this.#run(options), this.#run(options)])
   }
 
   /** Waits for the end of the present run. */
@@ -32,8 +34,8 @@ export class WorkloadLoad {
   }
 
   async #run({ target, random, say, wrong }: Options): Promise<void> {
-    for (let number = 1; !this.#isStopping; number++) {
-      const name = `workload-${number}`
+    while (!this.#isStopping) {
+      const name = `workload-${++this.#count}`
       const plan = { ...drawPlan(random.fork(`plan of ${name}`)), ...PACE }
       const workload = new Workload(target, plan, random.fork(name), name)
       say(`${name}: ${plan.features.join(', ')}`)

@@ -1,3 +1,4 @@
+import { createApi, pages } from '../../../clients/typescript/src/api.ts'
 import { Failure, type Client, type Stage } from '../stage.ts'
 import { draftScheduled } from './schedules.ts'
 
@@ -88,15 +89,15 @@ function startGuests(stage: Stage, admin: Client): void {
     })
 }
 
-function intruderTopic({ inputs }: Stage): string {
-  return `${inputs}-intruder`
-}
-
 /** The guest itself may never get the response. */
 export async function checkNoIntruder(stage: Stage): Promise<void> {
-  const client = stage.connect()
-  const found = await stage.insist(() => client.get(`/v1/topics/${intruderTopic(stage)}`), 'topic-not-found')
-  stage.model.demand(found instanceof Failure, 'revocation', 'a revoked key has created a topic')
+  const { api } = stage.connect()
+  const load = async (query: object) =>
+    (await stage.must(() => api.GET('/v1/keys', { params: { query } }))).data!
+  for await (const { items } of pages(load)) {
+    const hasIntruder = items.some(({ name }) => name === `${stage.inputs}-intruder`)
+    stage.model.demand(!hasIntruder, 'revocation', 'a revoked key has created a key')
+  }
 }
 
 async function visit(stage: Stage, { key, behind }: Guest, url: string): Promise<void> {
@@ -106,8 +107,9 @@ async function visit(stage: Stage, { key, behind }: Guest, url: string): Promise
   const choice = random.integer(4)
   // Even a broker that is behind must fail here, because the metadata checks the author of a change.
   if (choice === 0 && behind !== undefined) {
-    const creating = client.createTopic(intruderTopic(stage), {}, once)
-    return void (await stage.attempt(creating, ...REJECTIONS, 'not-enough-brokers'))
+    const api = createApi(url, { fetch: (request) => client.send(request, once) })
+    const creating = api.POST('/v1/keys', { body: { name: `${topic}-intruder`, grants: ['observe'] } })
+    return void (await stage.attempt(creating, ...REJECTIONS))
   }
   // A revocation may hold up the schedule, so its record is not promised.
   const isScheduled = choice === 1 && stage.has('schedules')

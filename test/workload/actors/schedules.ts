@@ -45,7 +45,7 @@ async function story(stage: Stage, client: Client): Promise<void> {
   if (change === 'none') return model.settle(entry, 'stored')
   if (change === 'far') return
 
-  await sleep(Math.max(0, Math.min(dueMs - Date.now(), 600) + random.between(-40, 20)))
+  await sleep(Math.max(0, Math.min(dueMs - Date.now(), 600) + random.between(-40, 120)))
   if (change === 'run' || change === 'recur') {
     entry.showsFromMs = Math.min(entry.showsFromMs, performance.now())
     const result = await stage.attempt(schedules.run(name, { signal }), 'schedule-not-found')

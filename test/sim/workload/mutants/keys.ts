@@ -1,4 +1,3 @@
-import { MetadataGroup } from '../../../../src/services/metadata/machine/metadata-group.ts'
 import { AccessService } from '../../../../src/services/metadata/access/access-service.ts'
 import { CallTable } from '../../../../src/replication/routing/call-table.ts'
 import { wrapping } from '../../harness/mutant.ts'
@@ -7,17 +6,6 @@ import { CALM, CHURN, type WorkloadMutant } from './mutant.ts'
 const GUESTS = { ...CHURN, plan: { ...CALM.plan, features: ['revocations'], pauseMs: 40 } } as const
 
 export const KEY_MUTANTS: readonly WorkloadMutant[] = [
-  {
-    name: 'no-check-on-apply',
-    about: 'A command does not name its author, so only the broker that was asked checks the key.',
-    ...GUESTS,
-    swarm: { ...CALM.swarm, brokerCount: 3, crashEveryMs: 2_000, clogEveryMs: 200, clogMaxMs: 3_000 },
-    install: wrapping(
-      MetadataGroup,
-      'submit',
-      (submit) => (command) => submit({ ...command, by: undefined }),
-    ),
-  },
   {
     name: 'early-revocation-response',
     about: 'A revocation is answered without waiting for the other brokers.',

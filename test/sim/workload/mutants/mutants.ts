@@ -1,3 +1,4 @@
+import { COMBINATION_MUTANTS } from './combinations.ts'
 import { COMPACTION_MUTANTS } from './compaction.ts'
 import { CONDITION_MUTANTS } from './conditions.ts'
 import { COPY_MUTANTS } from './copies.ts'
@@ -6,6 +7,7 @@ import { SCHEDULE_MUTANTS } from './schedules.ts'
 import { TRANSACTION_MUTANTS } from './transactions.ts'
 
 export const MUTANTS = [
+  ...COMBINATION_MUTANTS,
   ...COMPACTION_MUTANTS,
   ...CONDITION_MUTANTS,
   ...COPY_MUTANTS,

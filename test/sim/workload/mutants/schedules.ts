@@ -6,7 +6,7 @@ import { ScheduleTable } from '../../../../src/services/schedules/schedule-table
 import { ShardLog } from '../../../../src/services/schedules/shard-log.ts'
 import { wrapping } from '../../harness/mutant.ts'
 import { replaced } from '../../harness/mutant.ts'
-import { CALM, CHURN, SLOW_DISK, type WorkloadMutant } from './mutant.ts'
+import { CALM, CHURN, type WorkloadMutant } from './mutant.ts'
 
 const plan = { ...CALM.plan, features: ['schedules'] } as const
 const WRONG_CLOCK = {
@@ -58,8 +58,8 @@ export const SCHEDULE_MUTANTS: readonly WorkloadMutant[] = [
     name: 'fires-changed-schedule',
     about: 'A firing does not check that its schedules are unchanged.',
     ...CALM,
-    swarm: { ...SLOW_DISK, diskMeanMs: 10 },
-    plan: { ...plan, pauseMs: 10, durationMs: 6_000 },
+    swarm: { ...CALM.swarm, stallEveryMs: 1_000 },
+    plan: { ...plan, pauseMs: 10, durationMs: 15_000 },
     install: wrapping(
       ScheduleTable,
       'offsetOf',

@@ -28,8 +28,8 @@ const MUTANTS: readonly WorkloadMutant[] = [
   {
     name: 'reads-past-open',
     about: 'Readers go beyond the stable offset.',
-    install: wrapping(PartitionTransactions, 'write', (write, self) => (transaction, first, end) => {
-      write(transaction, first, end)
+    install: wrapping(PartitionTransactions, 'write', (write, self) => (...written) => {
+      write(...written)
       self.firstOpenOffset = Infinity
     }),
   },
