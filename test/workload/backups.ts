@@ -47,7 +47,13 @@ export class Backups {
     const job = this.#job
     const backup = await chooseBackup(job.store, await readCatalog(job.store), { backup: this.#id })
     const { replicationFactor } = this.#run.target
-    await restoreTopics(job, await planRestore(job, backup, { retention: 'keep', replicationFactor }))
+    const leaveOut = (item: object): never => {
+      throw new Violation('backup', `a restore leaves out ${JSON.stringify(item)}`)
+    }
+    const restoring = { ...job, reporter: { ...job.reporter, leaveOut }, keepsOwners: true }
+    const plan = await planRestore(job, backup, { retention: 'keep', replicationFactor })
+    const [failed] = (await restoreTopics(restoring, plan)).failed
+    if (failed !== undefined) throw failed.error
   }
 }
 

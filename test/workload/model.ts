@@ -63,7 +63,7 @@ interface Gap {
   readonly atMs: number
 }
 
-/** What the clients have been told about one generation of the topics, and the rules that it must satisfy (README.md). */
+/** What the responses have promised about one generation of the topics, and the rules that it must satisfy (README.md). */
 export class Model {
   readonly entries = new Map<string, Entry>()
   /** The jobs that were done without an output. */
@@ -93,7 +93,7 @@ export class Model {
     const next = new Model(this.#cleanupOf, this.#met)
     for (const entry of this.entries.values()) {
       const isSettled = entry.fate !== 'unknown' && entry.settledAtMs < (savedAtMs ?? deletedAtMs)
-      // A schedule that the backup holds appends its record anew.
+      // A schedule that the backup holds appends its record again.
       const offset = isSettled && !entry.isScheduled ? entry.offset : undefined
       const erasedAtMs = (entry.erasedAtMs ?? Infinity) < (savedAtMs ?? 0) ? entry.erasedAtMs : undefined
       const kept = isSettled ? entry.fate : 'unknown'
@@ -121,7 +121,7 @@ export class Model {
     return this.#byKey.get(`${topic} ${key}`) ?? []
   }
 
-  /** A response or a reader has told the fate of a record, and so of its whole transaction. */
+  /** A response or a reader has shown the fate of a record, and so of its whole transaction. */
   settle(entry: Entry, fate: Entry['fate'], offset?: number): void {
     if (this.isClosed) return
     for (const each of entry.batch?.map((id) => this.entries.get(id)!) ?? [entry]) {
@@ -149,7 +149,7 @@ export class Model {
     if (entry?.topic !== topic || entry.partition !== partition || entry.key !== (record.key ?? entry.key))
       throw new Violation(
         'record',
-        `nobody has written ${id} with the key ${record.key} to ${topic}/${partition}`,
+        `no client has written ${id} with the key ${record.key} to ${topic}/${partition}`,
       )
     const earlyMs = entry.showsFromMs - performance.now()
     if (entry.isScheduled) this.demand(earlyMs < CLOCK_SLACK_MS, 'schedule', `${id} came ${earlyMs} ms early`)

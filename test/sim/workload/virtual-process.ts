@@ -21,7 +21,7 @@ class VirtualTimer {
 
 /**
  * Gives this whole process the time and the randomness of a simulation. So the gateways, the client library and the backup
- * commands run unchanged, although nobody passes them a clock. Returns the function that ends it.
+ * commands run unchanged, although they take no clock. Returns the function that ends it.
  */
 export function virtualizeProcess(queue: EventQueue, random: Random): () => Promise<void> {
   const immediates = new Set<() => void>()

@@ -42,7 +42,7 @@ interface Seat {
   fencedBeforeMs: number
 }
 
-/** A request has failed for good, so the transaction cannot go on. */
+/** A request has failed permanently, so the transaction cannot go on. */
 class GiveUp extends Error {
   readonly errorCode: number
 

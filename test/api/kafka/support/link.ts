@@ -76,7 +76,7 @@ export class KafkaLink {
     return undefined
   }
 
-  /** Leaves the present connection, if there is one. The request arrives on it later, and nobody reads its response. */
+  /** Leaves the present connection, if there is one. The request arrives on it later, and its response is discarded. */
   abandon<Name extends ApiName>(
     name: Name,
     request: Sparse<Request<Name>>,

@@ -3,8 +3,7 @@ import { Round } from '../../../../src/services/log/compaction/round.ts'
 import { RecordMachine } from '../../../../src/services/log/records/record-machine.ts'
 import { Rounds } from '../../../../src/services/log/records/rounds.ts'
 import { CommittedRecords } from '../../../../src/services/log/replica/committed-records.ts'
-import { wrapping } from '../../harness/mutant.ts'
-import { replaced } from '../../harness/mutant.ts'
+import { wrapping, replaced } from '../../harness/mutant.ts'
 import { CALM, type WorkloadMutant } from './mutant.ts'
 
 /** The rows of `Rounds.survivors`. */

@@ -5,8 +5,7 @@ import { Indexer } from '../../../../src/services/log/keys/indexer.ts'
 import { ConditionGuards } from '../../../../src/services/log/keys/guards.ts'
 import { WRITE_ROWS } from '../../../../src/services/log/keys/rows.ts'
 import { Partition } from '../../../../src/services/log/replica/partition.ts'
-import { together, wrapping } from '../../harness/mutant.ts'
-import { replaced } from '../../harness/mutant.ts'
+import { together, wrapping, replaced } from '../../harness/mutant.ts'
 import { CALM, CHURN, SLOW_DISK, type WorkloadMutant } from './mutant.ts'
 
 const RACES = {

@@ -1,7 +1,6 @@
 import { Random } from '../../../support/random.ts'
-import { FAST_IO } from '../../brokers/mutants/mutant.ts'
+import { FAST_IO, type BrokersMutant } from '../../brokers/mutants/mutant.ts'
 import { drawBrokersSwarm } from '../../brokers/swarm.ts'
-import type { BrokersMutant } from '../../brokers/mutants/mutant.ts'
 import type { Plan } from '../../../workload/plan.ts'
 import type { AimedFaults } from '../faults.ts'
 

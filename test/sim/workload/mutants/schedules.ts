@@ -4,8 +4,7 @@ import { PartitionLog } from '../../../../src/services/log/partition-log.ts'
 import { SCHEDULE_LIMITS } from '../../../../src/services/schedules/port/schedules.ts'
 import { ScheduleTable } from '../../../../src/services/schedules/schedule-table.ts'
 import { ShardLog } from '../../../../src/services/schedules/shard-log.ts'
-import { wrapping } from '../../harness/mutant.ts'
-import { replaced } from '../../harness/mutant.ts'
+import { wrapping, replaced } from '../../harness/mutant.ts'
 import { CALM, CHURN, type WorkloadMutant } from './mutant.ts'
 
 const plan = { ...CALM.plan, features: ['schedules'] } as const
