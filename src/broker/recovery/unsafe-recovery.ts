@@ -214,7 +214,9 @@ class UnsafeRecovery {
     await recover(rescues.filter(isShard))
     // All this must precede the take-over, after which producers reuse the lost offsets.
     const cuts = cutTopics(metadata, await this.#chooseTails(logs), plan.metadata !== undefined)
-    await this.#openTerms(cuts, survivors)
+    // A broker on a new store may get no metadata before the recovery has ended, and serves nothing until it has caught up.
+    const serving = survivors.filter(({ broker }) => !plan.lostBrokers.includes(broker))
+    await this.#openTerms(cuts, serving)
     for (const part of inParts(rewindsOf(cuts), TOPICS_AT_ONCE)) await this.#retry(() => rewindGroups(part))
     await recover(logs)
     await record(self, [], true)
