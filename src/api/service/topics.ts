@@ -44,6 +44,12 @@ export async function findTopic(
   throw topicNotFound(caller, name)
 }
 
+/** Like `findTopic`. A partition that this broker does not know may just have been added, so it then asks the controller. */
+export async function findTopicWith(caller: Caller, name: string, partition: number): Promise<Topic> {
+  const topic = await findTopic(caller, name)
+  return partition < topic.partitions.length ? topic : findTopic(caller, name, { linearizable: true })
+}
+
 /**
  * Creates a missing topic if `autoCreateTopics` is on and the caller may manage it. Concurrent requests share one creation.
  * Returns a promise only if this broker does not know the topic. Errors: 'overloaded', and those of `findTopic` and `Topics.create`.

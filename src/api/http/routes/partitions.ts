@@ -7,7 +7,7 @@ import type { Topic } from '../../../base/topic.ts'
 import type { RecentPast } from '../../../consensus/trace/recent-past.ts'
 import { PositionSearch } from '../../service/read/position-search.ts'
 import { findTarget } from '../../service/read/start.ts'
-import { findPartition, findTopic } from '../../service/topics.ts'
+import { findPartition, findTopicWith } from '../../service/topics.ts'
 import { leadershipJson, leadershipShape } from '../api/cluster-schemas.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import { integerParameter, linearizable, partitionParams, redirect, ticket } from '../api/parameters.ts'
@@ -288,7 +288,7 @@ export async function findTopicPartition(
   context: RequestContext,
   params: { topic: string; partition: number },
 ) {
-  const topic = await findTopic(context, params.topic)
+  const topic = await findTopicWith(context, params.topic, params.partition)
   return { topic, partition: findPartition(topic, params.partition) }
 }
 

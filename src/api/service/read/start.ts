@@ -6,7 +6,7 @@ import type { Freshness, Log } from '../../../services/log/port/log.ts'
 import type { Selection } from '../../../services/log/port/selection.ts'
 import type { Caller } from '../caller.ts'
 import { offsetAfterTrim, ONE_BATCH, retryFor, trimmedTo } from '../log-reads.ts'
-import { findPartition, findTopic } from '../topics.ts'
+import { findPartition, findTopic, findTopicWith } from '../topics.ts'
 import type { Cursor } from './cursor.ts'
 import { allowedSelection, readNeed } from './key-readers.ts'
 import { PositionSearch } from './position-search.ts'
@@ -60,7 +60,8 @@ export interface ReadStart extends Pick<ReadTarget, 'topic' | 'isWholeTopic' | '
 export async function findTarget(caller: Caller, request: TargetRequest): Promise<ReadTarget> {
   const { topicName, from, fallback } = request
   const selection = allowedSelection(caller, topicName, request.selection)
-  let topic = await findTopic(caller, topicName)
+  const highest = request.partitions?.reduce((a, b) => Math.max(a, b), 0) ?? 0
+  let topic = await findTopicWith(caller, topicName, highest)
   const cursor = cursorIn(from)
   // A cursor from another broker may refer to a term or to partitions that this broker has not learned yet.
   const isNewer =
