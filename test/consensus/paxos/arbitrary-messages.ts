@@ -114,6 +114,9 @@ export const arbitraryDigest: Arbitrary<Digest> = fc.record({
       slot: count.map(slot),
       chain: u32,
       nextOffset: count,
+      state: fc.option(fc.record({ slot: count.map(slot), level: fc.nat(0xffff), sum: u32 }), {
+        nil: undefined,
+      }),
     }),
     { maxLength: DIGEST_POSITIONS_MAX },
   ),

@@ -90,7 +90,7 @@ test('expired records are trimmed under constant writes', async (t) => {
   assertSameStart(cluster, topic)
 })
 
-test('an operator trims to a batch, and no replica shows a record below it', async (t) => {
+test('an operator trims inside a batch, and no replica shows a record below it', async (t) => {
   const { cluster, topic } = await withTopic(t)
   for (const values of [
     ['a', 'b'],
@@ -101,14 +101,14 @@ test('an operator trims to a batch, and no replica shows a record below it', asy
   const leader = cluster.leaderOf(topic)
   const [other = 0] = cluster.others(leader)
   const trim = (before: number) => cluster.finish(cluster.services(other).log.trim(topic, 0, before))
-  assert.equal(await trim(3), 2, 'Offset 3 is in the middle of a batch.')
-  assert.equal(await trim(1), 2, 'It was trimmed already.')
+  assert.equal(await trim(3), 3, 'Offset 3 is in the middle of a batch.')
+  assert.equal(await trim(1), 3, 'It was trimmed already.')
   await cluster.until(() => {
-    for (const { id } of cluster.brokers) assert.equal(partitionOn(cluster, id, topic).logStart, 2)
+    for (const { id } of cluster.brokers) assert.equal(partitionOn(cluster, id, topic).logStart, 3)
   })
   for (const { id } of cluster.brokers) {
-    await cluster.refused(cluster.read(id, topic, { fromOffset: 1 }), 'offset-trimmed')
-    assert.deepEqual(await cluster.finish(cluster.read(id, topic, { fromOffset: 2 })), ['c', 'd', 'e', 'f'])
+    await cluster.refused(cluster.read(id, topic, { fromOffset: 2 }), 'offset-trimmed')
+    assert.deepEqual(await cluster.finish(cluster.read(id, topic, { fromOffset: 3 })), ['d', 'e', 'f'])
   }
   const beyond = cluster.services(leader).log.trim(topic, 0, 7)
   assert.equal((await cluster.refused(beyond, 'offset-out-of-range')).facts['highWatermark'], 6)

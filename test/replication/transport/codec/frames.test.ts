@@ -135,7 +135,7 @@ test('the bytes of the frames do not change', () => {
     encodeFrame(0, FRAME.CANCEL, { id: 1 }),
   ]
   const hash = createHash('sha256').update(Buffer.concat(frames.flatMap(({ chunks }) => chunks)))
-  assert.equal(hash.digest('hex').slice(0, 16), 'c95e637b4df9d1b1')
+  assert.equal(hash.digest('hex').slice(0, 16), '5736c8d7a6e1579e')
 })
 
 test(`more than ${DIGEST_POSITIONS_MAX} positions of a digest are neither written nor read`, () => {
