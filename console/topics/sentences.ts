@@ -45,7 +45,7 @@ export function warningOf(before: TopicConfig, after: TopicConfig): string | und
   return sentences.filter(Boolean).join(' ') || undefined
 }
 
-export function startsCompaction(before: TopicConfig, after: TopicConfig): boolean {
+function startsCompaction(before: TopicConfig, after: TopicConfig): boolean {
   return isCompacted(cleanupOf(after)) && !isCompacted(cleanupOf(before))
 }
 
