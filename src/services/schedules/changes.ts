@@ -182,7 +182,7 @@ export function putRule(
   const { topic, name, requestId, fingerprint, recurrence } = request
   // An issuer has any number of callers. Hashing them to a byte bounds the accounts of room, and stores no address.
   const owner = {
-    group: holder.group,
+    group: request.owner.group,
     caller: hash('sha256', holder.caller, 'buffer')[0]!,
     owner: JSON.stringify(request.owner),
   }

@@ -87,6 +87,7 @@ test('a schedule returns to its key, so one whose key was revoked stays stopped'
   await synod(source, ops, `backup create ${folder}`)
   await synod(fresh, '', `backup restore ${folder} --keys all`)
   assert.deepEqual(await schedule(fresh, 'mails'), before)
+  assert.match((await synod(fresh, ops, 'key take-over ops anonymous')).out, /owns no schedule/)
 
   await synod(source, ops, 'key revoke app')
   await synod(source, ops, `backup restore ${folder} --topics mails --rename mails=again`)
