@@ -8,6 +8,7 @@ interface Partition {
   readonly highWatermark?: number
   readonly sizeBytes?: number
   readonly hasGaps?: boolean
+  readonly heldBack?: { readonly since: string; readonly count: number }
 }
 
 interface Histogram {
@@ -32,6 +33,8 @@ export interface Loss {
   readonly unknownCount: number
   /** The counts are of offsets, and compaction or an erasure may have removed some of their records. */
   readonly hasGaps?: boolean
+  /** The records behind open transactions that may go too. No reader can count them yet. */
+  readonly heldCount?: number
 }
 
 /** The limits at which a topic deletes its oldest records. */
@@ -56,6 +59,12 @@ export function recordsIn({ logStart, highWatermark }: Partition): number | unde
 
 export const hasGapsIn = (partitions: readonly Partition[]): boolean =>
   partitions.some(({ hasGaps }) => hasGaps)
+
+/** The records behind those open transactions that began before `beforeMs`. */
+export function heldCountIn(partitions: readonly Partition[], beforeMs = Infinity): number {
+  const held = partitions.flatMap(({ heldBack }) => heldBack ?? [])
+  return held.reduce((sum, { since, count }) => sum + (Date.parse(since) < beforeMs ? count : 0), 0)
+}
 
 /** `share` says how many of a partition's records go. */
 export function lossIn(
@@ -94,7 +103,7 @@ export async function countLoss(
   histogram: (query: { from: string; to: string; buckets: number }) => Promise<Histogram>,
 ): Promise<Loss> {
   const hasGaps = hasGapsIn(partitions)
-  if (deletion.kind === 'topic') return { ...lossIn(partitions), hasGaps }
+  if (deletion.kind === 'topic') return { ...lossIn(partitions), hasGaps, heldCount: heldCountIn(partitions) }
   if (deletion.kind === 'trim') {
     const trimmed = partitions.filter(({ partition }) => partition === deletion.partition)
     return { ...lossIn(trimmed, (_, { logStart = 0 }) => deletion.beforeOffset - logStart), hasGaps }
@@ -106,17 +115,29 @@ export async function countLoss(
     toMs > 0
       ? await histogram({ from: new Date(0).toISOString(), to: new Date(toMs).toISOString(), buckets: 1 })
       : undefined
-  return { ...lossAtLimits(partitions, limits.bytes, old), hasGaps }
+  const loss = lossAtLimits(partitions, limits.bytes, old)
+  return {
+    ...loss,
+    hasGaps,
+    heldCount: heldCountIn(partitions, limits.bytes < Infinity && loss.count > 0 ? Infinity : toMs),
+  }
 }
 
 const plural = (count: number, noun: string) =>
   `${count.toLocaleString('en')} ${noun}${count === 1 ? '' : 's'}`
 
-export const isHarmless = (loss: Loss | undefined): boolean => loss?.count === 0 && loss.unknownCount === 0
+export const isHarmless = (loss: Loss | undefined): boolean =>
+  loss?.count === 0 && loss.unknownCount === 0 && !loss.heldCount
+
+export const heldText = (count = 0): string =>
+  count === 0 ? '' : ` It may also delete ${plural(count, 'record')} that an open transaction holds back.`
 
 export function lossText(loss: Loss): string {
-  const { count, total, precision, unknownCount, hasGaps } = loss
-  if (isHarmless(loss)) return `This deletes no records${precision === 'about' ? ' now' : ''}.`
+  return readableLossText(loss) + heldText(loss.heldCount)
+}
+
+function readableLossText({ count, total, precision, unknownCount, hasGaps }: Loss): string {
+  if (count + unknownCount === 0) return `This deletes no records${precision === 'about' ? ' now' : ''}.`
   if (unknownCount > 0) {
     const known = count === 0 || hasGaps ? 'may delete records' : `deletes ${plural(count, 'record')} or more`
     return `This ${known}: ${plural(unknownCount, 'partition')} cannot be counted now.`

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
 import { stoppedText, summaryOf, warningOf, whyUnused } from '../../console/topics/sentences.ts'
-import { isHarmless, lossAtLimits, lossIn, lossText } from '../../src/base/record-loss.ts'
+import { countLoss, isHarmless, lossAtLimits, lossIn, lossText } from '../../src/base/record-loss.ts'
 import { mistakeIn, valueText } from '../../console/ui/settings/values.ts'
 import { DEFAULT_TOPIC_CONFIG, topicSettings, type TopicConfig } from '../../src/base/topic-settings.ts'
 
@@ -115,4 +115,15 @@ test('the end of a restore warns of the retention and the compaction that then b
     warningOf({ ...config, origin: 'backup 7' }, config) ?? '',
     /restore cannot continue.*all records but the latest.*older than 7 days will be deleted/,
   )
+})
+
+test('a deletion counts the records behind an open transaction, which no reader sees', async () => {
+  const heldBack = { since: new Date(1_000).toISOString(), count: 4 }
+  const partitions = [{ partition: 0, logStart: 0, highWatermark: 0, heldBack }]
+  const topic = { partitions, config: topicOf([]).config }
+  const lossOf = (deletion: Parameters<typeof countLoss>[1]) =>
+    countLoss(topic, deletion, 10_000, async () => ({ counts: [0], missingPartitions: [] }))
+  assert.match(lossText(await lossOf({ kind: 'topic' })), /also delete 4 records that an open transaction/)
+  assert.ok(!isHarmless(await lossOf({ kind: 'settings', config: { retentionMs: 5_000 } })))
+  assert.ok(isHarmless(await lossOf({ kind: 'settings', config: { retentionMs: 9_500 } })))
 })

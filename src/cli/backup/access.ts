@@ -67,7 +67,7 @@ export async function restoreAccess(job: RestoringJob, { keys, issuers }: SavedA
   if (restored.issuers.length > 0 || restored.keys.some(({ hash }) => hash !== undefined))
     job.reporter.warn(
       'The cluster was open to all callers. From now on, each needs a key or a token. ' +
-        'Restored schedules that belong to no key wait until you run: synod key take-over KEY anonymous',
+        'Restored webhooks, and schedules that belong to no key, wait until you put them again or run: synod key take-over KEY anonymous',
     )
   return restored
 }

@@ -1,7 +1,18 @@
 // A command that deletes something first counts all that it would delete, and does so only with --yes.
+import { setTimeout as sleep } from 'node:timers/promises'
+
 import type { Schemas } from '../../../clients/typescript/src/api.ts'
-import { countLoss, hasGapsIn, isHarmless, lossText, type Deletion } from '../../base/record-loss.ts'
-import { compactsMore, type TopicConfig } from '../../base/topic-settings.ts'
+import {
+  countLoss,
+  hasGapsIn,
+  heldCountIn,
+  heldText,
+  isHarmless,
+  lossText,
+  recordsIn,
+  type Deletion,
+} from '../../base/record-loss.ts'
+import { compactsMore, topicSettings, type TopicConfig } from '../../base/topic-settings.ts'
 import { isWebhookGroup } from '../../services/groups/port/name.ts'
 import { getGroup, getTopic, whichCluster, type NamedGroup } from './calls.ts'
 import { dataOf, type ClusterClient } from './cluster-client.ts'
@@ -13,8 +24,17 @@ import { countText } from '../process/text.ts'
 const REACTION_MS = 60_000
 /** Counting the records of keys reads the topic. */
 const KEY_COUNT_MS = 10_000
+/** A new partition, or one that has just changed its leader, has no figures for a moment. */
+const FIGURES_MS = { wait: 3_000, poll: 100 }
 
 const TOPIC = '/v1/topics/{topic}'
+
+async function countedTopic(cluster: ClusterClient, name: string): Promise<Schemas['Topic']> {
+  for (const endMs = Date.now() + FIGURES_MS.wait; ; await sleep(FIGURES_MS.poll)) {
+    const topic = await getTopic(cluster, name)
+    if (topic.partitions.every((each) => recordsIn(each) !== undefined) || Date.now() >= endMs) return topic
+  }
+}
 
 /** The error of a command that lacks --yes. `change` completes "this would permanently …", and `losses` are whole sentences. */
 export async function confirmationNeeded(
@@ -44,7 +64,9 @@ export async function checkTopicChange(
   name: string,
   config: Partial<TopicConfig>,
 ): Promise<void> {
-  const topic = await getTopic(cluster, name)
+  // The broker rejects such settings, and says why.
+  if (topicSettings.boundsProblem(config) !== undefined) return
+  const topic = await countedTopic(cluster, name)
   const trimmed = await recordsText(cluster, topic, { kind: 'settings', config })
   const isCompacting =
     compactsMore(topic.config, { ...topic.config, ...config }) &&
@@ -62,13 +84,21 @@ export async function checkTopicChange(
   )
 }
 
-/** Errors: `usage` if the trim deletes records. */
+/** Errors: `usage` if the trim deletes records, and `refused` if it reaches beyond them. */
 export async function checkTrim(
   cluster: ClusterClient,
   name: string,
   trim: { readonly partition: number; readonly beforeOffset: number },
 ): Promise<void> {
-  const loss = await recordsText(cluster, await getTopic(cluster, name), { kind: 'trim', ...trim })
+  const topic = await countedTopic(cluster, name)
+  const { highWatermark = Infinity, heldBack } = topic.partitions[trim.partition] ?? {}
+  if (trim.beforeOffset > highWatermark)
+    throw new CommandError(
+      EXIT.refused,
+      `Partition ${trim.partition} of ${name} ${heldBack === undefined ? 'ends' : `is held back by transaction ${heldBack.transaction}`} at offset ${highWatermark}.`,
+      { hint: `Nothing has changed. To trim all readable records, use --before ${highWatermark}.` },
+    )
+  const loss = await recordsText(cluster, topic, { kind: 'trim', ...trim })
   if (loss !== undefined)
     throw await confirmationNeeded(cluster, `trim partition ${trim.partition} of ${name}`, [loss])
 }
@@ -78,7 +108,7 @@ export async function unconfirmedErasure(
   name: string,
   keys: { readonly key: string[] } | { readonly keyBase64: string[] },
 ): Promise<CommandError> {
-  const { partitions } = await getTopic(cluster, name)
+  const { partitions } = await countedTopic(cluster, name)
   const deadlineMs = Date.now() + KEY_COUNT_MS
   let [count, from, isComplete] = [0, 'earliest', false]
   while (!isComplete && Date.now() < deadlineMs) {
@@ -95,7 +125,7 @@ export async function unconfirmedErasure(
     cluster,
     `erase ${countText(Object.values(keys)[0]!.length, 'key')} from ${name}`,
     [
-      `This deletes ${records}${earlier ? ', and what remains of removed ones' : ''}.`,
+      `This deletes ${records}${earlier ? ', and what remains of removed ones' : ''}.${heldText(heldCountIn(partitions))}`,
       'It also cancels the schedules of records with these keys.',
     ],
   )
@@ -103,7 +133,7 @@ export async function unconfirmedErasure(
 
 export async function unconfirmedTopicDeletion(cluster: ClusterClient, name: string): Promise<CommandError> {
   const params = { path: { topic: name } }
-  const topic = await getTopic(cluster, name)
+  const topic = await countedTopic(cluster, name)
   const [records, groups, schedules] = await Promise.all([
     recordsText(cluster, topic, { kind: 'topic' }),
     dataOf(cluster.api.GET(`${TOPIC}/groups`, { params })).catch(() => undefined),

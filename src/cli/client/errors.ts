@@ -79,7 +79,9 @@ export function withHint(error: unknown, hints: Readonly<Record<string, string>>
 }
 
 /** The broker's general hints about access are written for HTTP clients. */
-function hintOf({ code, status, scope, hint, retryAfterMs = 1_000 }: Problem): string {
+function hintOf({ code, status, scope, hint, cursor, retryAfterMs = 1_000 }: Problem): string {
+  if (code === 'history-lost' && typeof cursor === 'string')
+    return `${hint}\nThat is: --from cursor:${cursor}`
   if (code === 'forbidden' && typeof scope === 'string' && scope !== '' && hint === ERRORS.forbidden.hint)
     return sh`See your grants with \`synod whoami\`. An administrator can run: synod key alter KEY --add-grant ${scope}`
   if (code === 'rate-limited')

@@ -1,3 +1,4 @@
+import { sh } from '../../base/codec/shell-word.ts'
 import { asBuffer } from '../../base/codec/bytes.ts'
 import { SynodError } from '../../base/errors.ts'
 import type { GroupId } from '../../base/ids.ts'
@@ -80,7 +81,7 @@ export class ShardLeader {
       if (problem === undefined)
         return { ...decision, hastenedBytes: decision.write && schedule.record.length }
       throw new SynodError('forbidden', `Schedule '${schedule.name}' is stopped. ${problem}`, {
-        hint: 'Put the schedule again to become its owner. An administrator can also use: synod key take-over',
+        hint: sh`Put the schedule again to become its owner. An administrator can also run: synod key take-over KEY ${schedule.group}`,
       })
     })
   }

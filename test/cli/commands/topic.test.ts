@@ -79,6 +79,7 @@ test('synod topic', async (t) => {
       message: /This deletes 3 of 5 records\./,
       hint: /--yes/,
     })
+    await assert.rejects(run(trim, '500'), { message: /ends at offset \d+/ })
     assert.equal(await run(trim, '5', '--yes'), `Partition 1 of ${name} begins at offset 5.`)
     assert.deepEqual(JSON.parse(await run(trim, '5', '--json')), { topic: name, partition: 1, logStart: 5 })
     for (const offset of ['-1', 'ten', '9007199254740993'])

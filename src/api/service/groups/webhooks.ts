@@ -1,4 +1,5 @@
 // The rules for webhooks. A webhook is a definition and a consumer group, and these functions keep the two together.
+import { sh } from '../../../base/codec/shell-word.ts'
 import { afterChange, hasCode, ignoreExpected, type SynodError } from '../../../base/errors.ts'
 import { authorOf } from '../../../services/access/principal.ts'
 import { permits } from '../../../services/access/requirements.ts'
@@ -122,9 +123,9 @@ export async function webhookStatus(caller: Caller, webhook: WebhookInfo): Promi
   }
 }
 
-function stoppedVerdict({ whyStopped }: WebhookInfo): GroupVerdict | undefined {
+function stoppedVerdict({ whyStopped, owner }: WebhookInfo): GroupVerdict | undefined {
   if (whyStopped === undefined) return undefined
-  const message = `It sends nothing, and keeps its position. ${whyStopped} Put the webhook again, or let a key take it over: synod key take-over`
+  const message = `It sends nothing, and keeps its position. ${whyStopped} Put the webhook again, or let a key take it over: ${sh`synod key take-over KEY ${owner.group}`}`
   return { state: 'blocked', level: GROUP_STATES.blocked.level, message }
 }
 

@@ -184,7 +184,12 @@ async function show(text: string, { cluster, json }: ClientOptions, output: Outp
 async function takeOver(text: string, from: string, { cluster, json }: ClientOptions, output: Output) {
   const keys = await listKeys(cluster)
   const key = findKey(keys, text)
-  const owner = from.includes(':') || from === CLUSTER_SECRET ? from : ownerNameOf(findKey(keys, from))
+  const owner =
+    from.includes(':') || from === CLUSTER_SECRET
+      ? from
+      : ownerNameOf(
+          findKey(keys, from, ' For a revoked key, write key:ID, as the lists of schedules and webhooks do.'),
+        )
   const request = { params: { path: { owner } }, body: { key: key.id } }
   const work = await dataOf(cluster.api.POST('/v1/owners/{owner}/transfer', request))
   if (json === true) output.line(JSON.stringify(work))
@@ -259,13 +264,13 @@ function isLastAdministrator(key: Key, keys: readonly Key[]): boolean {
 }
 
 /** Finds a key by its id, by its name if that is unique, or by its secret, which is how a leaked key turns up. */
-function findKey(keys: readonly Key[], text: string): Key {
+function findKey(keys: readonly Key[], text: string, advice = ''): Key {
   const wanted = text.startsWith(KEY_PREFIX) ? text.slice(KEY_PREFIX.length).split('_')[0]! : text
   const byId = KEY_ID.test(wanted) ? keys.filter(({ id }) => id === wanted) : []
   const [key, ...others] = byId.length > 0 ? byId : keys.filter(({ name }) => name === wanted)
   if (key === undefined)
     throw new CommandError(EXIT.refused, `No key has the id or name '${wanted}'.`, {
-      hint: 'List the keys with `synod key list`.',
+      hint: `List the keys with \`synod key list\`.${advice}`,
     })
   if (others.length === 0) return key
   const choices = [key, ...others].map(({ id, createdAt }) => `  ${id}  created ${createdAt}`)

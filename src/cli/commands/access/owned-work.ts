@@ -34,5 +34,7 @@ export function warnOfEndedWork(ended: OwnedWork | undefined, owner: string, out
   const stopped = ownedText({ ...ended, transactions: 0 })
   if (stopped === '') return
   output.note(warningText(`This has stopped ${stopped}.`))
-  output.note(sh`Nothing is lost. To let another key continue: synod key take-over KEY ${owner}`)
+  output.note(
+    sh`What has stopped keeps its data. To let another key continue it: synod key take-over KEY ${owner}`,
+  )
 }

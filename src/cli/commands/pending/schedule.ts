@@ -106,7 +106,7 @@ async function list(
       `These are the first ${sources.length} of ${countText(page.total, 'schedule')}. --limit shows more.`,
     )
   if (page.problem !== undefined)
-    output.note(`Due schedules are waiting, because of ${printable(page.problem)}`)
+    output.note(`Due schedules are waiting. ${printable(page.problem.replace(/^[a-z-]+: /, ''))}`)
 }
 
 function rowOf(source: string): string[] {
