@@ -9,8 +9,9 @@ import type { Statement } from './statement.ts'
 const OWNER_LENGTH_MAX = 4_096
 
 /**
- * On whose behalf the brokers do work that outlives its request: a transaction, a schedule or a webhook. It is plain JSON, and
- * holds no rights, because those are looked up whenever the work happens. It outlives the token, JWT or certificate of the request.
+ * On whose behalf the brokers do work that outlives its request: a transaction, a schedule, a webhook or the copying of dead
+ * letters. It is plain JSON, and holds no rights, because those are looked up whenever the work happens. It outlives the token,
+ * JWT or certificate of the request.
  */
 export interface Owner {
   /** The id of the principal. */

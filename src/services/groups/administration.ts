@@ -2,6 +2,7 @@ import { configError, groupConfigDiffers, hasCode, withSideEffects } from '../..
 import type {
   AlteredGroup,
   ConsumerGroups,
+  DeadLetterOwnership,
   GroupChange,
   GroupCopy,
   GroupRef,
@@ -124,7 +125,7 @@ export class Administration {
     return this.#shards.call(ref, this.#calls.copy, groupKey(ref))
   }
 
-  async restore(ref: GroupRef, copy: GroupCopy): Promise<GroupInfo> {
+  async restore(ref: GroupRef, copy: GroupCopy & DeadLetterOwnership): Promise<GroupInfo> {
     const { topic, holder } = ref
     requireRestoring(topic)
     const starts: GroupPosition[] = []
@@ -206,7 +207,7 @@ export class Administration {
 
   async #createNew(
     ref: GroupRef,
-    { mode = 'ordered', selection, config, starts }: GroupSpec,
+    { mode = 'ordered', selection, config, deadLetterOwner, starts }: GroupSpec,
     more?: Pick<CreateCommand, 'request' | 'restored'>,
   ) {
     const problem = groupConfigProblem(mode, groupSettings.merge(defaultGroupConfig(mode), config))
@@ -225,6 +226,7 @@ export class Administration {
         mode,
         selection,
         config,
+        deadLetterOwner,
         partitions,
         starts,
         ...more,

@@ -3,6 +3,7 @@ import type { GroupId } from '../../base/ids.ts'
 import { sharedRun } from '../../base/time/shared-run.ts'
 import { Ticker } from '../../base/time/ticker.ts'
 import type { Node, RunningService } from '../../replication/node.ts'
+import type { Owners } from '../access/owner.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import { hasCode } from '../../base/errors.ts'
 import type { ControllerCalls } from '../metadata/controller-calls.ts'
@@ -40,6 +41,7 @@ interface Uses {
   readonly logEvents: EventEmitter<{ removed: [log: GroupId] }>
   readonly directory: TopicDirectory
   readonly controller: ControllerCalls
+  readonly access: Owners
 }
 
 /** Moves all groups back to these ends, before an unsafe recovery lets new records reuse the offsets above them. */
@@ -52,10 +54,10 @@ export function groupsService(node: Node<Metadata>, { config, requireWritable }:
   const shardTopic = new ShardTopic({ partitions: config.groupShards, wallMs, checkpointEntries })
   node.hosting.addKind(shardTopic)
 
-  return ({ metadataGroup, log, logEvents, directory, controller }: Uses) => {
+  return ({ metadataGroup, log, logEvents, directory, controller, access }: Uses) => {
     const topics = new ConsumedTopics(metadata, () => controller.catchUp())
     const ends = new LogEnds({ topics, sources: new RangeSources(node), log, clock })
-    const host = { ...node, self: node.self.broker, log, topics, ends, idleMs }
+    const host = { ...node, self: node.self.broker, owners: access, log, topics, ends, idleMs }
     const coordinators = new Coordinators(shardTopic, node.registry, host)
     const notices = new RemovalNotices(node, shardTopic.name, (ids) => coordinators.follower.removed(ids))
     logEvents.on('removed', (group) => notices.add(group))

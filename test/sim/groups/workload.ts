@@ -1,4 +1,5 @@
 import { setMaxListeners } from 'node:events'
+import { CLUSTER_OWNER } from '../../../src/services/access/owner.ts'
 import { BY_OPERATOR } from '../../support/operator.ts'
 import type { GroupStatus } from '../../../src/services/groups/port/status.ts'
 import type { StoredRecord } from '../../../src/services/log/port/record.ts'
@@ -133,7 +134,14 @@ export class GroupsWorkload implements Workload {
     this.#groups.set(name, group)
     const created = await this.#caller.insist(
       `create ${name}`,
-      (ports) => ports.groups.create(group.refAt(ports), { mode, selection, config, starts: [] }),
+      (ports) =>
+        ports.groups.create(group.refAt(ports), {
+          mode,
+          selection,
+          config,
+          deadLetterOwner: CLUSTER_OWNER,
+          starts: [],
+        }),
       { expected: changesMembers(stage.context.swarm) ? ['not-enough-brokers'] : [] },
     )
     group.revision = created.group.revision

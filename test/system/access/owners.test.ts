@@ -123,6 +123,57 @@ test('work that outlives its request has an owner', async (t) => {
   })
 
   await t.test(
+    'dead letters stay parked while the caller that has set their topic lacks a right',
+    async () => {
+      await Promise.all([cluster.topic('jobs'), cluster.topic('dead')])
+      const grants = ['manage:jobs', 'read:jobs', 'produce:dead']
+      const [creator, changer, hooker] = [await keyWith(grants), await keyWith(grants), await keyWith(grants)]
+      const [group, config] = ['/v1/topics/jobs/groups/mailer', { deadLetterTopic: 'dead' }]
+      const verdictOf = async (path: string) => (await admin.api.get(path).expect(200)).body.verdict.message
+      const keepOnly = (id: string, kept: string) =>
+        admin.api
+          .patch(`/v1/keys/${id}`)
+          .send({ grants: [kept] })
+          .expect(200)
+      const park = async (text: string) => {
+        await admin.api.post('/v1/topics/jobs/records').type('text').send(text).expect(201)
+        const { delivery } = (await admin.api.post(`${group}/fetch?wait=10s`).expect(200)).body
+        await admin.api.post(`${group}/settle`).send({ delivery, rest: 'failed' }).expect(200)
+      }
+
+      await creator.api
+        .put(group)
+        .send({ mode: 'queue', config: { ...config, attemptsMax: 1 } })
+        .expect(201)
+      await keepOnly(creator.id, 'read:jobs')
+      await admin.api
+        .patch(group)
+        .send({ config: { retryMs: 100 } })
+        .expect(200)
+      await park('first')
+      assert.match(
+        await verdictOf(group),
+        /stay parked.*no longer has produce:dead.*synod group set jobs mailer/,
+      )
+      assert.deepEqual(await textsOf(admin.api, 'dead'), [])
+
+      await changer.synod('group', 'set', 'jobs', 'mailer', 'deadLetterTopic=dead')
+      await within(20_000, async () => assert.deepEqual(await textsOf(admin.api, 'dead'), ['first']))
+      await keepOnly(changer.id, 'produce:dead')
+      assert.match(await verdictOf(group), /no longer has read:jobs/)
+      await admin.synod('key', 'revoke', changer.id)
+      await park('second')
+      assert.match(await verdictOf(group), /stay parked.*was revoked/)
+
+      const { url } = await startReceiver(t)
+      await hooker.api.put('/v1/topics/jobs/webhooks/out').send({ url, config }).expect(201)
+      await keepOnly(hooker.id, 'read:jobs')
+      assert.match(await verdictOf('/v1/topics/jobs/groups/_synod.webhook.out'), /no longer has produce:dead/)
+      assert.deepEqual(await textsOf(admin.api, 'dead'), ['first'])
+    },
+  )
+
+  await t.test(
     'the subject of an issuer owns work beyond its certificate, while the rules allow it',
     async () => {
       const { access } = cluster.ports

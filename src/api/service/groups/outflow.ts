@@ -1,8 +1,18 @@
 // The brokers send the records of some groups elsewhere: to the receiver of a webhook, or to a dead-letter topic.
+import type { Owner } from '../../../services/access/owner.ts'
 import { permits, Refusal } from '../../../services/access/requirements.ts'
 import type { GroupRef } from '../../../services/groups/port/groups.ts'
 import { isWebhookGroup } from '../../../services/groups/port/name.ts'
+import type { GroupConfig } from '../../../services/groups/port/settings.ts'
 import type { Caller } from '../caller.ts'
+
+/** A caller that sets `deadLetterTopic` owns the copying from then on. Errors: those of `Access.ownerOf`. */
+export function deadLetterOwnerOf(
+  { ports, principal }: Caller,
+  config: Partial<GroupConfig>,
+): Owner | undefined {
+  return typeof config.deadLetterTopic === 'string' ? ports.access.ownerOf(principal) : undefined
+}
 
 /**
  * Call it before each change that can make a group pass on other records than it would have: its creation, a seek, a change of its

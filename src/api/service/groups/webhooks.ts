@@ -18,6 +18,7 @@ import {
 import type { Caller } from '../caller.ts'
 import { findTopic } from '../topics.ts'
 import { resolvePositions } from './lookup.ts'
+import { deadLetterOwnerOf } from './outflow.ts'
 
 /** `group` is undefined if it is missing or cannot be reached. */
 interface WebhookStatus {
@@ -59,9 +60,10 @@ export async function putWebhook(
   const starts = existing?.positions ?? (await resolvePositions(caller, ref.topic, from ?? 'latest'))
   // For an existing group, this only compares the mode and the selection.
   const initial = existing === undefined ? { ...WEBHOOK_GROUP_CONFIG, ...config } : {}
-  await ports.groups.create(group, { mode: 'queue', selection, starts, config: initial })
+  const deadLetterOwner = deadLetterOwnerOf(caller, config)
+  await ports.groups.create(group, { mode: 'queue', selection, starts, config: initial, deadLetterOwner })
   if (existing !== undefined && Object.keys(config).length > 0)
-    await ports.groups.alter(group, { config }, undefined)
+    await ports.groups.alter(group, { config, deadLetterOwner }, undefined)
   return afterChange("The webhook's group has the new settings", async () => {
     const secret = await ports.webhooks.put(ref, spec, by)
     await ports.topics.propagate()

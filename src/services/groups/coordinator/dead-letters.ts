@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
 import { hasCode, SynodError } from '../../../base/errors.ts'
+import { whyStopped, type Owners } from '../../access/owner.ts'
 import { requireWhole } from '../../log/port/copy.ts'
 import { HEADERS_PER_RECORD_MAX } from '../../log/records/record-codec.ts'
 import { hashPartition } from '../../log/port/partitioner.ts'
@@ -10,7 +11,7 @@ import type { Topic } from '../../../base/topic.ts'
 import { parkedRecords } from '../machine/queries.ts'
 import type { ConsumerGroup } from '../machine/state.ts'
 import { GroupChores } from './group-chores.ts'
-import type { ShardLeadership } from './leadership.ts'
+import type { CoordinatorHost, ShardLeadership } from './leadership.ts'
 import { isSelected } from './lease-logs.ts'
 import { skipGaps } from './lost-records.ts'
 
@@ -39,14 +40,19 @@ export class DeadLetters {
 
   async #moveBatch(group: ConsumerGroup): Promise<void> {
     const leadership = this.#leadership
-    const { topics, newId } = leadership.host
+    const { topics, owners, newId } = leadership.host
     const name = group.config.deadLetterTopic!
     const target = await topics.byName(name)
+    // The check of the owner below must be about this target.
+    if (group.config.deadLetterTopic !== name) return
     if (target === undefined) throw new SynodError('topic-not-found', `There is no topic '${name}'.`)
     if (isCompacted(target.config)) throw new SynodError('invalid-config', `Topic '${name}' is compacted.`)
     const source = topics.withPartitions(group.topicId, group.partitions.length)
     // A restore that is resumed brings the parked records back, and they would be copied twice.
     requireWhole(source)
+    const problem = whyForbidden(owners, group, source.name, name)
+    if (problem !== undefined)
+      throw new SynodError('forbidden', problem, { hint: 'Set deadLetterTopic again, or change it.' })
     const parked = parkedRecords(group, BATCH_RECORDS)
     const moves = parked.map(async (record) => {
       const { partition, offset } = record
@@ -100,10 +106,36 @@ export class DeadLetters {
   }
 }
 
-/** Why the topic takes no dead letters. Compaction would let one of them replace another of its key. */
-export function deadLetterObstacle(target: Topic | undefined): 'gone' | 'compacted' | undefined {
+export type DeadLetterObstacle = 'gone' | 'compacted' | { readonly whyForbidden: string }
+
+/** Why the group's dead letters are not copied. Compaction would let one of them replace another of its key. */
+export function deadLetterObstacle(
+  { topics, owners }: CoordinatorHost,
+  group: ConsumerGroup,
+  source: Topic,
+): DeadLetterObstacle | undefined {
+  const name = group.config.deadLetterTopic
+  if (name === null) return undefined
+  const target = topics.known(name)
   if (target === undefined) return 'gone'
-  return isCompacted(target.config) ? 'compacted' : undefined
+  if (isCompacted(target.config)) return 'compacted'
+  const problem = whyForbidden(owners, group, source.name, name)
+  return problem === undefined ? undefined : { whyForbidden: problem }
+}
+
+/** The brokers copy only while the owner could copy the records itself. */
+function whyForbidden(
+  owners: Owners,
+  { deadLetterOwner: owner }: ConsumerGroup,
+  source: string,
+  target: string,
+): string | undefined {
+  if (owner === undefined) return 'It has no owner.'
+  const rights = owners.rightsOf(owner)
+  return (
+    whyStopped(owner, rights, 'read', { topic: source }) ??
+    whyStopped(owner, rights, 'produce', { topic: target })
+  )
 }
 
 function hasDeadLetters(group: ConsumerGroup): boolean {

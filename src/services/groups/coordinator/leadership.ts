@@ -6,6 +6,7 @@ import type { Chores } from '../../../base/time/chore.ts'
 import { sleep, type Clock } from '../../../base/time/clock.ts'
 import { sharedRun } from '../../../base/time/shared-run.ts'
 import type { BrokerId, GroupId } from '../../../base/ids.ts'
+import type { Owners } from '../../access/owner.ts'
 import type { PartitionLog } from '../../log/partition-log.ts'
 import type { Metadata } from '../../metadata/machine/metadata.ts'
 import type { Topic } from '../../../base/topic.ts'
@@ -33,6 +34,7 @@ export interface CoordinatorHost {
   readonly logger: Logger
   readonly chores: Chores
   readonly metadata: Pick<Metadata, 'level'>
+  readonly owners: Owners
   readonly log: PartitionLog
   readonly topics: ConsumedTopics
   readonly ends: LogEnds

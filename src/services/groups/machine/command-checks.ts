@@ -67,6 +67,17 @@ const LOG = { partition: integer(0, PARTITIONS_PER_TOPIC_MAX - 1), start: natura
 const transaction = object({ producerId: natural, serial: natural })
 const selected = text(SELECTION_LIMITS.bytes)
 const texts = optional(list(selected))
+const anyText = text(Infinity)
+const deadLetterOwner = optional(
+  object({
+    id: anyText,
+    group: anyText,
+    subject: optional(anyText),
+    matched: optional(list(Array.isArray)),
+    names: optional(list(anyText)),
+    issuedAtMs: optional(Number.isFinite),
+  }),
+)
 const keys = object({ from: natural, hashes: list((hash) => hash === null || Number.isInteger(hash)) })
 const sparse = object({ from: natural, offsets: list(offset) })
 const run: Check = (value) =>
@@ -110,6 +121,7 @@ export const COMMAND_SHAPES: {
       object({ keys: texts, keysBase64: texts, keyPrefixes: texts, filter: optional(selected) }),
     ),
     config: object({}),
+    deadLetterOwner,
     partitions: partitionCount,
     starts: list(object(POSITION)),
     restored: optional(object({ paused: oneOf(true, false), progress: optional(text(Infinity)) })),
@@ -118,6 +130,7 @@ export const COMMAND_SHAPES: {
     request,
     ifRevision: optional(Number.isFinite),
     config: optional(object({})),
+    deadLetterOwner,
     paused: flag,
     seek: optional(list(object(POSITION))),
   },

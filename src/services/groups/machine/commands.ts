@@ -1,5 +1,13 @@
 // The commands of a shard and their results. All are plain JSON. Names that end in `At` are shard time, in milliseconds.
-import type { AlteredGroup, Failure, Fetched, GroupChange, MemberCommit, Settlement } from '../port/groups.ts'
+import type {
+  AlteredGroup,
+  DeadLetterOwnership,
+  Failure,
+  Fetched,
+  GroupChange,
+  MemberCommit,
+  Settlement,
+} from '../port/groups.ts'
 import type { Selection } from '../../log/port/selection.ts'
 import type { WriteRefusal } from '../../log/port/participation.ts'
 import type { TransactionRef } from '../../log/port/transaction.ts'
@@ -34,7 +42,7 @@ interface ToGroup<Kind> {
   readonly group: number
 }
 
-export interface CreateCommand {
+export interface CreateCommand extends DeadLetterOwnership {
   readonly kind: 'create'
   /** Drawn once per call, like every `request`. It identifies repetitions. */
   readonly request: string

@@ -71,6 +71,7 @@ export class ConsumerGroupAdmin {
       createRequest: request,
       usedAtMs: state.wallMs,
     })
+    setDeadLetterOwner(group, command)
     state.addGroup(group)
     state.addPartitions(group, partitions)
     for (const { partition, nextOffset } of starts) group.partitions[partition]!.next = nextOffset
@@ -215,6 +216,7 @@ export class ConsumerGroupAdmin {
     if (config.leaseMs < group.config.leaseMs && group.members.size > 0)
       group.longLeaseEndsAt = Math.max(group.longLeaseEndsAt, state.now + group.config.leaseMs)
     group.config = config
+    setDeadLetterOwner(group, command)
     group.paused = paused
     group.revision++
     group.alterRequests = [...group.alterRequests, request].slice(-REQUESTS_REMEMBERED)
@@ -241,6 +243,12 @@ export class ConsumerGroupAdmin {
     if (totals.partitions + partitions > partitionsPerShard) return refuse(`${partitionsPerShard} positions`)
     return undefined
   }
+}
+
+/** A change of other settings keeps the owner, because its caller has not chosen where the records go. */
+function setDeadLetterOwner(group: ConsumerGroup, command: CreateCommand | AlterCommand): void {
+  const target = command.config?.deadLetterTopic
+  if (target !== undefined) group.deadLetterOwner = target === null ? undefined : command.deadLetterOwner
 }
 
 function checkConfig(...change: Parameters<typeof groupConfigProblem>): ShardRefusal | undefined {

@@ -1,5 +1,6 @@
 // The state of a group. Only the machine changes it. Names that end in `At` or `By` are shard time, and `AtMs` is epoch time.
 // A checkpoint keeps references to stored arrays and objects, so the machine replaces them instead of changing them.
+import type { Owner } from '../../access/owner.ts'
 import type { Silence } from '../port/groups.ts'
 import type { Assignor } from '../port/kafka-consumers.ts'
 import type { Selection } from '../../log/port/selection.ts'
@@ -41,6 +42,8 @@ export interface ConsumerGroup {
   failedInARow: number
   /** Retention has deleted unfinished records since the last success. */
   isLosing: boolean
+  /** The caller that has last set `config.deadLetterTopic`. */
+  deadLetterOwner: Owner | undefined
 
   // The remaining fields are not part of the group's row.
   partitions: readonly GroupPartition[]
@@ -197,6 +200,7 @@ export function newGroup(
     rateAt: 0,
     failedInARow: 0,
     isLosing: false,
+    deadLetterOwner: undefined,
     partitions: [],
     members: new Map(),
     deliveries: new Map(),

@@ -1,3 +1,4 @@
+import type { Owner } from '../../access/owner.ts'
 import type { WaitSignal } from '../../../base/time/light-abort.ts'
 import type { GroupConfig, GroupMode, LeaseTerms } from './settings.ts'
 import type {
@@ -42,7 +43,7 @@ export interface ConsumerGroups {
    */
   create(
     group: GroupRef,
-    spec: {
+    spec: DeadLetterOwnership & {
       readonly mode: GroupMode | undefined
       /** From `parseSelection`. */
       readonly selection?: Selection | undefined
@@ -57,7 +58,7 @@ export interface ConsumerGroups {
    * Replaces the group. A position beyond the end of its partition moves back to it.
    * Errors: 'topic-not-restoring', 'partition-not-found', 'invalid-field', and those of `create`.
    */
-  restore(group: GroupRef, copy: GroupCopy): Promise<GroupInfo>
+  restore(group: GroupRef, copy: GroupCopy & DeadLetterOwnership): Promise<GroupInfo>
   describe(group: GroupRef): Promise<GroupStatus>
   /** Oldest first. Asking makes the coordinator sample the group, if it does not already. */
   lagSamples(group: GroupRef): Promise<readonly LagSample[]>
@@ -97,6 +98,11 @@ export interface ConsumerGroups {
   join(group: GroupRef, member: string, listener: MemberListener, isResumed?: boolean): Promise<GroupMember>
 }
 
+export interface DeadLetterOwnership {
+  /** Replaces the owner of the copying if `config` has a `deadLetterTopic`. Without an owner, records stay parked. */
+  readonly deadLetterOwner?: Owner | undefined
+}
+
 export interface GroupCopy {
   readonly mode: GroupMode
   readonly selection?: Selection | undefined
@@ -133,7 +139,7 @@ export interface RecordQuery extends RecordSelection {
   readonly limit: number
 }
 
-export interface GroupChange {
+export interface GroupChange extends DeadLetterOwnership {
   readonly config?: Partial<GroupConfig> | undefined
   readonly paused?: boolean | undefined
   readonly seek?: readonly GroupPosition[] | undefined

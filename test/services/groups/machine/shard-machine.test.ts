@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
+import { CLUSTER_OWNER } from '../../../../src/services/access/owner.ts'
 import type { ShardCommand } from '../../../../src/services/groups/machine/commands.ts'
 import { decodeEntry, encodeCommands } from '../../../../src/services/groups/machine/entry-codec.ts'
 import { commandCount, joinEntries, stampEntry } from '../../../../src/replication/shards/command-entries.ts'
@@ -213,6 +214,7 @@ for (const mode of ['queue', 'ordered'] as const)
       createCommand('h', {
         mode,
         config: { order: 'none', deadLetterTopic: 'd' },
+        deadLetterOwner: CLUSTER_OWNER,
         partitions: 2,
         starts: seek,
       }),

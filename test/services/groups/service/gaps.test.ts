@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
+import { CLUSTER_OWNER } from '../../../../src/services/access/owner.ts'
 import type { Fetched } from '../../../../src/services/groups/port/groups.ts'
 import { FOREIGN_MS_MAX } from '../../../../src/services/log/batches/page-cache.ts'
 import { keyHash } from '../../../../src/services/log/port/key-hash.ts'
@@ -223,7 +224,8 @@ test('parked records that vanish make room, and get no dead letter', async (t) =
   await scene.erase('y')
   const spec = { partitions: 1, replicationFactor: undefined, config: {} }
   const { topic: dead } = await cluster.finish(cluster.services(gateway).directory.create('dead', spec))
-  await cluster.finish(scene.groups().alter(ref, { config: { deadLetterTopic: 'dead' } }, undefined))
+  const change = { config: { deadLetterTopic: 'dead' }, deadLetterOwner: CLUSTER_OWNER }
+  await cluster.finish(scene.groups().alter(ref, change, undefined))
   await cluster.until(() => assert.equal(scene.shard().machine.groups()[0]!.parked, 0))
   assert.deepEqual(
     await cluster.finish(cluster.read(gateway, dead, { freshness: { consistency: 'linearizable' } })),

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
+import { CLUSTER_OWNER } from '../../../../src/services/access/owner.ts'
 import type { TopicConfig } from '../../../../src/base/topic-settings.ts'
 import { Shard } from '../../../../src/services/groups/coordinator/shard.ts'
 import { shardIndex } from '../../../../src/services/groups/shard-router.ts'
@@ -30,7 +31,8 @@ export async function groupScene(t: TestContext, options: SceneOptions = {}) {
   )
   const ref = { topic, name: 'mailer' }
   const config = { leaseMs: 5_000, ...options.group }
-  await cluster.finish(first.groups.create(ref, { mode, selection: options.selection, config, starts: [] }))
+  const spec = { mode, selection: options.selection, config, deadLetterOwner: CLUSTER_OWNER, starts: [] }
+  await cluster.finish(first.groups.create(ref, spec))
   await cluster.until(() => {
     for (const { group, replicas } of topic.partitions)
       for (const id of replicas) assert.ok(cluster.broker(id).node.router.reachesLeader(group))

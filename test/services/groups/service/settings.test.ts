@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 
+import { CLUSTER_OWNER } from '../../../../src/services/access/owner.ts'
 import type { GroupConfig } from '../../../../src/services/groups/port/settings.ts'
 import { all, groupScene, valuesOf } from './scene.ts'
 
@@ -9,7 +10,9 @@ async function queueWith(t: TestContext, group: Partial<GroupConfig>) {
   const scene = await groupScene(t, { group })
   await scene.produce('ab')
   const change = (config: Partial<GroupConfig>) =>
-    scene.cluster.finish(scene.groups().alter(scene.ref, { config }, undefined))
+    scene.cluster.finish(
+      scene.groups().alter(scene.ref, { config, deadLetterOwner: CLUSTER_OWNER }, undefined),
+    )
   return { ...scene, change }
 }
 

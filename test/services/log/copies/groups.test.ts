@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
+import { CLUSTER_OWNER } from '../../../../src/services/access/owner.ts'
 import type { GroupRef, Settlement } from '../../../../src/services/groups/port/groups.ts'
 import { TestCluster, textRecord } from '../../../support/cluster.ts'
 import { BY_OPERATOR } from '../../../support/operator.ts'
@@ -121,7 +122,9 @@ test('workers and dead letters wait until the topic is whole', async (t) => {
   await (await fetch(from, 1)).settle({ failed: [{ ...id(0), park: true }] })
   await cluster.refused(groups.create(to, spec), 'topic-restoring')
   const copy = await cluster.finish(groups.copyOf(from))
-  await cluster.finish(groups.restore(to, { ...copy, config: { deadLetterTopic: 'dead' } }))
+  await cluster.finish(
+    groups.restore(to, { ...copy, config: { deadLetterTopic: 'dead' }, deadLetterOwner: CLUSTER_OWNER }),
+  )
   const request = { mode: undefined, limit: 1, bytesMax: 1e6, waitMs: 0, signal: undefined }
   await cluster.refused(groups.fetch(to, request), 'topic-restoring')
   await cluster.refused(groups.join(to, 'ada', {} as never), 'topic-restoring')

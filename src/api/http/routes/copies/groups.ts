@@ -8,7 +8,7 @@ import { GROUP_NAME } from '../../../../services/groups/port/name.ts'
 import { parseSelection } from '../../../../services/log/port/selection.ts'
 import { checkRecordable } from '../../../service/audit.ts'
 import { findGroupRef } from '../../../service/groups/lookup.ts'
-import { authorizeOutflow } from '../../../service/groups/outflow.ts'
+import { authorizeOutflow, deadLetterOwnerOf } from '../../../service/groups/outflow.ts'
 import { whileWriting } from '../../../service/produce/write.ts'
 import { findTopic } from '../../../service/topics.ts'
 import { endpoint, type Endpoint } from '../../api/endpoint.ts'
@@ -144,7 +144,8 @@ export const GROUP_COPY_ENDPOINTS: readonly Endpoint[] = [
         await authorizeOutflow(c.env, ref)
         const config = allowedGroupConfig(c.env, ref.topic, settings.config)
         c.env.meter.payPartitions(positions.length)
-        const copy = { mode, selection, config, paused, positions, createdByKafka, progress }
+        const deadLetterOwner = deadLetterOwnerOf(c.env, config)
+        const copy = { mode, selection, config, deadLetterOwner, paused, positions, createdByKafka, progress }
         return c.json(groupInfoJson(ref.topic, await c.env.ports.groups.restore(ref, copy)), 200)
       }),
   }),

@@ -16,7 +16,7 @@ import {
   resolvePositions,
   type GroupAddress,
 } from '../../../service/groups/lookup.ts'
-import { authorizeOutflow } from '../../../service/groups/outflow.ts'
+import { authorizeOutflow, deadLetterOwnerOf } from '../../../service/groups/outflow.ts'
 import { findPartition, topicNotFound } from '../../../service/topics.ts'
 import { endpoint, type Endpoint } from '../../api/endpoint.ts'
 import { conditionalHeaders, etagOf, requiredRevision } from '../../api/etag.ts'
@@ -149,7 +149,14 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
       if (existing !== undefined) c.env.changes?.delete('from')
       else await authorizeOutflow(c.env, ref)
       const starts = existing?.positions ?? (await resolvePositions(c.env, ref.topic, from))
-      const spec = { mode, selection, starts, config: await checkedGroupConfig(c.env, ref.topic, config) }
+      const checked = await checkedGroupConfig(c.env, ref.topic, config)
+      const spec = {
+        mode,
+        selection,
+        starts,
+        config: checked,
+        deadLetterOwner: deadLetterOwnerOf(c.env, checked),
+      }
       const { group, created } = await groups.create(ref, spec)
       c.header('ETag', groupEtag(ref, group))
       const body = groupInfoJson(ref.topic, group)
@@ -182,7 +189,8 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
       const { ref, ifRevision } = await groupToChange(c.env, c.req.valid('param'), c.req.header('if-match'))
       if (Object.keys(config ?? {}).length > 0 && config?.['deadLetterTopic'] !== null)
         await authorizeOutflow(c.env, ref)
-      const change = { paused, config: await checkedGroupConfig(c.env, ref.topic, config) }
+      const checked = await checkedGroupConfig(c.env, ref.topic, config)
+      const change = { paused, config: checked, deadLetterOwner: deadLetterOwnerOf(c.env, checked) }
       const { group } = await c.env.ports.groups.alter(ref, change, ifRevision)
       c.header('ETag', groupEtag(ref, group))
       return c.json(groupInfoJson(ref.topic, group), 200)

@@ -113,7 +113,6 @@ export async function measure(
     rates: lagSamples.rates(group),
     usedAtMs,
   }
-  const target = group.config.deadLetterTopic
   const kafka = kafkaUseOf(leadership, group)
   const sinceDue = (ageMs: number) => Math.max(0, ageMs - (kafka?.commitDelayMs ?? 0))
   const heldBack = heldPartitions(leadership, topic)
@@ -131,8 +130,7 @@ export async function measure(
     isLosing: group.isLosing,
     failedInARow: group.failedInARow,
     isRewritten: views.some(({ partition }) => leadership.host.ends.of(topic.id).compactionOf(partition)),
-    deadLetterObstacle:
-      target === null ? undefined : deadLetterObstacle(leadership.host.topics.known(target)),
+    deadLetterObstacle: deadLetterObstacle(leadership.host, group, topic),
     partitionCount: views.length,
     backlogMs:
       (overdueMs ?? unreadMs) === undefined ? undefined : Math.max(overdueMs ?? 0, sinceDue(unreadMs ?? 0)),

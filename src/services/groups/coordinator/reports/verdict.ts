@@ -1,4 +1,5 @@
 // The one place that judges a group. The API, the commands and the console only show what it says.
+import { sh } from '../../../../base/codec/shell-word.ts'
 import {
   HELD_BACK_HINT,
   heldBackText,
@@ -16,6 +17,7 @@ import {
   type GroupVerdict,
   type UnfinishedRecord,
 } from '../../port/status.ts'
+import type { DeadLetterObstacle } from '../dead-letters.ts'
 
 /** Records that have waited for less than this have only just arrived. */
 const FRESH_MS = 5_000
@@ -46,7 +48,7 @@ export interface Facts extends Omit<GroupSummary, 'verdict'> {
   readonly failedInARow: number
   /** Compaction or an erasure has removed records of the topic. */
   readonly isRewritten?: boolean
-  readonly deadLetterObstacle: 'gone' | 'compacted' | undefined
+  readonly deadLetterObstacle: DeadLetterObstacle | undefined
   /** Waiting records that have failed. The others were postponed, or wait for their key. */
   readonly retrying: number
   /** Running records that have had an attempt before. */
@@ -200,6 +202,8 @@ function* notes(facts: Facts, state: GroupState): Generator<string> {
     yield `Its dead-letter topic ${config.deadLetterTopic} does not exist, so failed records stay parked. Create that topic again, or change deadLetterTopic.`
   else if (facts.deadLetterObstacle === 'compacted')
     yield `Its dead-letter topic ${config.deadLetterTopic} is compacted and would lose dead letters, so failed records stay parked. Turn its compaction off, or change deadLetterTopic.`
+  else if (facts.deadLetterObstacle !== undefined)
+    yield `The copying to ${config.deadLetterTopic} has stopped, so failed records stay parked. ${facts.deadLetterObstacle.whyForbidden} If they should still go there, set it again: ${sh`synod group set ${facts.topic} ${facts.name} deadLetterTopic=${config.deadLetterTopic!}`}`
   else if (config.deadLetterTopic !== null && state === 'up-to-date')
     yield `Records that it gives up on go to ${config.deadLetterTopic}.`
   if (
