@@ -4290,7 +4290,8 @@ components:
             - owned-by-members
             - open-full
             - limited
-          description: "The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back."
+            - held-back
+          description: "The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back. `held-back`: an open transaction has sent offsets for their partitions."
         lost:
           type: array
           items:
@@ -9014,10 +9015,10 @@ paths:
         - schema:
             type: string
             pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: List only those that write to this topic.
+            description: List only those that write to this topic, or have sent offsets for one of its groups.
             example: orders
           required: false
-          description: List only those that write to this topic.
+          description: List only those that write to this topic, or have sent offsets for one of its groups.
           name: topic
           in: query
       responses:
@@ -10623,9 +10624,10 @@ paths:
                   - owned-by-members
                   - open-full
                   - limited
-                description: "The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back."
+                  - held-back
+                description: "The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back. `held-back`: an open transaction has sent offsets for their partitions."
               required: true
-              description: "The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back."
+              description: "The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back. `held-back`: an open transaction has sent offsets for their partitions."
         default:
           $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/groups/{group}/fetch:
@@ -10744,9 +10746,10 @@ paths:
                   - owned-by-members
                   - open-full
                   - limited
-                description: "The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back."
+                  - held-back
+                description: "The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back. `held-back`: an open transaction has sent offsets for their partitions."
               required: false
-              description: "The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back."
+              description: "The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back. `held-back`: an open transaction has sent offsets for their partitions."
           content:
             application/json:
               schema:

@@ -361,6 +361,7 @@ func (e FailedProbeOutcome) Valid() bool {
 
 // Defines values for FetchedWhy.
 const (
+	FetchedWhyHeldBack       FetchedWhy = "held-back"
 	FetchedWhyLimited        FetchedWhy = "limited"
 	FetchedWhyNoRecords      FetchedWhy = "no-records"
 	FetchedWhyOpenFull       FetchedWhy = "open-full"
@@ -371,6 +372,8 @@ const (
 // Valid indicates whether the value is a known member of the FetchedWhy enum.
 func (e FetchedWhy) Valid() bool {
 	switch e {
+	case FetchedWhyHeldBack:
+		return true
 	case FetchedWhyLimited:
 		return true
 	case FetchedWhyNoRecords:
@@ -2634,11 +2637,11 @@ type Fetched struct {
 	// TopicId The `id` of the topic. It changes if the topic is created again or restored, here or in another cluster.
 	TopicId string `json:"topicId"`
 
-	// Why The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back.
+	// Why The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back. `held-back`: an open transaction has sent offsets for their partitions.
 	Why *FetchedWhy `json:"why,omitempty"`
 }
 
-// FetchedWhy The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back.
+// FetchedWhy The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back. `held-back`: an open transaction has sent offsets for their partitions.
 type FetchedWhy string
 
 // GroupChange defines model for GroupChange.
@@ -6324,7 +6327,7 @@ type ListTransactionsParams struct {
 	// PageToken The `nextPageToken` of the previous page.
 	PageToken *PageTokenQuery `form:"pageToken,omitempty" json:"pageToken,omitempty"`
 
-	// Topic List only those that write to this topic.
+	// Topic List only those that write to this topic, or have sent offsets for one of its groups.
 	Topic *string `form:"topic,omitempty" json:"topic,omitempty"`
 }
 

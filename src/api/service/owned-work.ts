@@ -56,8 +56,8 @@ export async function endingWork<Result>(
 }
 
 function endedAmong({ ports: { access } }: Caller, group: string, work: OwnedWork): OwnedWork {
-  const transactions = work.transactions.filter(({ owner, id, partitions }) =>
-    isForbiddenTransaction(access.rightsOf(owner!), id, partitions),
+  const transactions = work.transactions.filter((each) =>
+    isForbiddenTransaction(access.rightsOf(each.owner!), each),
   )
   const webhooks = work.webhooks.filter(
     ({ owner, topic }) => whyStopped(owner, access.rightsOf(owner), 'send-out', { topic }) !== undefined,

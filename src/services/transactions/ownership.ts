@@ -1,9 +1,14 @@
-import type { GroupId } from '../../base/ids.ts'
+import { groupId, type GroupId } from '../../base/ids.ts'
 import { isInternalTopic } from '../../base/topic.ts'
 import type { Node } from '../../replication/node.ts'
 import type { Owners } from '../access/owner.ts'
 import { isSingle, type IdState } from './machine/id-table.ts'
-import { isForbiddenTransaction, type TopicPartition } from './port/transactions.ts'
+import {
+  isForbiddenTransaction,
+  type OffsetsTarget,
+  type TopicGroup,
+  type TopicPartition,
+} from './port/transactions.ts'
 
 /** Compares transactions with the present rights of their owners (DESIGN.md#owners). */
 export class Ownership {
@@ -28,12 +33,26 @@ export class Ownership {
     const { owner, id, unfinished } = state
     if (owner === undefined) return false
     const partitions = partitionsAmong(this.#metadata, unfinished?.participants ?? [])
-    return isForbiddenTransaction(
-      this.#owners.rightsOf(owner),
-      isSingle(state) ? undefined : id.slice(1),
+    return isForbiddenTransaction(this.#owners.rightsOf(owner), {
+      id: isSingle(state) ? undefined : id.slice(1),
       partitions,
-    )
+      groups: groupsAmong(this.#metadata, unfinished?.groups),
+    })
   }
+}
+
+/** How a transaction stores a group. The first partition stands for the topic, so a later topic with the same name is not meant. */
+export function groupKey({ topic, group }: OffsetsTarget): string {
+  return `${topic.partitions[0]!.group}/${group}`
+}
+
+/** The groups with these keys whose topics still exist. */
+export function groupsAmong(metadata: Node['metadata'], keys: readonly string[] = []): TopicGroup[] {
+  return keys.flatMap((key) => {
+    const slash = key.indexOf('/')
+    const placed = metadata.partition(groupId(Number(key.slice(0, slash))))
+    return placed === undefined ? [] : { topic: placed.topic.name, group: key.slice(slash + 1) }
+  })
 }
 
 /** The participants that are partitions of users' topics, and still exist. */

@@ -29,6 +29,10 @@ const REFUSAL_TEXTS: Record<RefusalCause, readonly [code: ErrorCode, detail: str
     'invalid-parameter',
     `A transaction can write to at most ${TRANSACTION_LIMITS.participants} partitions and groups.`,
   ],
+  'too-many-groups': [
+    'invalid-parameter',
+    'The transaction has offsets for too many topics and groups. Spread them over several transactions.',
+  ],
 }
 
 export function refusalError(cause: RefusalCause): SynodError {

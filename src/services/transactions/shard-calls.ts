@@ -5,12 +5,12 @@ import type { TransactionCoordinator } from './coordinator.ts'
 import type { EnlistCommand, ProducerCommand } from './machine/commands.ts'
 import { isOpen, isSingle, type IdState } from './machine/id-table.ts'
 import { accountName, type Account } from './machine/room.ts'
-import { partitionsAmong } from './ownership.ts'
+import { groupsAmong, partitionsAmong } from './ownership.ts'
 import type { ShardCut, TransactionSummary, UnfinishedTransaction } from './port/transactions.ts'
 import { TransactionShard } from './shard.ts'
 
 const LISTED_PER_CALL = 2_000
-/** Of a reply with unfinished transactions. Each counts as its participants, and 20 more. */
+/** Of a reply with unfinished transactions. Each counts as its participants and groups, and 20 more. */
 const UNFINISHED_WEIGHT = { perCall: 5_000, own: 20 }
 
 /** A list comes in parts, so that no reply is large. The first reply says how many there are. */
@@ -100,7 +100,8 @@ function unfinishedAfter(metadata: Node['metadata'], all: Iterable<IdState>, aft
   let weight = 0
   for (const state of later) {
     if (weight >= UNFINISHED_WEIGHT.perCall) break
-    weight += UNFINISHED_WEIGHT.own + state.unfinished!.participants.length
+    const { participants, groups = [] } = state.unfinished!
+    weight += UNFINISHED_WEIGHT.own + participants.length + groups.length
     transactions.push(unfinishedOf(metadata, state))
   }
   return { transactions, hasMore: transactions.length < later.length }
@@ -108,7 +109,7 @@ function unfinishedAfter(metadata: Node['metadata'], all: Iterable<IdState>, aft
 
 function unfinishedOf(metadata: Node['metadata'], state: IdState): UnfinishedTransaction {
   const { id, owner, serial, timeoutMs } = state
-  const { producerId, participants, startedAtMs, isCommit } = state.unfinished!
+  const { producerId, participants, groups, startedAtMs, isCommit } = state.unfinished!
   return {
     producerId,
     serial,
@@ -118,6 +119,7 @@ function unfinishedOf(metadata: Node['metadata'], state: IdState): UnfinishedTra
     startedAtMs,
     timeoutMs,
     partitions: partitionsAmong(metadata, participants),
+    groups: groupsAmong(metadata, groups),
   }
 }
 

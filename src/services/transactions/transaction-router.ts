@@ -10,14 +10,16 @@ import { ownerKey } from '../access/owner.ts'
 import type { TransactionRef } from '../log/port/transaction.ts'
 import { TRANSACTION_CALL_MS } from './coordinator.ts'
 import { ANY_OWNER, type ProducerGrant, type ProducerCommand, type Verdict } from './machine/commands.ts'
-import { ID_PREFIX } from './machine/id-table.ts'
-import { partitionsAmong } from './ownership.ts'
+import { groupsBytes, ID_PREFIX } from './machine/id-table.ts'
+import { groupKey, partitionsAmong } from './ownership.ts'
 import {
+  TRANSACTION_LIMITS,
   TRANSACTION_SHARDS,
   type ShardCut,
   type BeginRequest,
   type EndRequest,
   type InitRequest,
+  type OffsetsTarget,
   type ProducerEpoch,
   type ShardPlace,
   type SingleTransaction,
@@ -79,14 +81,33 @@ export class TransactionRouter implements Transactions {
     return { producerId, epoch }
   }
 
-  async enlist(producer: TransactionalProducer, participants: readonly GroupId[]): Promise<TransactionRef> {
-    const command = { kind: 'enlist', ...fieldsOf(producer), participants } as const
+  async enlist(
+    producer: TransactionalProducer,
+    participants: readonly GroupId[],
+    groups: readonly OffsetsTarget[] = [],
+  ): Promise<TransactionRef> {
+    const command = {
+      kind: 'enlist',
+      ...fieldsOf(producer),
+      participants,
+      groups: groupKeys(groups),
+    } as const
     return refOf(accept(await this.#run(command, producer.holder)))
   }
 
-  async verify(producer: TransactionalProducer, participants: readonly GroupId[]): Promise<TransactionRef> {
+  async verify(
+    producer: TransactionalProducer,
+    participants: readonly GroupId[],
+    groups: readonly OffsetsTarget[] = [],
+  ): Promise<TransactionRef> {
     const request = { ...fieldsOf(producer), participants }
-    const verdict = await this.#ask(shardOfId(request.id), this.#calls.verify, request, producer.holder)
+    const verdict =
+      groups.length === 0
+        ? await this.#ask(shardOfId(request.id), this.#calls.verify, request, producer.holder)
+        : await this.#run(
+            { kind: 'enlist', ...request, groups: groupKeys(groups), addsOnlyGroups: true },
+            producer.holder,
+          )
     return refOf(accept(verdict ?? 'unknown-producer'))
   }
 
@@ -149,8 +170,8 @@ export class TransactionRouter implements Transactions {
     { topic, after }: UnfinishedQuery,
     holder: Holder,
   ): AsyncGenerator<UnfinishedTransaction[]> {
-    const isWanted = ({ partitions }: UnfinishedTransaction) =>
-      topic === undefined || partitions.some((each) => each.topic === topic)
+    const isWanted = ({ partitions, groups }: UnfinishedTransaction) =>
+      topic === undefined || [...partitions, ...groups].some((each) => each.topic === topic)
     let afterSerial = after?.serial ?? 0
     for (const shard of (await this.#shards.find()).slice(after === undefined ? 0 : shardOfRef(after))) {
       for (let hasMore = true; hasMore;) {
@@ -271,6 +292,13 @@ function accountOf({ group, caller }: Holder): readonly [string, string] {
 
 function fieldsOf({ id, producerId, epoch, owner }: TransactionalProducer) {
   return { id: ID_PREFIX.kafka + id, producerId, epoch, sender: ownerKey(owner) }
+}
+
+/** The machine checks the limit too, but only after the command has been replicated. */
+function groupKeys(groups: readonly OffsetsTarget[]): string[] | undefined {
+  const keys = groups.map(groupKey)
+  if (groupsBytes(keys) > TRANSACTION_LIMITS.groupsBytes) throw refusalError('too-many-groups')
+  return keys.length === 0 ? undefined : keys
 }
 
 function refOf({ producerId, serial }: TransactionRef): TransactionRef {

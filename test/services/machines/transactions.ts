@@ -68,7 +68,12 @@ function makers(draw: Draw, machine: TransactionMachine): CommandMakers<Transact
       participants: participants(),
       fingerprint: draw.pick([undefined, 'f', 'g']),
     }),
-    enlist: () => ({ ...producer(), participants: participants() }),
+    enlist: () => ({
+      ...producer(),
+      participants: participants(),
+      groups: draw.maybe([`${draw.integer(3)}/g`]),
+      addsOnlyGroups: draw.maybe(true, 0.1),
+    }),
     end() {
       const from = producer()
       const ending = {

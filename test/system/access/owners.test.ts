@@ -277,3 +277,45 @@ test('whatever waits for an open transaction names it, until an operator aborts 
     assert.deepEqual(await listedFor(admin), [])
   })
 })
+
+test('a transaction that has only sent offsets is named, listed and aborted like any other', async (t) => {
+  const { cluster, keyWith } = await scene(t)
+  const [admin, topic] = [await keyWith(['admin']), await cluster.topic('in')]
+  const [manager, stranger] = [await keyWith(['manage:in']), await keyWith(['manage:other'])]
+  const path = '/v1/topics/in/groups/app'
+  await admin.api.post('/v1/topics/in/records').type('text').send('waits').expect(201)
+  await admin.api.put(path).send({}).expect(201)
+  const fetch = async () => (await admin.api.post(`${path}/fetch?wait=0`).accept('json').expect(200)).body
+  const sendOffsets = async (id: string, protocol: 1 | 2) => {
+    const key = await keyWith(['read:in', 'join:app', `transact:${id}`])
+    const producer = await WireProducer.start(await key.connect(), id, protocol, 600_000)
+    if (protocol === 1) await producer.client.call('AddOffsetsToTxn', { ...producer.fields, groupId: 'app' })
+    assert.equal(await producer.commitOffset('app', topic, 1), 0)
+    return { key, producer }
+  }
+
+  const { producer } = await sendOffsets('held', 1)
+  assert.equal((await fetch()).why, 'held-back')
+  const [{ name }] = (await manager.api.get('/v1/transactions?topic=in').expect(200)).body.items
+  await within(30_000, async () => {
+    // Sending the offsets again must not make the transaction look young.
+    assert.equal(await producer.commitOffset('app', topic, 1), 0)
+    const { verdict } = (await admin.api.get(path).expect(200)).body
+    assert.deepEqual([verdict.state, verdict.message.includes(name)], ['held-back', true])
+  })
+  await stranger.api.post(`/v1/transactions/${name}/abort`).expect(404)
+  await manager.api.post(`/v1/transactions/${name}/abort`).expect(200)
+  assert.equal(await producer.end(true), KAFKA_ERROR.PRODUCER_FENCED)
+
+  for (const [id, kept] of [
+    ['no-read', 'join:app'],
+    ['no-join', 'read:in'],
+  ] as const) {
+    const sent = await sendOffsets(id, 2)
+    const grants = [kept, `transact:${id}`]
+    const { body } = await admin.api.patch(`/v1/keys/${sent.key.id}`).send({ grants }).expect(200)
+    assert.equal(body.ended.transactions, 1)
+    assert.equal(await sent.producer.end(true), KAFKA_ERROR.PRODUCER_FENCED)
+  }
+  await within(10_000, async () => assert.equal((await fetch()).records.length, 1))
+})

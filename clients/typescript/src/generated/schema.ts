@@ -4458,10 +4458,10 @@ export interface components {
             topicId: string;
             records: components["schemas"]["LeasedRecord"][];
             /**
-             * @description The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back.
+             * @description The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back. `held-back`: an open transaction has sent offsets for their partitions.
              * @enum {string}
              */
-            why?: "no-records" | "paused" | "owned-by-members" | "open-full" | "limited";
+            why?: "no-records" | "paused" | "owned-by-members" | "open-full" | "limited" | "held-back";
             /** @description Records that the delivery does not hold, or whose lease could not be extended. */
             lost?: string[];
         };
@@ -7191,7 +7191,7 @@ export interface operations {
                 limit?: components["parameters"]["limit-query"];
                 /** @description The `nextPageToken` of the previous page. */
                 pageToken?: components["parameters"]["pageToken-query"];
-                /** @description List only those that write to this topic. */
+                /** @description List only those that write to this topic, or have sent offsets for one of its groups. */
                 topic?: string;
             };
             header?: never;
@@ -8441,8 +8441,8 @@ export interface operations {
             204: {
                 headers: {
                     "Synod-Lost": components["headers"]["Synod-Lost"];
-                    /** @description The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back. */
-                    "Synod-Why": "no-records" | "paused" | "owned-by-members" | "open-full" | "limited";
+                    /** @description The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back. `held-back`: an open transaction has sent offsets for their partitions. */
+                    "Synod-Why": "no-records" | "paused" | "owned-by-members" | "open-full" | "limited" | "held-back";
                     [name: string]: unknown;
                 };
                 content?: never;
@@ -8502,8 +8502,8 @@ export interface operations {
                     "Synod-Delivery"?: string;
                     /** @description The time that is left to settle the records or to extend their lease. */
                     "Synod-Lease-Ms"?: number;
-                    /** @description The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back. */
-                    "Synod-Why"?: "no-records" | "paused" | "owned-by-members" | "open-full" | "limited";
+                    /** @description The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back. `held-back`: an open transaction has sent offsets for their partitions. */
+                    "Synod-Why"?: "no-records" | "paused" | "owned-by-members" | "open-full" | "limited" | "held-back";
                     [name: string]: unknown;
                 };
                 content: {

@@ -50,7 +50,11 @@ export const OPEN_TRANSACTION_ENDPOINTS: readonly Endpoint[] = [
         'those in the topics that it may manage. With `observe` it sees all.',
       request: {
         query: pageQuery.extend({
-          topic: topicNameSchema.optional().describe('List only those that write to this topic.'),
+          topic: topicNameSchema
+            .optional()
+            .describe(
+              'List only those that write to this topic, or have sent offsets for one of its groups.',
+            ),
         }),
       },
       responses: {

@@ -49,7 +49,14 @@ export const txnOffsetCommit = kafkaApi('TxnOffsetCommit', {
       try {
         const shard = await groupParticipant(caller, groupId)
         const protocol = version >= COMMIT_ENLISTS_FROM ? 2 : 1
-        const transaction = await session.forWrite(caller.ports.transactions, producer, [shard], protocol)
+        const groups = topics.map(({ topic }) => ({ topic, group: groupId }))
+        const transaction = await session.forWrite(
+          caller.ports.transactions,
+          producer,
+          [shard],
+          protocol,
+          groups,
+        )
         const commit = { ...kafkaMemberOf(request), generation, topics, transaction }
         unlessRejected(await commitKafkaOffsets(caller, groupId, commit).catch(askAgain))
       } catch (error) {

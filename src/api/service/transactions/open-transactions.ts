@@ -23,7 +23,9 @@ export async function listUnfinished(
   if (query.topic !== undefined) caller.authorize({ rule: 'see-topic', topic: query.topic })
   const found: UnfinishedTransaction[] = []
   for await (const part of ports.transactions.unfinished(query, meter.holder)) {
-    meter.payScan(part.reduce((sum, { partitions }) => sum + 1 + partitions.length, 0))
+    meter.payScan(
+      part.reduce((sum, { partitions, groups }) => sum + 1 + partitions.length + groups.length, 0),
+    )
     found.push(...part.filter((each) => isResponsible(caller, each, 'observe')))
     if (found.length >= limit) break
   }
@@ -46,17 +48,17 @@ export async function abortTransaction(caller: Caller, ref: TransactionRef): Pro
   })
 }
 
-/** A caller that manages a topic can close it, so it may also end a transaction that holds the topic back. */
+/** A caller that manages a topic can close it, so it may also end a transaction that holds the topic or one of its groups back. */
 function isResponsible(
   { principal, ports }: Caller,
-  { id, owner, partitions }: UnfinishedTransaction,
+  { id, owner, partitions, groups }: UnfinishedTransaction,
   clusterRight: 'observe' | 'operate',
 ): boolean {
   const { grants } = principal
   return (
     permits(grants, clusterRight) ||
     (id !== undefined && permits(grants, 'transact', { group: id })) ||
-    partitions.some(({ topic }) => permits(grants, 'manage', { topic })) ||
+    [...partitions, ...groups].some(({ topic }) => permits(grants, 'manage', { topic })) ||
     (owner !== undefined && ownerKey(owner) === ownerKey(ports.access.ownerOf(principal)))
   )
 }

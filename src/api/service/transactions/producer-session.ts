@@ -1,6 +1,7 @@
 import type { GroupId } from '../../../base/ids.ts'
 import type { TransactionRef } from '../../../services/log/port/transaction.ts'
 import type {
+  OffsetsTarget,
   ProducerEpoch,
   TransactionalProducer,
   Transactions,
@@ -45,14 +46,19 @@ export class ProducerSession {
     producer: TransactionalProducer,
     participants: readonly GroupId[],
     protocol: TransactionProtocol,
+    groups: readonly OffsetsTarget[] = [],
   ): Promise<TransactionRef> {
     // With a cached serial, a write could be acknowledged as part of a transaction that has already ended.
-    if (protocol === 1) return port.verify(producer, participants)
+    if (protocol === 1) return port.verify(producer, participants, groups)
     const known =
       this.#enlisted && isSameProducer(this.#enlisted.producer, producer) ? this.#enlisted : undefined
-    if (known !== undefined && participants.every((each) => known.participants.has(each)))
+    if (
+      known !== undefined &&
+      groups.length === 0 &&
+      participants.every((each) => known.participants.has(each))
+    )
       return known.transaction
-    const transaction = await port.enlist(producer, participants)
+    const transaction = await port.enlist(producer, participants, groups)
     const enlisted =
       known?.transaction.serial === transaction.serial ? known.participants : new Set<GroupId>()
     for (const participant of participants) enlisted.add(participant)

@@ -21,11 +21,19 @@ export class OrderedDeliveries {
   availability(group: ConsumerGroup, logs: readonly LogRange[], at: number): Availability {
     if (this.#hasMembers(group)) return unavailable('owned-by-members')
     const counts = logs.map((log) => this.leasableCount(group, log, at)).filter((count) => count > 0)
-    if (counts.length === 0) return unavailable('no-records')
+    if (counts.length === 0)
+      return unavailable(logs.some((log) => this.#isHeldBack(group, log)) ? 'held-back' : 'no-records')
     return available(
       counts.reduce((a, b) => a + b),
       counts.length,
     )
+  }
+
+  /** Whether records wait for the end of a transaction, and not for a worker that has their partition. */
+  #isHeldBack(group: ConsumerGroup, log: LogRange): boolean {
+    const partition = group.partitions[log.partition]
+    if (partition === undefined || partition.stagedCount === 0) return false
+    return this.#partitions.isUnheld(partition) && unreadCount(group, log) > 0
   }
 
   leasableCount(group: ConsumerGroup, log: LogRange, at: number): number {

@@ -32,7 +32,7 @@ import { RecordActions } from './record-actions.ts'
 import { ShardRows } from './rows.ts'
 import { appendToRuns, type GrowingRun } from './runs.ts'
 import { ShardState } from './shard-state.ts'
-import { Staging } from './transactions/staging.ts'
+import { Staging, type HoldingTransaction } from './transactions/staging.ts'
 import type { Backlog, Delivery, ConsumerGroup } from './state.ts'
 import type { Availability } from './views.ts'
 
@@ -148,7 +148,7 @@ export class ShardMachine extends RowMachine<AppliedEntry> {
   }
 
   /** See `Staging.holding`. */
-  transactionIn(group: ConsumerGroup): TransactionRef | undefined {
+  transactionIn(group: ConsumerGroup): HoldingTransaction | undefined {
     return this.#parts.staging.holding(group)
   }
 

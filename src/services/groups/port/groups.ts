@@ -180,7 +180,14 @@ export interface Fetched {
   readonly records: readonly LeasedRecord[]
   /** The group's settings when the records were leased. */
   readonly terms?: LeaseTerms | undefined
-  readonly why: 'no-records' | 'paused' | 'owned-by-members' | 'open-full' | 'limited' | undefined
+  readonly why:
+    | 'no-records'
+    | 'paused'
+    | 'owned-by-members'
+    | 'open-full'
+    | 'limited'
+    | 'held-back'
+    | undefined
   /** The only record may be killing its workers. The worker should hold no other. */
   readonly isIsolated: boolean
   /** What the coordinator has scanned for the group's selection since the last fetch of any worker. */

@@ -43,6 +43,10 @@ export interface EnlistCommand extends FromProducer {
   readonly kind: 'enlist'
   readonly id: string
   readonly participants: readonly GroupId[]
+  /** The `groupKey` of each consumer group that gets offsets. */
+  readonly groups?: readonly string[] | undefined
+  /** The participants must take part in an open transaction already. */
+  readonly addsOnlyGroups?: boolean | undefined
 }
 
 export interface EndCommand extends FromProducer, WithFreshId {
@@ -80,7 +84,15 @@ export const TRANSACTION_COMMANDS: { readonly [Kind in TransactionCommand['kind'
     previous: true,
   },
   begin: { id: true, freshId: true, account: true, owner: true, participants: true, fingerprint: true },
-  enlist: { id: true, producerId: true, epoch: true, sender: true, participants: true },
+  enlist: {
+    id: true,
+    producerId: true,
+    epoch: true,
+    sender: true,
+    participants: true,
+    groups: true,
+    addsOnlyGroups: true,
+  },
   end: {
     id: true,
     producerId: true,
@@ -115,5 +127,6 @@ export type RefusalCause =
   | 'key-reused'
   | 'no-room'
   | 'too-many-participants'
+  | 'too-many-groups'
 
 export type Verdict = ProducerGrant | RefusalCause

@@ -15,6 +15,8 @@ export interface Unfinished {
   /** The id may get another producer id before the markers are applied. */
   readonly producerId: number
   readonly participants: readonly GroupId[]
+  /** The `groupKey` of each consumer group that it has sent offsets for. Undefined if there is none. */
+  readonly groups?: readonly string[] | undefined
   readonly startedAtMs: number
   /** In shard time. */
   readonly deadline: number
@@ -49,7 +51,7 @@ export interface IdState extends ProducerEpoch {
 export const ID_FIELDS = Object.keys({
   id: 0, account: 0, request: 0, timeoutMs: 0, usedAtMs: 0, producerId: 0, epoch: 0, serial: 0, unfinished: 0, participants: 0,
   startedAtMs: 0, deadline: 0, isCommit: 0, last: 0, by: 0, previous: 0, fingerprint: 0, receipts: 0,
-  owner: 0, group: 0, subject: 0, matched: 0, names: 0, issuedAtMs: 0,
+  owner: 0, group: 0, subject: 0, matched: 0, names: 0, issuedAtMs: 0, groups: 0,
 } satisfies Record<keyof IdState | keyof Owner | keyof Unfinished | keyof NonNullable<IdState['last']>, 0>)
 
 export function isSingle({ id }: Pick<IdState, 'id'>): boolean {
@@ -69,10 +71,16 @@ const STATE_BYTES = 400
 const UNFINISHED_BYTES = 48 * 1024
 const PARTICIPANT_BYTES = 32
 
+export function groupsBytes(groups: readonly string[] = []): number {
+  return groups.reduce((sum, key) => sum + PARTICIPANT_BYTES + Buffer.byteLength(key), 0)
+}
+
 /** What it takes of its account's room. */
 export function stateBytes({ id, account, owner, unfinished, receipts = '' }: IdState): number {
   const openBytes =
-    unfinished === undefined ? 0 : UNFINISHED_BYTES + PARTICIPANT_BYTES * unfinished.participants.length
+    unfinished === undefined
+      ? 0
+      : UNFINISHED_BYTES + PARTICIPANT_BYTES * unfinished.participants.length + groupsBytes(unfinished.groups)
   // Keys and the subjects of their tokens are in the account already.
   const ownerBytes = owner?.matched === undefined ? 0 : JSON.stringify(owner).length
   return (

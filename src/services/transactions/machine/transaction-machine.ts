@@ -18,7 +18,7 @@ import {
   type TransactionCommand,
   type Verdict,
 } from './commands.ts'
-import { IdTable, isEnding, isOpen, isSingle, stateBytes, type IdState } from './id-table.ts'
+import { groupsBytes, IdTable, isEnding, isOpen, isSingle, stateBytes, type IdState } from './id-table.ts'
 
 /** Kafka's epochs have 16 bits with a sign. The last one is kept for a timeout, which cannot draw a new producer id. */
 export const EPOCH_MAX = 32_766
@@ -91,10 +91,16 @@ export class TransactionMachine extends RowMachine<AppliedCommands> {
   }
 
   /** What `enlist` would return if it need not add anything. */
-  verify({ id, participants, ...producer }: Omit<EnlistCommand, 'kind'>): Verdict {
+  verify({ id, participants, groups, ...producer }: Omit<EnlistCommand, 'kind'>): Verdict {
     const state = this.#current(id, producer)
     if (typeof state === 'string') return state
-    return isOpen(state) && missingFrom(state, participants).length === 0 ? granted(state) : 'not-open'
+    if (!isOpen(state)) return 'not-open'
+    const { unfinished } = state
+    const missing = [
+      ...missingFrom(unfinished.participants, participants),
+      ...missingFrom(unfinished.groups, groups),
+    ]
+    return missing.length === 0 ? granted(state) : 'not-open'
   }
 
   apply({ kind, body }: Pick<Entry, 'kind' | 'body'>): AppliedCommands {
@@ -196,14 +202,16 @@ export class TransactionMachine extends RowMachine<AppliedCommands> {
     )
   }
 
-  #enlist({ id, participants, ...producer }: EnlistCommand): Verdict {
+  #enlist({ id, participants, groups, addsOnlyGroups, ...producer }: EnlistCommand): Verdict {
     const state = this.#current(id, producer)
     if (typeof state === 'string') return state
-    return isEnding(state) ? 'busy' : this.#add(state, participants)
+    if (addsOnlyGroups === true && this.verify({ id, participants, ...producer }) === 'not-open')
+      return 'not-open'
+    return isEnding(state) ? 'busy' : this.#add(state, participants, groups)
   }
 
   /** Begins a transaction if none is open. */
-  #add(state: IdState, wanted: readonly GroupId[]): Verdict {
+  #add(state: IdState, wanted: readonly GroupId[], wantedGroups?: readonly string[]): Verdict {
     const { producerId, timeoutMs } = state
     const open = state.unfinished ?? {
       producerId,
@@ -211,10 +219,17 @@ export class TransactionMachine extends RowMachine<AppliedCommands> {
       startedAtMs: this.#wallMs,
       deadline: this.#now.value + timeoutMs,
     }
-    const participants = [...open.participants, ...missingFrom(state, wanted)]
+    const participants = [...open.participants, ...missingFrom(open.participants, wanted)]
     if (participants.length > TRANSACTION_LIMITS.participants) return 'too-many-participants'
+    const known = state.unfinished?.groups
+    const groups = [...(known ?? []), ...missingFrom(known, wantedGroups)]
+    if (groupsBytes(groups) > TRANSACTION_LIMITS.groupsBytes) return 'too-many-groups'
     const serial = state.unfinished === undefined ? this.#serial.value + 1 : state.serial
-    const grown = { ...state, serial, unfinished: { ...open, participants } }
+    const grown = {
+      ...state,
+      serial,
+      unfinished: { ...open, participants, ...(groups.length > 0 && { groups }) },
+    }
     if (!this.#makeRoom(grown)) return 'no-room'
     this.#serial.raise(serial)
     return this.#save(grown)
@@ -314,8 +329,8 @@ function nextEpoch({ producerId, epoch }: ProducerEpoch, freshId: number): Produ
   return epoch < EPOCH_MAX ? { producerId, epoch: epoch + 1 } : { producerId: freshId, epoch: 0 }
 }
 
-function missingFrom({ unfinished }: IdState, wanted: readonly GroupId[]): GroupId[] {
+function missingFrom<Item>(known: readonly Item[] = [], wanted: readonly Item[] = []): Item[] {
   const missing = new Set(wanted)
-  for (const participant of unfinished?.participants ?? []) missing.delete(participant)
+  for (const item of known) missing.delete(item)
   return [...missing]
 }

@@ -1,5 +1,6 @@
 import type { BrokerId, GroupId } from '../../../base/ids.ts'
 import type { Holder } from '../../../base/pools/holder.ts'
+import type { Topic } from '../../../base/topic.ts'
 import type { Owner, OwnerRights } from '../../access/owner.ts'
 import { mayUseTransactionalId, permits } from '../../access/requirements.ts'
 import type { TransactionRef } from '../../log/port/transaction.ts'
@@ -12,6 +13,8 @@ export const TRANSACTION_LIMITS = {
   idBytes: 2_048,
   timeoutMs: 15 * 60_000,
   participants: 5_000,
+  /** For the names of the groups that a transaction sends offsets for. A name counts once for each topic. */
+  groupsBytes: 64 * 1024,
   /** A transactional id that is not used for this long is forgotten. */
   idleIdMs: 7 * 24 * 3_600_000,
   /** For a transaction of one call. */
@@ -42,11 +45,20 @@ export interface Transactions {
   init(request: InitRequest): Promise<ProducerEpoch>
   /**
    * Adds participants to the open transaction, or begins one. Each write must carry the result.
-   * Errors: 'too-many-transactions'.
+   * `groups` are those that the caller is about to stage offsets for.
+   * Errors: 'too-many-transactions', and 'invalid-parameter' beyond `TRANSACTION_LIMITS`.
    */
-  enlist(producer: TransactionalProducer, participants: readonly GroupId[]): Promise<TransactionRef>
-  /** Like `enlist`, but adds nothing. Errors: 'transaction-ended' unless all take part in an open transaction. */
-  verify(producer: TransactionalProducer, participants: readonly GroupId[]): Promise<TransactionRef>
+  enlist(
+    producer: TransactionalProducer,
+    participants: readonly GroupId[],
+    groups?: readonly OffsetsTarget[],
+  ): Promise<TransactionRef>
+  /** Like `enlist`, but adds no participant. Errors: 'transaction-ended' unless all take part in an open transaction. */
+  verify(
+    producer: TransactionalProducer,
+    participants: readonly GroupId[],
+    groups?: readonly OffsetsTarget[],
+  ): Promise<TransactionRef>
   /**
    * Decides, and resolves when all participants have applied the marker. A repetition gets the same result.
    * Errors: 'transaction-ended' if no transaction is open or it ended the other way; with the fact `isStale` if a later one
@@ -162,14 +174,27 @@ export interface TopicPartition {
   readonly partition: number
 }
 
+/** A consumer group of one topic. */
+export interface OffsetsTarget {
+  readonly topic: Topic
+  readonly group: string
+}
+
+export interface TopicGroup {
+  readonly topic: string
+  readonly group: string
+}
+
 /** Whether an owner with these rights could not make the writes of a transaction. `id` is its transactional id, if it has one. */
 export function isForbiddenTransaction(
   rights: OwnerRights | string,
-  id: string | undefined,
-  partitions: readonly TopicPartition[],
+  { id, partitions, groups }: Pick<UnfinishedTransaction, 'id' | 'partitions' | 'groups'>,
 ): boolean {
   if (typeof rights === 'string' || (id !== undefined && !mayUseTransactionalId(rights.grants, id)))
     return true
+  const mayCommit = (target: TopicGroup) =>
+    permits(rights.grants, 'join', target) && permits(rights.grants, 'create-group', target)
+  if (!groups.every(mayCommit)) return true
   const topics = new Set(partitions.map(({ topic }) => topic))
   return [...topics].some(
     (topic) => !permits(rights.grants, id === undefined ? 'produce-keys' : 'produce', { topic }),
@@ -177,7 +202,7 @@ export function isForbiddenTransaction(
 }
 
 export interface UnfinishedQuery {
-  /** Only those that write to this topic. */
+  /** Only those that write to this topic, or have sent offsets for one of its groups. */
   readonly topic?: string | undefined
   /** The last one of the previous page. */
   readonly after?: TransactionRef | undefined
@@ -188,6 +213,8 @@ export interface UnfinishedTransaction
   /** The transactional id. A transaction of one call has none. */
   readonly id?: string | undefined
   readonly owner?: Owner | undefined
+  /** Those that it has sent offsets for, of existing topics. */
+  readonly groups: readonly TopicGroup[]
   readonly state: 'open' | 'committing' | 'aborting'
   /** In epoch milliseconds. */
   readonly startedAtMs: number

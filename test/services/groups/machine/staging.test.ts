@@ -208,7 +208,7 @@ test('Kafka: the last marker wins, but not over a seek or in a new group with th
   store(group, A, 2)
   store(group, B, 6)
   mark(group, A, true)
-  assert.deepEqual([offsetOf(group), group.tryLease()], [[2, 1], { why: 'no-records' }])
+  assert.deepEqual([offsetOf(group), group.tryLease()], [[2, 1], { why: 'held-back' }])
   mark(group, B, true)
   const [third, fourth] = [
     { ...A, serial: 3 },

@@ -143,6 +143,11 @@ const CASES: readonly (readonly [Partial<Facts>, GroupState, RegExp])[] = [
     'stalled',
     /when transaction a-7 commits\.$/,
   ],
+  [
+    { fetches: 0, transaction: { producerId: 10, serial: 7 }, hasHeldOffsets: true },
+    'held-back',
+    /^1,800 records behind[^.]*\. Transaction a-7 has sent offsets.*synod transaction list$/,
+  ],
   [rates(20, 30), 'catching-up', /in about 3 min\./],
   [rates(100, 102), 'behind', /lag stays the same/],
 ]

@@ -102,9 +102,9 @@ const fetchKey = z.object({
 
 const leaseMs = count('The time that is left to settle the records or to extend their lease.')
 const why = z
-  .enum(['no-records', 'paused', 'owned-by-members', 'open-full', 'limited'])
+  .enum(['no-records', 'paused', 'owned-by-members', 'open-full', 'limited', 'held-back'])
   .describe(
-    'The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back.',
+    'The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back. `held-back`: an open transaction has sent offsets for their partitions.',
   )
 const lost = z
   .array(recordIdSchema)

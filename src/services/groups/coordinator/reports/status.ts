@@ -136,10 +136,15 @@ export async function measure(
       (overdueMs ?? unreadMs) === undefined ? undefined : Math.max(overdueMs ?? 0, sinceDue(unreadMs ?? 0)),
     idleFetches,
     heldBack,
-    transaction: leadership.machine.transactionIn(group),
+    ...transactionFacts(leadership, group),
     lately: lagSamples.lately(group),
   })
   return withHeldBack({ ...measured, verdict }, partitions, heldBack, leadership.host.wallMs())
+}
+
+function transactionFacts({ machine, host }: ShardLeadership, group: ConsumerGroup) {
+  const transaction = machine.transactionIn(group)
+  return { transaction, hasHeldOffsets: host.wallMs() - (transaction?.sinceMs ?? Infinity) >= HELD_BACK_MS }
 }
 
 function lookAhead(leadership: ShardLeadership, group: ConsumerGroup, bytesMax: number) {

@@ -40,6 +40,8 @@ export interface Facts extends Omit<GroupSummary, 'verdict'> {
   readonly heldBack?: readonly (HeldBack & { readonly partition: number })[]
   /** An open transaction that acknowledges records of the group. */
   readonly transaction?: TransactionRef | undefined
+  /** That transaction has held offsets of the group for more than a moment. */
+  readonly hasHeldOffsets?: boolean
   readonly partitionCount: number
   readonly lost: number
   /** Retention has deleted unfinished records since the last success. */
@@ -104,7 +106,11 @@ const RULES: readonly Rule[] = [
     (facts) =>
       `The last ${count(facts.failedInARow, 'attempt')} have all failed.${facts.lag === 0 ? ' The next record will show whether that is over.' : ''}`,
   ],
-  ['held-back', ({ heldBack = [] }) => heldBack.length > 0, (facts) => (facts.lag > 0 ? behind(facts) : '')],
+  [
+    'held-back',
+    (facts) => (facts.heldBack ?? []).length > 0 || waitsForOffsets(facts),
+    (facts) => (facts.lag > 0 ? behind(facts) : ''),
+  ],
   // A worker in the progress group of a redrive would make it skip dead letters.
   [
     'parked',
@@ -219,9 +225,17 @@ function* notes(facts: Facts, state: GroupState): Generator<string> {
   yield* transactionNotes(facts)
 }
 
-function* transactionNotes({ heldBack = [], transaction, topic, lagMs }: Facts): Generator<string> {
+function waitsForOffsets({ hasHeldOffsets = false, lag }: Facts): boolean {
+  return hasHeldOffsets && lag > 0
+}
+
+function* transactionNotes(facts: Facts): Generator<string> {
+  const { heldBack = [], transaction, topic, lagMs } = facts
   const [first] = heldBack
-  if (transaction !== undefined && lagMs >= FRESH_MS)
+  if (transaction !== undefined && waitsForOffsets(facts)) {
+    yield `Transaction ${transactionName(transaction)} has sent offsets for the group and is still open. Until it ends, no worker can take over their partitions.`
+    if (first === undefined) yield HELD_BACK_HINT
+  } else if (transaction !== undefined && lagMs >= FRESH_MS)
     yield `Its position moves on when transaction ${transactionName(transaction)} commits.`
   if (first === undefined) return
   const total = heldBack.reduce((sum, each) => sum + each.count, 0)

@@ -40,6 +40,13 @@ interface StagedAck {
 /** An offset that a Kafka transaction stores if it commits. */
 interface StagedOffset extends KafkaOffset {
   readonly group: number
+  /** When the transaction staged its first offset in this shard, in epoch milliseconds. */
+  readonly sinceMs: number
+}
+
+export interface HoldingTransaction extends TransactionRef {
+  /** Undefined if it holds only acks. Those belong to a transaction of one call, which ends within seconds. */
+  readonly sinceMs: number | undefined
 }
 
 type Staged = readonly (StagedAck | StagedOffset)[]
@@ -82,10 +89,14 @@ export class Staging {
     return this.#transactions.open()
   }
 
-  /** An open transaction that will move this group's position if it commits. */
-  holding(group: ConsumerGroup): TransactionRef | undefined {
+  /** The oldest open transaction that will move this group's position if it commits. */
+  holding(group: ConsumerGroup): HoldingTransaction | undefined {
     if (group.partitions.every(({ stagedCount }) => stagedCount === 0)) return undefined
-    return [...this.#transactions.open()].find(({ held }) => held.some((item) => item.group === group.id))
+    const ageOrder = ({ sinceMs = Number.MAX_SAFE_INTEGER }: HoldingTransaction) => sinceMs
+    return [...this.#transactions.open()]
+      .filter(({ held }) => held.some((item) => item.group === group.id))
+      .map(({ producerId, serial, held }) => ({ producerId, serial, sinceMs: stagedSinceMs(held) }))
+      .sort((a, b) => ageOrder(a) - ageOrder(b) || a.producerId - b.producerId)[0]
   }
 
   stage(group: ConsumerGroup, command: StageCommand): ResultOf<'stage'> {
@@ -118,11 +129,12 @@ export class Staging {
     const result = this.#modes.kafka.check(command, true)
     if (!('created' in result)) return result
     const added = new Map<GroupPartition, StagedOffset>()
+    const sinceMs = stagedSinceMs(this.#heldBy(transaction)) ?? state.wallMs
     for (const { topicId, offsets } of command.topics) {
       const { id, partitions } = state.find(topicId, command.name)!
       for (const offset of offsets)
         if (offset.partition < partitions.length)
-          added.set(partitions[offset.partition]!, { ...offset, group: id })
+          added.set(partitions[offset.partition]!, { ...offset, group: id, sinceMs })
     }
     // Holding them first keeps the partitions from becoming free in between.
     for (const item of added.values()) this.#hold(item)
@@ -294,6 +306,10 @@ export class Staging {
 
 function partitionOf({ partitions }: ConsumerGroup, item: Staged[number]): GroupPartition {
   return partitions['offset' in item ? item.partition : item.runs[0]![0]]!
+}
+
+function stagedSinceMs(held: Staged): number | undefined {
+  return held.find((item) => 'offset' in item)?.sinceMs
 }
 
 function bytesOf(items: readonly (StagedAck | KafkaOffset)[]): number {
