@@ -25,10 +25,12 @@ test('Refuses writes on a disk that is nearly full, goes on reading, and takes w
   if (typeof disk === 'string') return t.skip(disk)
   try {
     const broker = await launchBroker(disk.folder, CREATE)
+    t.after(() => broker.stop())
     assert.equal((await produce(broker.url, 'orders', 'before')).status, 201)
     disk.fill(300 * MIB)
+    let attempt = 0
     await within(10_000, async () => {
-      const refused = await produce(broker.url, 'orders', 'during', { 'idempotency-key': 'during' })
+      const refused = await produce(broker.url, 'orders', 'during', { 'idempotency-key': `${attempt++}` })
       assert.equal(refused.status, 507)
       assert.equal(refused.body['code'], 'disk-full')
       assert.equal(refused.body['sideEffects'], 'none')

@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
 
 import { ERRORS } from '../../../base/error-codes.ts'
-import { SynodError, type ErrorCode } from '../../../base/errors.ts'
+import { isChangeableRefusal, SynodError, type ErrorCode } from '../../../base/errors.ts'
 import { ClientGone } from '../../service/caller.ts'
 import {
   partitionOfKey,
@@ -60,7 +60,13 @@ export async function storeLines(exchange: Exchange, target: LinesTarget): Promi
       context: contextOf(exchange.incoming),
     }
     const plans = planner(exchange, target, rules)
-    await checkAll(exchange, plans(), rules, write)
+    try {
+      await checkAll(exchange, plans(), rules, write)
+    } catch (error) {
+      if (target.options.idempotency === undefined || !isChangeableRefusal(error)) throw error
+      await findEarlierAttempt({ exchange, target, rules, write }, error, outcome)
+      return outcome
+    }
     for await (const { plan, splitCount } of plans()) {
       await storeBatch(write, plan, outcome)
       outcome.splitLines += splitCount
@@ -123,6 +129,32 @@ async function checkAll(
     })
   }
   write.reserve(largestBytes)
+}
+
+/**
+ * The topic's settings refuse a line, but they may have changed since an earlier attempt. This cuts the body as that attempt may have
+ * done, and only looks for receipts. It throws `refusal` unless all batches have one.
+ */
+async function findEarlierAttempt(
+  request: { exchange: Exchange; target: LinesTarget; rules: LineRules; write: ProduceRequest },
+  refusal: SynodError,
+  outcome: LinesOutcome,
+): Promise<void> {
+  const { exchange, target, rules, write } = request
+  const config = { ...rules.topic.config, cleanup: 'delete', keyIndex: false } as const
+  for (const recordBytesMax of new Set([exchange.options.recordBytesMax, rules.recordBytesMax])) {
+    const former = { ...rules, topic: { ...rules.topic, config }, recordBytesMax }
+    try {
+      for await (const { plan, splitCount } of planner(exchange, target, former)()) {
+        await storeBatch(write, { ...plan, topic: rules.topic, refusal }, outcome)
+        outcome.splitLines += splitCount
+      }
+      return
+    } catch (error) {
+      if (outcome.stored > 0 || !isChangeableRefusal(error)) throw error
+    }
+  }
+  throw refusal
 }
 
 async function storeBatch(write: ProduceRequest, plan: AppendPlan, outcome: LinesOutcome): Promise<void> {

@@ -36,6 +36,12 @@ const WRITES: Readonly<Record<string, Write>> = {
     JSON.stringify({ records: [{ text: TEXT }, { text: 'b' }] }),
     { ...JSON_TYPE, ...byKey(id) },
   ],
+  lines: (topic, id) => [
+    'POST',
+    `/v1/topics/${topic}/lines`,
+    `${TEXT}\nb\n`,
+    { 'content-type': 'text/plain', ...byKey(id) },
+  ],
   'a schedule': (topic, id) => ['POST', `/v1/topics/${topic}/records?delay=1h`, TEXT, byKey(id)],
   'a transaction': (topic, id) => [
     'POST',
