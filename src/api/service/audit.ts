@@ -23,8 +23,12 @@ const INVALID_INPUT = /^(?:malformed|unknown|invalid|unsupported)-|-too-large$|^
 export type AuditSubject = Pick<Caller, 'operationId' | 'path'> & { readonly changes?: Caller['changes'] }
 
 /** Whether the audit log records every request of this operation. That is the default for all methods but GET. */
-export function isChange(route: { readonly method: string; readonly access: AccessRule }): boolean {
-  return route.method !== 'get' && !ROUTINE_RULES.includes(route.access)
+export function isChange(route: {
+  readonly method: string
+  readonly access: AccessRule
+  readonly isAudited?: true
+}): boolean {
+  return route.isAudited ?? (route.method !== 'get' && !ROUTINE_RULES.includes(route.access))
 }
 
 /** Whether the error denies the caller something because of who it is. */

@@ -16,6 +16,8 @@ export type Route = RouteConfig & {
   readonly tags: ['topics' | 'records' | 'groups' | 'cluster' | 'operations' | 'access' | 'management']
   /** What the caller needs. The first path parameter is taken as the topic, and the second as the group. */
   readonly access: AccessRule
+  /** The audit log records it, although `access` is that of routine operations. */
+  readonly isAudited?: true
   readonly summary: string
   readonly description: string
   /** The errors of this operation, besides those that any request can cause. Tests fail on any other. */

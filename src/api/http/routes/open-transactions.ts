@@ -83,6 +83,7 @@ export const OPEN_TRANSACTION_ENDPOINTS: readonly Endpoint[] = [
       operationId: 'abortTransaction',
       tags: ['records'],
       access: 'credentials',
+      isAudited: true,
       summary: 'Abort an open transaction',
       description:
         'No reader gets its records, and the readers behind it go on. Its producer gets the same error as after a timeout. ' +
