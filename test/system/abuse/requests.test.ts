@@ -127,7 +127,10 @@ test('A cluster survives invalid requests and stores only acknowledged records',
     const wrongMethod = await call(url, `${TOPIC}/records`, { method: 'DELETE' })
     assert.equal(wrongMethod.headers.get('allow'), 'POST, GET, HEAD, OPTIONS')
     const plain = await call(url, `${TOPIC}/subscribe`)
-    assert.match(String(plain.body['hint']), /^wscat -c ws:\/\/127\.0\.0\.1:\d+\/v1\/topics\/kept\/subscribe/)
+    assert.match(
+      String(plain.body['hint']),
+      /^wscat -c 'ws:\/\/127\.0\.0\.1:\d+\/v1\/topics\/kept\/subscribe/,
+    )
   })
   await t.test('Returns a problem for malformed HTTP and closes the connection', async () => {
     for (const [what, bytes, status] of BROKEN) await assertBroken(url, what, bytes, status)

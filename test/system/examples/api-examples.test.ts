@@ -31,6 +31,8 @@ const REFUSED: Readonly<Record<string, number>> = {
   removeGroupMember: 404,
   // The topic of the examples is not internal.
   resetPartition: 400,
+  // No transaction is open.
+  abortTransaction: 404,
 }
 
 /** These run first, because other examples depend on them. */
@@ -55,6 +57,7 @@ const WITH_KEY = [
   'restoreKeys',
   'getKey',
   'alterKey',
+  'transferOwnedWork',
   'revokeKey',
   'putIssuer',
   'listIssuers',

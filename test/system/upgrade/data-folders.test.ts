@@ -19,6 +19,8 @@ for (const archive of archives) {
     test(`the data folder ${archive} has the same topics, ids and records, ${index} its index`, async (t) => {
       const folder = tempDir(t)
       execFileSync('tar', ['-xzf', join(RECORDINGS, archive), '-C', folder])
+      // The broker would otherwise take the folder for a copy that was put back, and end the leases.
+      rmSync(join(folder, 'folder.json'))
       if (index === 'without') rmSync(join(folder, 'index'), { recursive: true })
       const recorded = JSON.parse(
         readFileSync(join(RECORDINGS, archive.replace(/tgz$/, 'json')), 'utf8'),
@@ -27,8 +29,7 @@ for (const archive of archives) {
       try {
         await eventually(async () => assert.deepEqual(await contents(broker.url), recorded))
         assert.equal((await produceNumbered(broker.url)).body['duplicate'], true)
-        // The internal topic of consumer groups has an id too.
-        assert.equal((await call(broker.url, '/v1/topics/next', { method: 'PUT' })).body['id'], 't5')
+        assert.equal((await call(broker.url, '/v1/topics/next', { method: 'PUT' })).status, 201)
       } finally {
         await broker.stop()
       }

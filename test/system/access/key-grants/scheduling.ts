@@ -32,7 +32,7 @@ export async function testScheduling(t: TestContext, shop: Shop): Promise<void> 
       const cancel = async () =>
         (await ask(ada, `DELETE …/schedules/${String(body['schedule'])}`)).body['outcome']
       assert.deepEqual([await cancel(), await cancel()], ['cancelled', 'cancelled'])
-      assert.deepEqual(Object.keys((await ask(writer, 'GET …/schedules/bob')).body), ['name', 'at'])
+      assert.deepEqual(Object.keys((await ask(writer, 'GET …/schedules/bob')).body), ['name', 'at', 'owner'])
       assert.equal(await status(writer, 'GET …/schedules?encoded=true'), 403)
       assert.equal((await ask(shop.backend.key, 'GET …/schedules/bob')).body['text'], 'secret')
       assert.equal(await status(writer, 'DELETE …/schedules/bob'), 200)
