@@ -5652,6 +5652,9 @@ components:
           type: string
           description: The principal whose rights and limits apply to it, such as `key:ID` or `jwt:ISSUER/SUBJECT`.
           example: key:KijqdREQEUr1
+        problem:
+          type: string
+          description: Present if it is stopped, for example because its owner was revoked.
         createdAt:
           type: string
           format: date-time
@@ -8423,7 +8426,7 @@ paths:
       tags:
         - topics
       summary: Begin a new term at the present end of each partition
-      description: Use it after the topic was set back in time, before clients return. Cursors and ETags of the lost records are then refused, and new records get new names. Recoveries and `synod backup restore` do this by themselves. Needs `manage:{topic}`.
+      description: Use it after the topic was set back in time, before clients return. Cursors and ETags of the lost records are then refused, and new records get new names. Recoveries and `synod backup restore` do this by themselves. Without `inherited`, it also needs the grant `operate`. Needs `manage:{topic}`.
       x-problems:
         - topic-not-found
         - topic-deleted

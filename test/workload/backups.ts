@@ -33,7 +33,9 @@ export class Backups {
   async take(): Promise<void> {
     const startMs = performance.now()
     try {
-      this.#id = (await createBackup(this.#job, { topics: this.#run.topics })).id
+      const { id, omitted } = await createBackup(this.#job, { topics: this.#run.topics })
+      if (omitted !== undefined) return
+      this.#id = id
     } catch (error) {
       if (error instanceof CommandError && error.exitCode === EXIT.tryAgain) return
       throw error

@@ -5175,6 +5175,9 @@ type Webhook struct {
 	// Paused A paused group delivers no records. Workers can still settle the ones they have.
 	Paused *bool `json:"paused,omitempty"`
 
+	// Problem Present if it is stopped, for example because its owner was revoked.
+	Problem *string `json:"problem,omitempty"`
+
 	// Secret Present only once: when the webhook is created, and after a rotation.
 	Secret *string `json:"secret,omitempty"`
 
@@ -7686,7 +7689,7 @@ type ClientInterface interface {
 
 	// OpenTermWithBody Begin a new term at the present end of each partition
 	//
-	// Use it after the topic was set back in time, before clients return. Cursors and ETags of the lost records are then refused, and new records get new names. Recoveries and `synod backup restore` do this by themselves. Needs `manage:{topic}`.
+	// Use it after the topic was set back in time, before clients return. Cursors and ETags of the lost records are then refused, and new records get new names. Recoveries and `synod backup restore` do this by themselves. Without `inherited`, it also needs the grant `operate`. Needs `manage:{topic}`.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -7695,7 +7698,7 @@ type ClientInterface interface {
 
 	// OpenTerm Begin a new term at the present end of each partition
 	//
-	// Use it after the topic was set back in time, before clients return. Cursors and ETags of the lost records are then refused, and new records get new names. Recoveries and `synod backup restore` do this by themselves. Needs `manage:{topic}`.
+	// Use it after the topic was set back in time, before clients return. Cursors and ETags of the lost records are then refused, and new records get new names. Recoveries and `synod backup restore` do this by themselves. Without `inherited`, it also needs the grant `operate`. Needs `manage:{topic}`.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -10006,7 +10009,7 @@ func (c *Client) StreamTopic(ctx context.Context, topic TopicPath, params *Strea
 
 // OpenTermWithBody Begin a new term at the present end of each partition
 //
-// Use it after the topic was set back in time, before clients return. Cursors and ETags of the lost records are then refused, and new records get new names. Recoveries and `synod backup restore` do this by themselves. Needs `manage:{topic}`.
+// Use it after the topic was set back in time, before clients return. Cursors and ETags of the lost records are then refused, and new records get new names. Recoveries and `synod backup restore` do this by themselves. Without `inherited`, it also needs the grant `operate`. Needs `manage:{topic}`.
 //
 // Takes any type of body and a specified content type.
 //
@@ -10025,7 +10028,7 @@ func (c *Client) OpenTermWithBody(ctx context.Context, topic TopicPath, contentT
 
 // OpenTerm Begin a new term at the present end of each partition
 //
-// Use it after the topic was set back in time, before clients return. Cursors and ETags of the lost records are then refused, and new records get new names. Recoveries and `synod backup restore` do this by themselves. Needs `manage:{topic}`.
+// Use it after the topic was set back in time, before clients return. Cursors and ETags of the lost records are then refused, and new records get new names. Recoveries and `synod backup restore` do this by themselves. Without `inherited`, it also needs the grant `operate`. Needs `manage:{topic}`.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -18912,7 +18915,7 @@ type ClientWithResponsesInterface interface {
 
 	// OpenTermWithBodyWithResponse Begin a new term at the present end of each partition
 	//
-	// Use it after the topic was set back in time, before clients return. Cursors and ETags of the lost records are then refused, and new records get new names. Recoveries and `synod backup restore` do this by themselves. Needs `manage:{topic}`.
+	// Use it after the topic was set back in time, before clients return. Cursors and ETags of the lost records are then refused, and new records get new names. Recoveries and `synod backup restore` do this by themselves. Without `inherited`, it also needs the grant `operate`. Needs `manage:{topic}`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -18921,7 +18924,7 @@ type ClientWithResponsesInterface interface {
 
 	// OpenTermWithResponse Begin a new term at the present end of each partition
 	//
-	// Use it after the topic was set back in time, before clients return. Cursors and ETags of the lost records are then refused, and new records get new names. Recoveries and `synod backup restore` do this by themselves. Needs `manage:{topic}`.
+	// Use it after the topic was set back in time, before clients return. Cursors and ETags of the lost records are then refused, and new records get new names. Recoveries and `synod backup restore` do this by themselves. Without `inherited`, it also needs the grant `operate`. Needs `manage:{topic}`.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -26636,7 +26639,7 @@ func (c *ClientWithResponses) StreamTopicWithResponse(ctx context.Context, topic
 
 // OpenTermWithBodyWithResponse Begin a new term at the present end of each partition
 //
-// Use it after the topic was set back in time, before clients return. Cursors and ETags of the lost records are then refused, and new records get new names. Recoveries and `synod backup restore` do this by themselves. Needs `manage:{topic}`.
+// Use it after the topic was set back in time, before clients return. Cursors and ETags of the lost records are then refused, and new records get new names. Recoveries and `synod backup restore` do this by themselves. Without `inherited`, it also needs the grant `operate`. Needs `manage:{topic}`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -26651,7 +26654,7 @@ func (c *ClientWithResponses) OpenTermWithBodyWithResponse(ctx context.Context, 
 
 // OpenTermWithResponse Begin a new term at the present end of each partition
 //
-// Use it after the topic was set back in time, before clients return. Cursors and ETags of the lost records are then refused, and new records get new names. Recoveries and `synod backup restore` do this by themselves. Needs `manage:{topic}`.
+// Use it after the topic was set back in time, before clients return. Cursors and ETags of the lost records are then refused, and new records get new names. Recoveries and `synod backup restore` do this by themselves. Without `inherited`, it also needs the grant `operate`. Needs `manage:{topic}`.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //

@@ -163,7 +163,7 @@ export function findPartition(topic: Topic, partition: number): number {
 
 /**
  * Opens a term at the ends of the partitions. With `inherited`, that is the topic's own first term, which then follows those of a
- * backup. Errors: those of `findTopic`, `Log.resolve` and `Topics.inheritTerms`.
+ * backup. Errors: 'forbidden', and those of `findTopic`, `Log.resolve` and `Topics.inheritTerms`.
  */
 export async function beginTerm(
   caller: Caller,
@@ -172,6 +172,8 @@ export async function beginTerm(
 ): Promise<Topic> {
   const { ports, meter, principal } = caller
   rejectInternalTopic(name)
+  // A new term ends each running backup that has the topic, so a tenant could prevent the backups of all others.
+  if (inherited === undefined) caller.authorize({ rule: 'operate' })
   const found = await findTopic(caller, name, { linearizable: true })
   meter.payPartitions(found.partitions.length)
   const ends: number[] = []

@@ -2,6 +2,7 @@
 import { sh } from '../../base/codec/shell-word.ts'
 import { isMatch } from '../../services/access/rules.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
+import { namesText, printable } from '../process/text.ts'
 import {
   backupIds,
   blocksOf,
@@ -10,6 +11,7 @@ import {
   readManifest,
   totalOf,
   type Manifest,
+  type OmittedTopic,
   type SavedTopic,
 } from './format.ts'
 import type { BackupStore } from './stores/store.ts'
@@ -27,7 +29,10 @@ export interface TopicContents {
 }
 
 /** A manifest without its blocks, so that many fit into memory. */
-export interface BackupSummary extends Pick<Manifest, 'id' | 'createdAt' | 'cluster' | 'selection'> {
+export interface BackupSummary extends Pick<
+  Manifest,
+  'id' | 'createdAt' | 'cluster' | 'selection' | 'omitted'
+> {
   readonly topics: readonly TopicContents[]
   readonly keys: readonly { readonly id: string; readonly name: string }[]
   readonly issuers: readonly string[]
@@ -92,6 +97,16 @@ export async function readCatalog(
     backups.push(backupSummary(manifest))
   }
   return { backups: backups.toSorted((a, b) => Date.parse(a.createdAt) - Date.parse(b.createdAt)), damaged }
+}
+
+/** What every command says of the topics that a backup could not save. */
+export function omissionText(omitted: readonly OmittedTopic[]): string {
+  return [
+    ...omitted.map(({ name, reason }) =>
+      printable(`${name} is NOT in the backup. ${reason}`.replaceAll('\n', ' ')),
+    ),
+    `The other topics may have acks and parts of transactions whose records were in ${namesText(omitted.map(({ name }) => name))}.`,
+  ].join('\n')
 }
 
 export function noBackupError({ target }: BackupStore): CommandError {

@@ -25,7 +25,7 @@ import type { BackupStore } from './stores/store.ts'
 export interface ListItems {
   readonly groups: Schemas['GroupCopy'] & { readonly name: string }
   readonly schedules: Schemas['Schedule']
-  readonly webhooks: Pick<Schemas['Webhook'], 'name' | 'url' | 'headerNames' | 'selection'>
+  readonly webhooks: Pick<Schemas['Webhook'], 'name' | 'url' | 'headerNames' | 'selection' | 'problem'>
 }
 
 /** Why no cluster can restore the topic, as far as the manifest shows. It continues a sentence that begins with the topic. */

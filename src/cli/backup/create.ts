@@ -35,7 +35,10 @@ export interface CreatedBackup extends BackupSummary, Pruned {
   readonly writtenBytes: number
 }
 
-/** Errors: `refused` if a pattern matches no topic, `tryAgain` if it finds no consistent cut. After any error, the target has the same backups as before. */
+/**
+ * The result names the topics that could not be saved in `omitted`.
+ * Errors: `refused` if a pattern matches no topic, `tryAgain`. After any error, the target has the same backups as before.
+ */
 export async function createBackup(job: BackupJob, options: BackupOptions): Promise<CreatedBackup> {
   const { cluster, store } = job
   const createdAt = new Date().toISOString()
@@ -55,12 +58,11 @@ export async function createBackup(job: BackupJob, options: BackupOptions): Prom
       defaultFactor: Math.min(REPLICATION_FACTOR_DEFAULT, source.brokerCount),
       patienceMs: Math.max(1, options.retrySeconds ?? RETRY_SECONDS) * 1_000,
     })
-    const topics = cut.filter((topic) => {
+    const omitted = [...cut.omitted]
+    const topics = cut.topics.filter((topic) => {
       const problem = topicProblem(topic)
       if (problem !== undefined)
-        job.reporter.warn(
-          `${topic.name} is NOT in this backup. It ${problem}, so no cluster could restore it.`,
-        )
+        omitted.push({ name: topic.name, reason: `It ${problem}, so no cluster could restore it.` })
       return problem === undefined
     })
     warnOfOtherTopics(job, topics, others)
@@ -70,6 +72,7 @@ export async function createBackup(job: BackupJob, options: BackupOptions): Prom
       cluster: { id: source.id, name: source.name },
       selection,
       topics,
+      omitted: omitted.length === 0 ? undefined : omitted,
       ...access,
     }
     if (!topics.flatMap(blocksOf).every(await storedBlocks(store)))
@@ -78,8 +81,9 @@ export async function createBackup(job: BackupJob, options: BackupOptions): Prom
       })
     await writeManifest(store, manifest)
     const summary = backupSummary(manifest)
+    // An older backup may be the last one that has an omitted topic.
     const pruned =
-      options.keep === undefined
+      options.keep === undefined || omitted.length > 0
         ? { deletedBackups: [], freedBytes: 0 }
         : await pruneBackups(job, summary, options.keep)
     return { ...summary, writtenBytes: writer.writtenBytes, ...pruned }

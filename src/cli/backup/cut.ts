@@ -8,10 +8,10 @@ import { isProblemWith } from '../client/errors.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import { sideBySide } from '../process/side-by-side.ts'
 import { isTopicChosen } from './catalog.ts'
-import type { SavedPartition, SavedTopic } from './format.ts'
+import type { OmittedTopic, SavedPartition, SavedTopic } from './format.ts'
 import { BLOCKS_AT_ONCE, type SavingJob } from './job.ts'
 import { saveSchedules, saveWorkers } from './save-lists.ts'
-import { PartitionSaver, type IsDecided } from './save-records.ts'
+import { PartitionSaver, ShortLogError, type IsDecided } from './save-records.ts'
 
 type LiveTopic = Schemas['TopicSummary']
 
@@ -44,25 +44,28 @@ export async function chosenTopics(
   return all.filter(({ name }) => !isInternalTopic(name) && isTopicChosen(name, patterns))
 }
 
-/** Makes passes until one is consistent. Errors: `tryAgain` if none is, and those of the requests. */
-export async function saveCut(job: CutJob): Promise<SavedTopic[]> {
+/**
+ * Makes passes until one is consistent. The topics that spoil even the last one are omitted, so that no tenant can prevent the backup
+ * of the others. Errors: `tryAgain` after a recovery, and those of the requests.
+ */
+export async function saveCut(job: CutJob): Promise<{ topics: SavedTopic[]; omitted: OmittedTopic[] }> {
   const cut = new Cut(job)
   for (let count = 1; ; count++) {
     const topics = await cut.pass()
     const savers = topics.flatMap(({ id }) => cut.saversOf(id))
-    const spoiled = savers.find(({ fault }) => fault !== undefined)
+    const omitted = topics.flatMap(({ id, name }) => {
+      const spoiled = cut.saversOf(id).find(({ fault }) => fault !== undefined)
+      if (spoiled === undefined) return []
+      return {
+        name,
+        reason: `It had no consistent cut in ${count} passes. During the last one, ${spoiled.name} ${spoiled.fault}.`,
+      }
+    })
     const { deleted } = cut
     const trimmed = savers.filter(({ wasTrimmed }) => wasTrimmed)
-    if (spoiled !== undefined && count === PASSES_MAX)
-      throw new CommandError(
-        EXIT.tryAgain,
-        `The backup found no consistent cut in ${count} passes, so none was taken. During the last one, ${spoiled.name} ${spoiled.fault}.`,
-        {
-          hint: 'Take the backup again. If this repeats, raise compactAfterMs and tombstoneMs of that topic, or save it by itself with --topics.',
-        },
-      )
+    if (omitted.length > 0 && count < PASSES_MAX) continue
     // Records that have vanished may have been jobs. A later cut has their outputs.
-    if (spoiled !== undefined || (count === 1 && deleted.length + trimmed.length > 0)) continue
+    if (count === 1 && deleted.length + trimmed.length > 0) continue
     for (const { name, saved } of trimmed)
       job.reporter.warn(`${name} was trimmed meanwhile, so its backup begins at offset ${saved!.start}.`)
     for (const name of deleted)
@@ -74,7 +77,7 @@ export async function saveCut(job: CutJob): Promise<SavedTopic[]> {
     for (const { name, config } of topics)
       if (config.origin !== null)
         job.reporter.warn(`${name} is still being restored, so its backup is incomplete.`)
-    return topics
+    return { topics: topics.filter(({ name }) => !omitted.some((each) => each.name === name)), omitted }
   }
 }
 
@@ -180,7 +183,7 @@ class Cut {
     try {
       return this.#failures.has(id) ? undefined : await work()
     } catch (error) {
-      if (!isProblemWith(error, ...DELETION_CODES)) throw error
+      if (!(error instanceof ShortLogError) && !isProblemWith(error, ...DELETION_CODES)) throw error
       this.#failures.set(id, error)
       return undefined
     }

@@ -62,6 +62,13 @@ export interface SavedAccess {
   readonly issuers: readonly Omit<Schemas['Issuer'], 'keyStatus'>[]
 }
 
+/** A topic that the backup should have, but could not save. */
+export interface OmittedTopic {
+  readonly name: string
+  /** One sentence. */
+  readonly reason: string
+}
+
 export interface Manifest extends SavedAccess {
   readonly id: string
   /** When the backup began. It has every record that was readable then. */
@@ -70,6 +77,8 @@ export interface Manifest extends SavedAccess {
   /** The patterns of `--topics`. Undefined for a backup of the whole cluster. */
   readonly selection: readonly string[] | undefined
   readonly topics: readonly SavedTopic[]
+  /** Undefined if the backup is complete. */
+  readonly omitted?: readonly OmittedTopic[] | undefined
 }
 
 const FORMAT = 1

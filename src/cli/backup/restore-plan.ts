@@ -78,7 +78,7 @@ export async function planRestore(
   const originOf = ({ name }: SavedTopic) => `restore ${options} (${sha256Of(name).slice(0, 8)})`
   const existing = new Map((await listTopics(job.cluster)).map((topic) => [topic.name, topic]))
   const wanted = saved.map((topic) => ({ saved: topic, name: nameOf(topic.name), origin: originOf(topic) }))
-  const states = statesOf(wanted, existing, until)
+  const states = statesOf(wanted, existing, until, (others) => commandFor(job, options, wishes, others))
   const planned = new Set(saved.map(({ name }) => name))
   const { brokerCount } = await dataOf(job.cluster.api.GET('/v1/cluster'))
   if ((wishes.replicationFactor ?? 0) > brokerCount)
@@ -159,11 +159,32 @@ function checkNames(saved: readonly SavedTopic[], rename: ReadonlyMap<string, st
 type WantedTopic = Pick<PlannedTopic, 'saved' | 'name' | 'origin'>
 type ExistingTopics = ReadonlyMap<string, Schemas['TopicSummary']>
 
+/** The same restore, of these topics only. */
+function commandFor(
+  { store }: BackupJob,
+  options: string,
+  wishes: RestoreWishes,
+  topics: readonly WantedTopic[],
+): string {
+  const { replicationFactor, retention, schedules } = wishes
+  const rest = [
+    ...topics.flatMap(({ saved, name }) =>
+      name === saved.name ? [] : ['--rename', `${saved.name}=${name}`],
+    ),
+    ...(replicationFactor === undefined ? [] : ['--replication-factor', replicationFactor]),
+    ...(retention === undefined ? [] : ['--retention', retention]),
+    ...(schedules === false ? ['--no-schedules'] : []),
+  ]
+  const names = topics.map(({ saved }) => saved.name).join()
+  return [sh`synod backup restore ${store.target}`, options, sh`--topics ${names} ${rest}`].join(' ')
+}
+
 /** Errors: `refused` if a name is taken, or if there is nothing left to do. */
 function statesOf(
   wanted: readonly WantedTopic[],
   existing: ExistingTopics,
   until: string | undefined,
+  commandOf: (topics: readonly WantedTopic[]) => string,
 ): PlannedTopic['state'][] {
   const originOf = ({ name }: WantedTopic) => existing.get(name)?.config.origin
   const foreign = wanted.filter((each) => ![undefined, null, each.origin].includes(originOf(each)))
@@ -185,12 +206,21 @@ function statesOf(
   const taken = open
     .filter((each) => open.length === wanted.length || !isFinished(each))
     .map(({ name }) => name)
+  const others = wanted.filter((each) => !open.includes(each))
   if (taken.length > 0)
     throw new CommandError(
       EXIT.refused,
       `The cluster already has ${namesText(taken)}, so nothing was restored.`,
       {
-        hint: sh`A restore never overwrites a topic. Delete it first, choose others with --topics, or add --rename ${taken[0]!}=NAME.`,
+        hint: [
+          sh`A restore never overwrites a topic. Delete it first, or add --rename ${taken[0]!}=NAME.`,
+          ...(others.length === 0
+            ? []
+            : [
+                'If this is the right cluster, this restores the other topics (add your --url, --config or --keys):',
+                `  ${commandOf(others)}`,
+              ]),
+        ].join('\n'),
       },
     )
   return wanted.map((each) =>

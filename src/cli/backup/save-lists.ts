@@ -16,11 +16,12 @@ export async function saveWorkers(job: SavingJob, topic: string): Promise<SavedW
   const path = { topic }
   const webhooks = await savePages(job, async (query) => {
     const page = await dataOf(api.GET('/v1/topics/{topic}/webhooks', { params: { path, query } }))
-    const items = page.items.map(({ name, url, headerNames, selection }) => ({
+    const items = page.items.map(({ name, url, headerNames, selection, problem }) => ({
       name,
       url,
       headerNames,
       selection,
+      problem,
     }))
     return { ...page, items }
   })

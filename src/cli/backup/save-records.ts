@@ -35,6 +35,15 @@ const CATCH_UPS_MAX = 10
 const MARKER_POLL_MS = 50
 const LOST_HISTORY = 'lost the end of its log'
 
+/** A partition ends before an offset that it had. That also happens if its topic was deleted and created again. */
+export class ShortLogError extends CommandError {
+  constructor(partition: string, end: number, expected: number) {
+    super(EXIT.tryAgain, `${partition} ends at ${end}, not at ${expected}.`, {
+      hint: 'Take the backup again.',
+    })
+  }
+}
+
 /** Saves one partition. Each pass calls `beforeCut`, `afterCut` and `save`, and builds on the blocks of the pass before it. */
 export class PartitionSaver {
   /** What the last pass has saved, or else the last backup. */
@@ -253,10 +262,7 @@ export class PartitionSaver {
     const [next, at] = ['copy-next', 'copy-segments-at'].map((name) =>
       Number(response.headers.get(name)),
     ) as [number, number]
-    if (next <= from)
-      throw new CommandError(EXIT.tryAgain, `${this.name} ends at ${from}, not at ${until}.`, {
-        hint: 'Take the backup again.',
-      })
+    if (next <= from) throw new ShortLogError(this.name, from, until)
     const body = Buffer.from(data!)
     const spans = JSON.parse(body.toString('utf8', 0, at)) as TransactionSpan[]
     return { segments: segmentsOf(body.subarray(at)), spans, next }

@@ -56,6 +56,10 @@ const SCHEMAS = {
     topics: z
       .array(topic)
       .refine((all) => new Set(all.map(({ name }) => name)).size === all.length, 'two topics have one name'),
+    omitted: z
+      .array(z.object({ name: topicName, reason: text }))
+      .min(1)
+      .optional(),
     keys: z.array(key),
     issuers: z.array(issuer),
   }),
@@ -81,7 +85,14 @@ const SCHEMAS = {
     }),
   ),
   spans: z.array(z.tuple([whole, whole, whole, whole])),
-  webhooks: z.array(z.object({ name: text.regex(WEBHOOK_NAME), url: text, headerNames: z.array(text) })),
+  webhooks: z.array(
+    z.object({
+      name: text.regex(WEBHOOK_NAME),
+      url: text,
+      headerNames: z.array(text),
+      problem: text.optional(),
+    }),
+  ),
 }
 
 /** Where the parsed content of a manifest, or of a page of a list, first departs from its shape. Undefined if it fits. */

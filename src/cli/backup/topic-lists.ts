@@ -2,10 +2,10 @@
 import { randomUUID } from 'node:crypto'
 import { sh } from '../../base/codec/shell-word.ts'
 import { isWebhookGroup, webhookGroup } from '../../services/groups/port/name.ts'
-import { given } from '../client/cluster-client.ts'
+import { dataOf, given } from '../client/cluster-client.ts'
 import { withHint } from '../client/errors.ts'
 import { sideBySide } from '../process/side-by-side.ts'
-import { countText } from '../process/text.ts'
+import { countText, namesText } from '../process/text.ts'
 import { readList, type ListItems } from './checks.ts'
 import type { ListName } from './format.ts'
 import { unlessRefused, type RestoringJob } from './job.ts'
@@ -47,6 +47,7 @@ async function restoreGroups(job: RestoringJob, planned: PlannedTopic): Promise<
  */
 async function restoreSchedules(job: RestoringJob, planned: PlannedTopic): Promise<number> {
   let [count, dueCount] = [0, 0]
+  const formerOwners = new Set<string>()
   for await (const schedules of pagesOf(job, planned, 'schedules')) {
     const byTime = new Map<number, typeof schedules>()
     for (const schedule of schedules) {
@@ -57,6 +58,7 @@ async function restoreSchedules(job: RestoringJob, planned: PlannedTopic): Promi
     await sideBySide([...byTime], SCHEDULE_REQUESTS_MAX, async ([dueMs, simultaneous]) => {
       for (const schedule of simultaneous) {
         if (!(await putSchedule(job, planned.name, schedule))) continue
+        if (!isOwnerKept(job, schedule)) formerOwners.add(schedule.owner)
         count++
         if (dueMs <= Date.now()) dueCount++
       }
@@ -66,7 +68,19 @@ async function restoreSchedules(job: RestoringJob, planned: PlannedTopic): Promi
     job.reporter.warn(
       `${countText(dueCount, 'schedule')} of ${planned.name} came due since the backup, and will fire now.`,
     )
+  if (formerOwners.size > 0) formerOwners.delete((await dataOf(job.cluster.api.GET('/v1/whoami'))).principal)
+  if (formerOwners.size > 0)
+    job.reporter.warn(
+      `The schedules that ${namesText([...formerOwners])} had in ${planned.name} now belong to you. They fire with your rights, even if their former owners have lost theirs.`.replaceAll(
+        '\n',
+        ' ',
+      ),
+    )
   return count
+}
+
+function isOwnerKept({ keepsOwners }: RestoringJob, { owner }: ListItems['schedules']): boolean {
+  return keepsOwners && KEY_OWNER.test(owner)
 }
 
 async function putSchedule(
@@ -76,7 +90,7 @@ async function putSchedule(
 ): Promise<boolean> {
   const { name, at, cron, timeZone, encoded, owner, problem } = schedule
   const item = { kind: 'schedule', name, topic } as const
-  const keepsOwner = job.keepsOwners && KEY_OWNER.test(owner)
+  const keepsOwner = isOwnerKept(job, schedule)
   if (problem !== undefined && !keepsOwner) {
     job.reporter.leaveOut({
       ...item,
@@ -107,13 +121,18 @@ async function restoreWebhooks(
   const topic = planned.name
   let count = 0
   for await (const webhooks of pagesOf(job, planned, 'webhooks'))
-    for (const { name, headerNames, url, selection } of webhooks) {
+    for (const { name, headerNames, url, selection, problem } of webhooks) {
       const item = { kind: 'webhook', name, topic } as const
       if (!groups.has(webhookGroup(name))) {
         job.reporter.leaveOut({
           ...item,
           reason: 'Its consumer group is missing, so its position is unknown.',
         })
+        continue
+      }
+      if (problem !== undefined) {
+        const reason = `It would belong to you, but was stopped. ${problem} Its group keeps its position, so you can put it again if you trust ${url}`
+        job.reporter.leaveOut({ ...item, reason })
         continue
       }
       const putting = job.cluster.api.PUT('/v1/topics/{topic}/webhooks/{webhook}', {
@@ -125,7 +144,7 @@ async function restoreWebhooks(
       const headers = headerNames.flatMap((header) => ['--header', `${header}: …`])
       job.reporter.warn(
         [
-          `The webhook ${name} of ${topic} is paused, because a backup lacks its secret${headers.length === 0 ? '' : ' and headers'}. Run:`,
+          `The webhook ${name} of ${topic} is paused, because a backup lacks its secret${headers.length === 0 ? '' : ' and headers'}. It now has your rights, so check its URL. Then run:`,
           sh`  SYNOD_WEBHOOK_SECRET=… synod webhook put ${topic} ${name} ${url} ${headers}`,
           sh`  synod webhook test ${topic} ${name}`,
           sh`  synod webhook resume ${topic} ${name}`,

@@ -7,12 +7,13 @@ import {
   totalOf,
   LIST_NAMES,
   type Block,
+  type Manifest,
   type SavedTopic,
 } from './format.ts'
 import { BLOCKS_AT_ONCE, type BackupJob } from './job.ts'
 import type { BackupStore } from './stores/store.ts'
 
-export interface BackupVerdict {
+export interface BackupVerdict extends Pick<Manifest, 'omitted'> {
   readonly id: string
   readonly blockCount: number
   readonly bytes: number
@@ -54,7 +55,13 @@ export async function verifyBackups(
         ...blocksOf(topic).flatMap((block) => problems.get(keyOf(block)) ?? []),
       ].map((problem) => ({ topic: topic.name, problem }))
     })
-    verdicts.push({ id, blockCount: blocks.length, bytes: totalOf(blocks, 'bytes'), damage })
+    verdicts.push({
+      id,
+      blockCount: blocks.length,
+      bytes: totalOf(blocks, 'bytes'),
+      damage,
+      omitted: manifest.omitted,
+    })
   }
   return verdicts
 }

@@ -95,3 +95,30 @@ test('a schedule returns to its key, so one whose key was revoked stays stopped'
   assert.equal(owner, before.owner)
   assert.match(problem ?? '', /lost all rights/)
 })
+
+test('a restore leaves out a stopped webhook, and names the owners whose schedules it takes over', async (t) => {
+  const { source, fresh, folder } = await startBackupScene(t, { flags: { 'webhooks.allow': '127.0.0.1' } })
+  await source.topic('mails', 0)
+  const ops = (await synod(source, '', 'key create ops --grant admin')).out.trim()
+  const app = (await synod(source, ops, 'key create app --grant read:* --grant manage:*')).out.trim()
+  await synod(source, app, 'webhook put mails out http://127.0.0.1:9/')
+  await synod(source, ops, 'schedule put mails later hello --delay 1h')
+  await synod(source, ops, 'key revoke app')
+  await synod(source, ops, `backup create ${folder}`)
+  const { out, err } = await synod(fresh, '', `backup restore ${folder} --keys none`)
+  assert.match(out, /NOT restored: 1 webhook/)
+  assert.match(err, /webhook out of mails is NOT restored.*was revoked/)
+  assert.match(err, /schedules that key:\w+ had in mails now belong to you/)
+})
+
+test('a tenant restores its own topic, but opens no other term', async (t) => {
+  const { source, folder } = await startBackupScene(t)
+  await source.topic('own', 1)
+  const ops = (await synod(source, '', 'key create ops --grant admin')).out.trim()
+  const app = (await synod(source, ops, 'key create app --grant read:own* --grant manage:own*')).out.trim()
+  await synod(source, app, `backup create ${folder} --topics own`)
+  assert.equal((await synod(source, app, `backup restore ${folder} --rename own=own-copy`)).code, 0)
+  const headers = { authorization: `Bearer ${app}` }
+  const response = await fetch(`${source.url}/v1/topics/own/terms`, { method: 'POST', headers })
+  assert.match(await response.text(), /needs the grant operate/)
+})

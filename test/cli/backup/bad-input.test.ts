@@ -3,6 +3,7 @@ import { rmSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import {
+  backupIds,
   BlockWriter,
   readBlock,
   writeManifest,
@@ -42,9 +43,16 @@ test('each topic fails alone, a temporary error drops nothing, and the same comm
   await fetch(`${source.url}/v1/topics/far/partitions/0/copy?start=${COPY_OFFSET_MAX}`, { method: 'POST' })
   await source.direct('topic set far origin=null')
   await source.put('far', { text: 'beyond' })
-  const { id, warnings } = await backUp()
-  assert.match(String(warnings), /far is NOT in this backup. It has offsets beyond 2\^47/)
-  const saved = await manifest(id)
+  const omission = /far is NOT in the backup. It has offsets beyond 2\^47/
+  await assert.rejects(backUp(), { exitCode: 1, message: omission })
+  await assert.rejects(backUp('--keep 1'), { exitCode: 1 })
+  assert.equal((await backupIds(new FolderStore(folder))).length, 2)
+  const verified = await runHere(['backup', 'verify', folder, '--json'])
+  const planned = await runHere(['backup', 'restore', folder, '--url', fresh.url, '--dry-run'])
+  assert.deepEqual([verified.code, planned.code], [1, 1])
+  assert.match((await runHere(['backup', 'verify', folder])).out, omission)
+  assert.match(planned.err, omission)
+  const saved = { ...(await manifest(JSON.parse(verified.out).backups[0].id)), omitted: undefined }
   const [partition] = saved.topics[1]!.partitions
   const beyond = { ...partition!, start: COPY_OFFSET_MAX + 1, end: COPY_OFFSET_MAX + 1, blocks: [] }
   const far = { ...saved.topics[1]!, name: 'far', partitions: [beyond] }

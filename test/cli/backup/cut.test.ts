@@ -236,3 +236,18 @@ test('blocks are not reused after a copy of the data folder was put back', async
   assert.deepEqual(await textsOf(fresh, 'log'), ['real', 'v0'])
   await site.broker.stop()
 })
+
+test('a topic that is created again just before its records are read does not fail the backup', async (t) => {
+  const { source, backUp } = await startBackupScene(t)
+  for (const name of ['other', 'own']) await source.topic(name, 2)
+  source.proxy.fault = async ({ path }) => {
+    if (!/own\/partitions\/0\/copy\?.*until=2/.test(path)) return
+    await source.direct('topic delete own --yes')
+    await source.topic('own', 0)
+  }
+  const { topics } = await backUp()
+  assert.deepEqual(
+    topics.map(({ recordCount }) => recordCount),
+    [2, 0],
+  )
+})

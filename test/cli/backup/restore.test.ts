@@ -64,6 +64,9 @@ test('a restore checks names and dead-letter topics before it writes anything', 
   await fresh.topic('other', 0)
   await backUp()
   await assert.rejects(restore(), { exitCode: 1, message: /already has other/, hint: /--rename other=/ })
+  await assert.rejects(restore('--rename dead=gone --no-schedules'), {
+    hint: /\n {2}synod backup restore \S+ --backup \S+ --topics dead,jobs --rename 'dead=gone' --no-schedules$/,
+  })
   assert.match(await restore('--topics jobs --dry-run'), /dead-letter topic dead of jobs is missing/)
   await assert.rejects(restore('--topics jobs,missing'), /no backup that has jobs and missing/)
   await assert.rejects(restore('--rename other=jobs'), /Two topics would get the name jobs/)

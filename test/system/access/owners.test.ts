@@ -113,6 +113,7 @@ test('work that outlives its request has an owner', async (t) => {
       await manager.api.post(`${group}/records`).send({ action: 'park', state: 'leased' }).expect(403)
       const topics = [{ topicName: 'orders', partitions: [{ partitionIndex: 0, startOffset: 0 }] }]
       await manager.api.patch(group).send({ paused: true }).expect(200)
+      await manager.api.patch(group).send({ paused: false }).expect(403)
       const { errorCode, responses } = await kafka.call('AlterShareGroupOffsets', { groupId, topics })
       assert.notEqual(errorCode || responses[0]!.partitions[0]!.errorCode, 0)
     }

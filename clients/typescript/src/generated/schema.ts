@@ -67,7 +67,7 @@ export interface paths {
         put?: never;
         /**
          * Begin a new term at the present end of each partition
-         * @description Use it after the topic was set back in time, before clients return. Cursors and ETags of the lost records are then refused, and new records get new names. Recoveries and `synod backup restore` do this by themselves. Needs `manage:{topic}`.
+         * @description Use it after the topic was set back in time, before clients return. Cursors and ETags of the lost records are then refused, and new records get new names. Recoveries and `synod backup restore` do this by themselves. Without `inherited`, it also needs the grant `operate`. Needs `manage:{topic}`.
          */
         post: operations["openTerm"];
         delete?: never;
@@ -5320,6 +5320,8 @@ export interface components {
              * @example key:KijqdREQEUr1
              */
             owner: string;
+            /** @description Present if it is stopped, for example because its owner was revoked. */
+            problem?: string;
             /**
              * Format: date-time
              * @description When it was created.

@@ -263,7 +263,8 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
       summary: 'Begin a new term at the present end of each partition',
       description:
         'Use it after the topic was set back in time, before clients return. Cursors and ETags of the lost records are then ' +
-        'refused, and new records get new names. Recoveries and `synod backup restore` do this by themselves.',
+        'refused, and new records get new names. Recoveries and `synod backup restore` do this by themselves. ' +
+        'Without `inherited`, it also needs the grant `operate`.',
       request: { params: topicParams, body: { content: json(newTermSchema, {}), required: false } },
       responses: { 200: jsonResponse('The topic with its terms.', topicSchema, etagHeaders) },
       problems: [...TOPIC_MISSING, ...INVALID_BODY, 'topic-not-restoring', 'replica-behind', ...UNREACHABLE],

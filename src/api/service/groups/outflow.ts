@@ -16,7 +16,7 @@ export function deadLetterOwnerOf(
 
 /**
  * Call it before each change that can make a group pass on other records than it would have: its creation, a seek, a change of its
- * settings, or parking. `manage` alone must not decide which records leave a topic.
+ * settings, resuming, or parking. `manage` alone must not decide which records leave a topic.
  * Errors: 'forbidden', 'unauthenticated', and those of `ConsumerGroups.find`.
  */
 export async function authorizeOutflow(caller: Caller, ref: GroupRef): Promise<void> {

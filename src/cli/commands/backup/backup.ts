@@ -1,6 +1,6 @@
 import { InvalidArgumentError, Option, type Command } from 'commander'
 import { REPLICATION_FACTOR_MAX } from '../../../base/topic.ts'
-import { chooseBackup, noBackupError, readCatalog } from '../../backup/catalog.ts'
+import { chooseBackup, noBackupError, omissionText, readCatalog } from '../../backup/catalog.ts'
 import { createBackup, type BackupOptions } from '../../backup/create.ts'
 import { backupIds } from '../../backup/format.ts'
 import { verifyBackups } from '../../backup/verify.ts'
@@ -124,6 +124,10 @@ export async function takeBackup(
   const run = new BackupRun(target, options, output)
   const created = await run.withProgress(createBackup(run.jobAt(options.cluster), options))
   run.print(created, createdText(created, target, run.elapsedMs))
+  if (created.omitted !== undefined)
+    throw new CommandError(EXIT.refused, omissionText(created.omitted), {
+      hint: 'The backup is incomplete, so it deletes no older one. If compaction overtakes each backup of a topic, raise its compactAfterMs and tombstoneMs, or save it by itself with --topics.',
+    })
 }
 
 async function list(
@@ -166,6 +170,15 @@ async function verify(target: string, options: VerifyOptions, output: Output): P
       `${countText(damaged.length, 'backup is', 'backups are')} damaged.`,
       {
         hint: 'Later backups would share the damaged blocks, so take the next one with --full. Other topics can still be restored with --topics.',
+      },
+    )
+  const incomplete = backups.filter(({ omitted }) => omitted !== undefined)
+  if (incomplete.length > 0)
+    throw new CommandError(
+      EXIT.refused,
+      `${countText(incomplete.length, 'backup is', 'backups are')} incomplete.`,
+      {
+        hint: 'The saved topics are intact, and can be restored.',
       },
     )
 }

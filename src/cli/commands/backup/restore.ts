@@ -4,6 +4,7 @@ import { NO_ACCESS, restoreAccess } from '../../backup/access.ts'
 import {
   chooseBackup,
   isTopicChosen,
+  omissionText,
   readCatalog,
   type BackupSummary,
   type BackupWish,
@@ -40,6 +41,7 @@ export async function restoreBackup(target: string, options: RestoreOptions, out
   const backup = await chooseBackup(run.store, catalog, options)
   run.note(backupTitle(backup))
   const plan = await planRestore(job, backup, options.onlyKeys === true ? { topics: [] } : options)
+  if (backup.omitted !== undefined) run.warn(omissionText(backup.omitted))
   const series = catalog.backups.filter((each) => isSameSeries(each, backup))
   const wanted = chosenAccess(run, backup, series.at(-1)!, options)
   const caller = await dataOf(job.cluster.api.GET('/v1/whoami'))
@@ -57,12 +59,14 @@ export async function restoreBackup(target: string, options: RestoreOptions, out
       isDryRun: options.dryRun === true,
       topics,
       failed: failed.map(({ name, error }) => ({ name, reason: error.message })),
+      omitted: backup.omitted,
       leftOut: run.leftOut,
       keys: access.keys.map(({ id, name, grants, expiresAt }) => ({ id, name, grants, expiresAt })),
       issuers: access.issuers.map(({ name }) => name),
     }
     run.print(result, restoredText(result, access, run.elapsedMs))
     if (failed.length > 0) throw failureOf(failed, plan, options)
+    checkOmitted(backup, options)
   }
   if (options.dryRun === true) return print(expectedOutcome(plan), wanted)
   const keepsOwners = caller.grants.includes('admin') && (await knowsOwners(job, backup, wanted))
@@ -79,6 +83,19 @@ export async function restoreBackup(target: string, options: RestoreOptions, out
     )
   })
   print(outcome, access)
+}
+
+/** Errors: `refused` if the user wants a topic that the backup could not save. */
+function checkOmitted({ omitted = [] }: Manifest, { topics, onlyKeys }: RestoreOptions): void {
+  const names = omitted.map(({ name }) => name).filter((name) => isTopicChosen(name, topics))
+  if (names.length > 0 && onlyKeys !== true)
+    throw new CommandError(
+      EXIT.refused,
+      `The backup lacks ${namesText(names)}, so the restore is incomplete.`,
+      {
+        hint: 'With --topics and the name of a topic, and without --backup, a restore uses the newest backup that has it.',
+      },
+    )
 }
 
 /** Whether a key that the cluster lacks was revoked or passed over, so that its schedules must not fire. */

@@ -1,5 +1,5 @@
 // Backups as people read them.
-import type { BackupSummary, TopicContents } from '../../backup/catalog.ts'
+import { omissionText, type BackupSummary, type TopicContents } from '../../backup/catalog.ts'
 import type { CreatedBackup } from '../../backup/create.ts'
 import type { SavedAccess } from '../../backup/format.ts'
 import type { LeftOut } from '../../backup/job.ts'
@@ -82,8 +82,8 @@ export function backupsText(backups: readonly BackupSummary[]): string {
   const areSeveral = backups.some(({ cluster }) => cluster.id !== backups[0]!.cluster.id)
   return table(
     ['backup', 'taken', 'cluster', 'topics', 'records', 'keys', 'size'],
-    backups.map(({ id, createdAt, cluster, selection, topics, keys }) => [
-      id,
+    backups.map(({ id, createdAt, cluster, selection, topics, omitted, keys }) => [
+      id + (omitted === undefined ? '' : ' (incomplete)'),
       relativeText(createdAt),
       printable(cluster.name + (areSeveral ? ` (${cluster.id.slice(0, 8)})` : '')),
       numberText(topics.length) + (selection === undefined ? '' : printable(` (${selection.join()})`)),
@@ -99,13 +99,21 @@ export function detailsText(backup: BackupSummary): string {
   const listed = (names: readonly string[]) => (names.length === 0 ? undefined : printable(names.join(', ')))
   const fields = fieldsText([
     ['contents', contentsText(topics, keys.length, issuers.length)],
+    ['NOT saved', listed(backup.omitted?.map(({ name }) => name) ?? [])],
     ['keys', listed(keys.map(({ name }) => name))],
     ['issuers', listed(issuers)],
   ])
   return `${backupTitle(backup)}\n${fields}\n\n${topicsTable(topics, 'size', ({ bytes }) => bytesText(bytes))}`
 }
 
-export function integrityText({ id, blockCount, bytes, damage }: BackupVerdict): string {
+export function integrityText(verdict: BackupVerdict): string {
+  const { id, damage, omitted } = verdict
+  if (omitted === undefined) return damageText(verdict)
+  const incomplete = `${id} is ${outColors.red('incomplete')}:\n${omissionText(omitted).replaceAll(/^/gm, '  ')}`
+  return damage.length === 0 ? incomplete : `${damageText(verdict)}\n${incomplete}`
+}
+
+function damageText({ id, blockCount, bytes, damage }: BackupVerdict): string {
   if (damage.length === 0)
     return `${id} is ${outColors.green('intact')}: ${countText(blockCount, 'block')}, ${bytesText(bytes)}.`
   const topics = [...new Set(damage.flatMap(({ topic }) => topic ?? []))]

@@ -187,8 +187,8 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
     handle: async (c) => {
       const { config, paused } = c.req.valid('json')
       const { ref, ifRevision } = await groupToChange(c.env, c.req.valid('param'), c.req.header('if-match'))
-      if (Object.keys(config ?? {}).length > 0 && config?.['deadLetterTopic'] !== null)
-        await authorizeOutflow(c.env, ref)
+      const isConfigured = Object.keys(config ?? {}).length > 0 && config?.['deadLetterTopic'] !== null
+      if (isConfigured || paused === false) await authorizeOutflow(c.env, ref)
       const checked = await checkedGroupConfig(c.env, ref.topic, config)
       const change = { paused, config: checked, deadLetterOwner: deadLetterOwnerOf(c.env, checked) }
       const { group } = await c.env.ports.groups.alter(ref, change, ifRevision)

@@ -115,6 +115,10 @@ const webhookSchema = z
     headerNames: z.array(z.string()).describe('The names of its own headers.'),
     group: groupNameSchema.describe('Its consumer group. Pause, resume, seek and replay work through that.'),
     owner: ownerSchema,
+    problem: z
+      .string()
+      .optional()
+      .describe('Present if it is stopped, for example because its owner was revoked.'),
     createdAt: time('When it was created.'),
     secret: secretSchema
       .optional()
@@ -354,6 +358,7 @@ async function webhookJson(
     headerNames: [...webhook.headerNames],
     group: webhookGroup(name),
     owner: owner.id,
+    problem: webhook.whyStopped,
     createdAt: timeText(webhook.createdAtMs),
     formerSecretsUntil: untilMs === undefined ? undefined : timeText(untilMs),
     verdict,
