@@ -45,9 +45,12 @@ export async function openBrokerStore(folder: string, options: OpenStoreOptions)
   return store
 }
 
-/** A copy of a file is born later than the file. Where a file system does not record that, the copy has another inode. */
+/**
+ * A copy of a folder is born later than the folder. Where a file system does not record that, the copy has another inode. A file
+ * would not do, because a repair replaces it.
+ */
 export async function folderStamp(folder: string): Promise<string> {
-  const { birthtimeNs, ino } = await stat(join(folder, 'store.json'), { bigint: true })
+  const { birthtimeNs, ino } = await stat(join(folder, 'journal'), { bigint: true })
   return String(birthtimeNs > 0n ? birthtimeNs : ino)
 }
 

@@ -27,8 +27,11 @@ interface FolderNote {
   readonly copySinceMs?: number | undefined
 }
 
-/** `current`: the folder has all that its broker ever stored. `new`: it says nothing about the past. */
-type FolderState = 'current' | 'new' | { readonly copySinceMs: number }
+/**
+ * `current`: the folder has all that its broker ever stored. `new`: it says nothing about the past. A new folder whose broker has
+ * caught up with the cluster knows the time from `knowsSinceMs` on.
+ */
+type FolderState = 'current' | 'new' | { readonly knowsSinceMs: number } | { readonly copySinceMs: number }
 
 interface Uses {
   readonly metadataGroup: MetadataGroup
@@ -85,25 +88,27 @@ export class CopiedFolder {
         this.#state,
       )
       const { voters } = uses.metadataGroup
-      if (![...states.values()].includes('current')) {
+      const sinceMs = Math.min(...[...states.values()].map(copySinceMsOf))
+      const isWitness = (state: FolderState) =>
+        state === 'current' ||
+        (typeof state === 'object' && 'knowsSinceMs' in state && state.knowsSinceMs < sinceMs)
+      if (![...states.values()].some(isWitness)) {
         if (voters.filter((voter) => states.has(voter)).length < majority(voters.length))
           throw new SynodError('no-quorum', 'Too few brokers have said whether their folders are copies.')
-        const times = [...states.values()].flatMap((state) =>
-          typeof state === 'string' ? [] : state.copySinceMs,
-        )
-        await this.#openTerms(uses, Math.min(...times))
+        await this.#openTerms(uses, sinceMs)
       }
       await this.#node.store.notes.write('folder', { ...this.#note, copySinceMs: undefined })
       this.#state = 'current'
     }
     const subject = () => 'The new term for a data folder that was put back'
-    if (typeof this.#state !== 'string')
+    if (copySinceMsOf(this.#state) !== Infinity)
       this.#chore = chores.add({ subject, run, pauseMs: { min: 200, max: 5_000 } })
   }
 
   /** Call this when the metadata is up to date. It resolves early if a partition has no leader, and the work then goes on. */
   async settle(): Promise<void> {
-    const { clock } = this.#node
+    const { clock, wallMs } = this.#node
+    if (this.#state === 'new') this.#state = { knowsSinceMs: wallMs() }
     const endMs = clock.nowMs() + START_MS
     this.#chore?.wake()
     while (this.#chore?.isBusy === true && clock.nowMs() < endMs) await sleep(clock, POLL_MS)
@@ -148,4 +153,8 @@ export class CopiedFolder {
       'The data folders are copies, so every topic has begun a new term. Readers of records that the copies lack get `history-lost`.',
     )
   }
+}
+
+function copySinceMsOf(state: FolderState): number {
+  return typeof state === 'object' && 'copySinceMs' in state ? state.copySinceMs : Infinity
 }

@@ -191,6 +191,25 @@ for (const size of [1, 3])
     assert.equal(await running(async ({ api }) => (await api.get('')).body.terms.length), 2)
   })
 
+test('one data folder that is moved begins no term, although the other brokers have never restarted', async (t) => {
+  const root = tempDir(t)
+  const ports = await freePorts(3, '127.0.0.1', new Set())
+  const seeds = ports.map((port, index) => `${index + 1}=127.0.0.1:${port}`).join()
+  const start = (index: number, folder = String(index)) =>
+    startLocalBroker(t, {
+      brokerId: String(index + 1),
+      dataFolder: join(root, folder),
+      'internal.port': String(ports[index]),
+      seeds,
+    })
+  const [first] = await Promise.all(upTo(3).map((index) => start(index)))
+  await topicAt(first!.publicUrl).create()
+  await first!.stop()
+  cpSync(join(root, '0'), join(root, 'moved'), { recursive: true })
+  const { api } = topicAt((await start(0, 'moved')).publicUrl)
+  assert.equal((await api.get('').query({ linearizable: true })).body.terms.length, 1)
+})
+
 test('after a recovery, a broker that saw the lost records serves the new ones to all kinds of readers', async (t) => {
   const brokers = await startLocalCluster(t, 3, { 'webhooks.allow': '127.0.0.1' })
   const { body } = await topicAt(brokers[0]!.publicUrl).create({ replicationFactor: 1 })
