@@ -113,6 +113,7 @@ export class ChaosCluster {
         '--public-port': String(port(id, 0)),
         '--internal-port': String(port(id, 1)),
         '--seeds': seeds,
+        '--webhooks-allow': 'loopback',
         ...(hasKafkaPort && { '--kafka-port': String(port(id, 3)) }),
         ...flags,
       }

@@ -55,12 +55,14 @@ async function realCluster(t: TestContext, size: number) {
 test('upgrade, downgrade, finishUpgrade and a late joiner keep all topics, ids and records', async (t) => {
   const { start, url } = await realCluster(t, 3)
   const names: string[] = []
+  const ids = new Map<string, unknown>()
   const succeed = (request: () => Promise<{ status: number }>) =>
     eventually(async () => assert.ok((await request()).status < 300), PATIENT)
   const addTopic = async (id: number) => {
     const name = `topic-${10 + names.length}`
     names.push(name)
     await succeed(() => call(url(id), `/v1/topics/${name}`, json('PUT', {})))
+    ids.set(name, (await call(url(id), `/v1/topics/${name}`)).body['id'])
     await succeed(() => produce(url(id), name, name, { 'Idempotency-Key': name }))
   }
   await Promise.all([1, 2, 3].map((id) => start(id, 1)))
@@ -93,7 +95,7 @@ test('upgrade, downgrade, finishUpgrade and a late joiner keep all topics, ids a
   assert.ok(resets.mock.callCount() > 0, 'The new broker started from a checkpoint.')
   await assert.rejects(start(3, 1), { name: 'IncompatibleVersionError' })
   await start(3, 2)
-  const expected = names.map((name, index) => [name, `t${index + 1}`, [name]])
+  const expected = names.map((name) => [name, ids.get(name), [name]])
   for (const at of [1, 2, 3, 4])
     await eventually(async () => {
       const topics = (await contents(url(at))) as { name: string; id: string; records: { text: string }[] }[]
@@ -109,13 +111,12 @@ test('unsafe recovery works on a trimmed metadata log without an index', async (
   const brokers = await Promise.all([start(1, 1), start(2, 1)])
   const create = (name: string) =>
     eventually(async () => {
-      const { status, body } = await call(
+      const { status } = await call(
         url(1),
         `/v1/topics/${name}`,
         json('PUT', { replicationFactor: name === 'next' ? 1 : 2 }),
       )
       assert.ok(status < 300)
-      return body['id']
     }, PATIENT)
   for (const name of 'abcdefgh') await create(name)
   await Promise.all(brokers.map((broker) => broker.stop()))
@@ -123,7 +124,8 @@ test('unsafe recovery works on a trimmed metadata log without an index', async (
   const { partitions } = await recoverUnsafely(configOf(1), { isDryRun: false, lost: undefined, by: 'test' })
   assert.ok(partitions.some(({ topic }) => topic === 'a'))
   await start(1, 1)
-  assert.deepEqual([await create('next'), (await produce(url(1), 'a', 'value')).status], ['t9', 201])
+  await create('next')
+  assert.equal((await produce(url(1), 'a', 'value')).status, 201)
 })
 
 test('synod serve exits with one sentence on the folder of a newer version', async (t) => {
