@@ -82,7 +82,7 @@ export function openapiDocument(endpoints: readonly Endpoint[]): object {
 }
 
 /** Turns `problems` into the default response, and `access` into a sentence or a security requirement. */
-function operationOf({ access, isAudited: _, problems = [], ...route }: Route): RouteConfig {
+function operationOf({ access, isAudited: _isAudited, problems = [], ...route }: Route): RouteConfig {
   const codes = [...new Set(problems)].filter((code) => !COMMON_CODES.includes(code))
   const operation = {
     ...route,
