@@ -31,7 +31,7 @@ final class GeneratedCase {
     // The generated method knows only one of the two kinds of receipt.
     same(client.api().<ScheduleReceipt>execute(produce(records, value, "1h"), ScheduleReceipt.class).getData().getTopic(), "logs");
 
-    byte[] segments = records.readCopy("logs", 0, null, null);
+    byte[] segments = records.readCopy("logs", 0, null, null, null);
     same(records.appendCopy("logs-copy", 0, null, null, segments).getNextOffset(), 3L);
 
     GroupsApi groups = new GroupsApi(client.api());
