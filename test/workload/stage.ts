@@ -31,6 +31,8 @@ export interface Target {
   /** It has the grant `admin`. */
   readonly key: string
   readonly replicationFactor: number | undefined
+  /** The faults go on until the run has ended. An erasure waits for every disk, so it may then take any time. */
+  readonly hasEndlessFaults?: boolean
 }
 
 /** What all generations of the topics share. */
@@ -249,8 +251,8 @@ export class Stage {
       .finally(() => this.#running.delete(actor))
   }
 
-  /** Runs an actor that repeats a step until the load ends. */
-  repeat(name: string, meanMs: number, step: () => Promise<unknown>): void {
+  /** Runs an actor that repeats a step until the load ends. Its last step must end too, if it `isAwaited`. */
+  repeat(name: string, meanMs: number, step: () => Promise<unknown>, isAwaited = true): void {
     const act = async () => {
       for (
         await this.rest(meanMs / 3);
@@ -259,7 +261,7 @@ export class Stage {
       )
         await step()
     }
-    this.spawn(name, act, true)
+    this.spawn(name, act, isAwaited)
   }
 
   /** Faults can delay a backup for long. The load goes on meanwhile, but ever more slowly. */

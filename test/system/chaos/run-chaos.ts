@@ -134,7 +134,13 @@ class ChaosRun {
     }
     const workload = this.#options.hasWorkload
       ? new WorkloadLoad({
-          target: { urls, kafkaAddresses: kafkaAddresses!, key: chaosKey()!, replicationFactor: replicas },
+          target: {
+            urls,
+            kafkaAddresses: kafkaAddresses!,
+            key: chaosKey()!,
+            replicationFactor: replicas,
+            hasEndlessFaults: true,
+          },
           random: this.#random.fork('workload'),
           say: this.#options.say,
           wrong,
