@@ -31,7 +31,7 @@ export interface Target {
   /** It has the grant `admin`. */
   readonly key: string
   readonly replicationFactor: number | undefined
-  /** The faults go on until the run has ended. An erasure waits for every disk, so it may then take any time. */
+  /** The faults go on until the run has ended. One broker may then be down for minutes, and an erasure waits for it. */
   readonly hasEndlessFaults?: boolean
 }
 

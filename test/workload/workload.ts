@@ -140,7 +140,9 @@ export class Workload implements Run {
       const undone = jobs.find((job) => !model.isDone(job))
       return model.whyIncomplete(present) ?? (undone && `the job ${undone} is not done`)
     }
-    for (const url of this.target.urls) await stage.until(() => whyUnfinished([url]))
+    const { urls, hasEndlessFaults = false } = this.target
+    for (const some of hasEndlessFaults ? [urls] : urls.map((url) => [url]))
+      await stage.until(() => whyUnfinished(some))
     if (stage.has('revocations')) await checkNoIntruder(stage)
     await stage.stop()
     model.check()
