@@ -42,7 +42,7 @@ export class Ownership {
 }
 
 /** How a transaction stores a group. The first partition stands for the topic, so a later topic with the same name is not meant. */
-export function groupKey({ topic, group }: OffsetsTarget): string {
+export function offsetsKey({ topic, group }: OffsetsTarget): string {
   return `${topic.partitions[0]!.group}/${group}`
 }
 

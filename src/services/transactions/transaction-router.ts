@@ -11,7 +11,7 @@ import type { TransactionRef } from '../log/port/transaction.ts'
 import { TRANSACTION_CALL_MS } from './coordinator.ts'
 import { ANY_OWNER, type ProducerGrant, type ProducerCommand, type Verdict } from './machine/commands.ts'
 import { groupsBytes, ID_PREFIX } from './machine/id-table.ts'
-import { groupKey, partitionsAmong } from './ownership.ts'
+import { offsetsKey, partitionsAmong } from './ownership.ts'
 import {
   TRANSACTION_LIMITS,
   TRANSACTION_SHARDS,
@@ -90,7 +90,7 @@ export class TransactionRouter implements Transactions {
       kind: 'enlist',
       ...fieldsOf(producer),
       participants,
-      groups: groupKeys(groups),
+      groups: offsetsKeys(groups),
     } as const
     return refOf(accept(await this.#run(command, producer.holder)))
   }
@@ -105,7 +105,7 @@ export class TransactionRouter implements Transactions {
       groups.length === 0
         ? await this.#ask(shardOfId(request.id), this.#calls.verify, request, producer.holder)
         : await this.#run(
-            { kind: 'enlist', ...request, groups: groupKeys(groups), addsOnlyGroups: true },
+            { kind: 'enlist', ...request, groups: offsetsKeys(groups), addsOnlyGroups: true },
             producer.holder,
           )
     return refOf(accept(verdict ?? 'unknown-producer'))
@@ -295,8 +295,8 @@ function fieldsOf({ id, producerId, epoch, owner }: TransactionalProducer) {
 }
 
 /** The machine checks the limit too, but only after the command has been replicated. */
-function groupKeys(groups: readonly OffsetsTarget[]): string[] | undefined {
-  const keys = groups.map(groupKey)
+function offsetsKeys(groups: readonly OffsetsTarget[]): string[] | undefined {
+  const keys = groups.map(offsetsKey)
   if (groupsBytes(keys) > TRANSACTION_LIMITS.groupsBytes) throw refusalError('too-many-groups')
   return keys.length === 0 ? undefined : keys
 }

@@ -43,7 +43,7 @@ export interface EnlistCommand extends FromProducer {
   readonly kind: 'enlist'
   readonly id: string
   readonly participants: readonly GroupId[]
-  /** The `groupKey` of each consumer group that gets offsets. */
+  /** The `offsetsKey` of each consumer group that gets offsets. */
   readonly groups?: readonly string[] | undefined
   /** The participants must take part in an open transaction already. */
   readonly addsOnlyGroups?: boolean | undefined

@@ -15,7 +15,7 @@ export interface Unfinished {
   /** The id may get another producer id before the markers are applied. */
   readonly producerId: number
   readonly participants: readonly GroupId[]
-  /** The `groupKey` of each consumer group that it has sent offsets for. Undefined if there is none. */
+  /** The `offsetsKey` of each consumer group that it has sent offsets for. Undefined if there is none. */
   readonly groups?: readonly string[] | undefined
   readonly startedAtMs: number
   /** In shard time. */
