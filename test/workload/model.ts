@@ -265,6 +265,8 @@ export class Model {
     const outputs = new Map<string, Entry>()
     // A restore may repeat work.
     for (const entry of stored.filter(({ job, isInherited }) => job !== undefined && !isInherited)) {
+      // A schedule that fires again makes two inputs with one id.
+      if (mayRepeat(this.entries.get(entry.job!.split(':').at(-1)!)!)) continue
       const other = outputs.get(entry.job!)
       this.demand(!other, 'exactly-once', `${other?.id} and ${entry.id} are both outputs of ${entry.job}`)
       outputs.set(entry.job!, entry)
