@@ -2,7 +2,7 @@
 // ready in half the time when it does not look for 500 modules. Tests of single modules run what tsc compiles. Tests of processes
 // run this folder, and the packages contain it.
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { build } from 'esbuild'
+import { build, transform } from 'esbuild'
 import { bundleConsole } from '../console/bundle.mjs'
 
 // esbuild's process inherits this. It lives for a second, and would spend a quarter of that on collecting garbage.
@@ -69,10 +69,18 @@ const brokerBuild = build({
 })
 
 const [{ metafile }, consoleSources] = await Promise.all([brokerBuild, bundleConsole(`${OUT}/console.json`)])
-// One character beyond ASCII, even in a comment, would make V8 keep the whole file with two bytes per character.
+// Comments are a tenth of the compressed code, and esbuild drops them only with the whitespace. The second pass brings the lines
+// back, which stack traces need. LICENSES.txt has the licences.
+const withoutComments = async (code) =>
+  (await transform((await transform(code, { minifyWhitespace: true, legalComments: 'none' })).code)).code
+// One character beyond ASCII would make V8 keep the whole file with two bytes per character.
 const escaped = (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`
-for (const file of Object.keys(metafile.outputs))
-  writeFileSync(file, readFileSync(file, 'utf8').replace(/[\u0080-\uffff]/g, escaped))
+await Promise.all(
+  Object.keys(metafile.outputs).map(async (file) => {
+    const code = await withoutComments(readFileSync(file, 'utf8'))
+    writeFileSync(file, code.replace(/[\u0080-\uffff]/g, escaped))
+  }),
+)
 // The packages list the licences of these files.
 writeFileSync('dist/bundled.json', JSON.stringify([...Object.keys(metafile.inputs), ...consoleSources]))
 
