@@ -25,6 +25,10 @@ export function checkPositions(history: PartitionHistory, findings: GroupFinding
     while (byEnd[ended]!.endMs < later.startMs) ended++
     const earlier = byEnd[ended - 1]
     if (earlier === undefined || earlier.nextOffset <= later.nextOffset) continue
+    // A status shows the position behind a gap before the shard has stored it there. Both stand before the same record.
+    let next = later.nextOffset
+    while (history.gaps.has(next)) next++
+    if (next >= earlier.nextOffset) continue
     const explains = ({ nextOffset, startMs, endMs }: Seek): boolean =>
       nextOffset <= later.nextOffset && startMs <= later.endMs && endMs >= earlier.startMs
     if (!history.seeks.some(explains))
