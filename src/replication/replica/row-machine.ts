@@ -79,7 +79,7 @@ export class Cell<Value> implements StoredPart {
   readonly #key: Buffer
   readonly #layout: Layout<Value>
   readonly #initial: Value
-  /** Only `set` and `restore` may change it. It is no getter, because every turn of a partition reads several cells. */
+  /** Only `set` and `restore` may change it. It is a plain field, because every turn of a partition reads several cells. */
   value: Value
   #isChanged = false
 

@@ -55,7 +55,7 @@ export class Scheduler {
     for (const topic of this.#firings.keys()) this.#endFiring(topic)
   }
 
-  /** Why due schedules of the topic wait. An owner's limit is no fault of the cluster, so it counts only if asked for. */
+  /** Why due schedules of the topic wait. A delay by an owner's rate limit counts only with `withLimits`, because the cluster is healthy then. */
   problemOf(topic: GroupId, { withLimits = false } = {}): string | undefined {
     const failure = this.#failureOf(topic)
     if (failure !== undefined) return failure

@@ -146,7 +146,7 @@ class RecordEntries {
       transaction: draw.maybe(this.#transaction(), 0.3),
     }
     const body = encodeBatch({ ...fields, records })
-    // A body that is cut short is no batch, and must be skipped.
+    // The machine must skip a truncated body, because it is not a valid batch.
     const length = draw.isWild() && draw.chance(0.2) ? draw.integer(body.length) : body.length
     const about = { ...fields, length, timestamps: records.map(({ timestampMs }) => timestampMs) }
     return { kind: ENTRY_KIND.DATA, body: body.subarray(0, length), recordCount: records.length, about }

@@ -186,7 +186,7 @@ export class Compactor {
       await room.checkRefused()
       await this.#rewrite(isOnlyErasing)
     } catch (error) {
-      // A change of the leader or of the settings is no failure.
+      // A change of the leader or of the settings does not count as a failure.
       if (!isLeaderless(error) && !replica.isStopped) throw error
       this.#restsUntilMs = host.loop.clock.nowMs() + PAUSE_MS.min
     } finally {
