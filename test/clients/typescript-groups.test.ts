@@ -81,6 +81,18 @@ test('keeps a handler while no broker answers, and aborts it when its partition 
   assert.deepEqual([group.offsets(), group.sent('ack', 'positions')], [[0, 0], []])
 })
 
+test('keeps a handler after an outage if the broker answers before an overdue timer runs', async (t) => {
+  const group = await member(t)
+  await group.receive({ type: 'goaway' })
+  await group.pass(LEASE_MS, 'silent')
+  group.socket().onopen?.()
+  group.freeze(300)
+  await group.receive({ type: 'subscribed', mode: 'ordered', member: '_m', leaseMs: LEASE_MS })
+  await group.assign(2)
+  await group.finish()
+  assert.deepEqual(group.sent('ack', 'positions'), [{ partition: 0, fence: 2, nextOffset: 1 }])
+})
+
 test('aborts a handler whose partition comes back beyond its record', async (t) => {
   const group = await member(t)
   await group.receive({ type: 'revoked', partitions: [CLAIM], reason: 'lease' })

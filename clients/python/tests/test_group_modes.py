@@ -87,6 +87,7 @@ class OrderedTest(TestCase):
         self.mode.on_disconnected(0)
         self.mode.tick(1_000)
         self.link.is_current = True
+        self.mode.tick(1_000)
         self.mode.on_current(1_000)
         self.mode.tick(1_004.9)
         self.assertFalse(self.first.lost.is_set())

@@ -45,6 +45,7 @@ export class OrderedMode implements Mode {
   readonly #turns = new Set<Partition>()
   readonly #paused = new Set<Partition>()
   readonly #buffered = { records: 0, bytes: 0 }
+  /** Infinity until `onCurrent` reports the end of an outage, because an overdue tick can run just before that call. */
   #currentAtMs = 0
   #extendedAtMs = 0
 
@@ -96,7 +97,7 @@ export class OrderedMode implements Mode {
       this.#extendedAtMs = nowMs
       this.#link.send({ type: 'ack', sid: SID, extend: true })
     }
-    if (!this.#link.isCurrent) return
+    if (!this.#link.isCurrent) this.#currentAtMs = Infinity
     for (const partition of this.#partitions.values())
       if (
         partition.state === 'suspended' &&

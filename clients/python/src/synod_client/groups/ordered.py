@@ -107,11 +107,11 @@ class OrderedMode:
         if now >= self._extended_at + self._link.lease / 3 and self._in_state("revoking"):
             self._extended_at = now
             self._link.send({"type": "ack", "extend": True})
+        # Only `on_current` ends an outage, because an overdue tick can run just before that call.
+        if not self._link.is_current:
+            self._current_at = math.inf
         for partition in self._in_state("suspended"):
-            if (
-                self._link.is_current
-                and now >= max(partition.suspended_at, self._current_at) + _RETURN_TIMEOUT
-            ):
+            if now >= max(partition.suspended_at, self._current_at) + _RETURN_TIMEOUT:
                 self._lose_to_other(partition)
 
     def credit_for(self, idle_count: int) -> int:
