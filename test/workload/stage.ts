@@ -23,6 +23,8 @@ export const LATE_MS_MAX = 600
 const LARGE_BYTES = 70_000
 /** Longer than any fault, and than the growing pauses of the brokers' own retries. */
 const PATIENCE_MS = 150_000
+/** After waiting this long for progress, a run asks for a healthy cluster. Nothing promises progress without a majority. */
+const FAULTY_WAIT_MS = 30_000
 
 /** All that the workload knows of its world. The brokers are simulated, or real processes. */
 export interface Target {
@@ -31,8 +33,8 @@ export interface Target {
   /** It has the grant `admin`. */
   readonly key: string
   readonly replicationFactor: number | undefined
-  /** The faults go on until the run has ended. One broker may then be down for minutes, and an erasure waits for it. */
-  readonly hasEndlessFaults?: boolean
+  /** Starts no new fault until `ended` settles. The simulator needs no such pause, because its faults end by themselves. */
+  pauseFaults?(ended: Promise<void>): void
 }
 
 /** What all generations of the topics share. */
@@ -47,6 +49,8 @@ export interface Run {
   fail(error: unknown): void
   recordCount: number
 }
+
+type WhyNot = () => Promise<string | undefined> | string | undefined
 
 /** A call that failed in a way that faults explain. */
 export class Failure {
@@ -229,7 +233,15 @@ export class Stage {
   }
 
   /** Waits until `whyNot` returns undefined. Its last reason becomes the violation. */
-  async until(whyNot: () => Promise<string | undefined> | string | undefined): Promise<void> {
+  until(whyNot: WhyNot): Promise<void> {
+    const { target } = this.run
+    const polling = this.#poll(whyNot)
+    if (target.pauseFaults === undefined) return polling
+    const timer = setTimeout(() => target.pauseFaults?.(polling), FAULTY_WAIT_MS)
+    return polling.finally(() => clearTimeout(timer))
+  }
+
+  async #poll(whyNot: WhyNot): Promise<void> {
     const endMs = performance.now() + PATIENCE_MS
     for (let pauseMs = RETRY_MS; ; pauseMs = Math.min(1.5 * pauseMs, 10_000)) {
       const reason = await whyNot()
@@ -251,8 +263,8 @@ export class Stage {
       .finally(() => this.#running.delete(actor))
   }
 
-  /** Runs an actor that repeats a step until the load ends. Its last step must end too, if it `isAwaited`. */
-  repeat(name: string, meanMs: number, step: () => Promise<unknown>, isAwaited = true): void {
+  /** Runs an actor that repeats a step until the load ends. */
+  repeat(name: string, meanMs: number, step: () => Promise<unknown>): void {
     const act = async () => {
       for (
         await this.rest(meanMs / 3);
@@ -261,7 +273,7 @@ export class Stage {
       )
         await step()
     }
-    this.spawn(name, act, isAwaited)
+    this.spawn(name, act, true)
   }
 
   /** Faults can delay a backup for long. The load goes on meanwhile, but ever more slowly. */

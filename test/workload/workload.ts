@@ -130,8 +130,8 @@ export class Workload implements Run {
     const stage = this.#stage
     const { model } = stage
     await stage.endLoad()
-    const whyUnfinished = async (urls: readonly string[]): Promise<string | undefined> => {
-      const present = await readEverything(stage, stage.connect({ urls }))
+    const whyUnfinished = async (url: string): Promise<string | undefined> => {
+      const present = await readEverything(stage, stage.connect({ urls: [url] }))
       if (typeof present === 'string') return present
       const inputs = present.filter(({ topic }) => topic === stage.inputs)
       const jobs = [...stage.groups].flatMap(([group, isDue]) =>
@@ -140,9 +140,7 @@ export class Workload implements Run {
       const undone = jobs.find((job) => !model.isDone(job))
       return model.whyIncomplete(present) ?? (undone && `the job ${undone} is not done`)
     }
-    const { urls, hasEndlessFaults = false } = this.target
-    for (const some of hasEndlessFaults ? [urls] : urls.map((url) => [url]))
-      await stage.until(() => whyUnfinished(some))
+    for (const url of this.target.urls) await stage.until(() => whyUnfinished(url))
     if (stage.has('revocations')) await checkNoIntruder(stage)
     await stage.stop()
     model.check()

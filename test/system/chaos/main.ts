@@ -73,7 +73,8 @@ async function main(): Promise<number> {
     hasWorkload: values.workload,
     isSecure: values.secure,
     diskShim: 'library' in shim ? shim.library : undefined,
-    producerPauseMs: 20,
+    // At their full pace, the plain producers leave the workload hardly any CPU time.
+    producerPauseMs: values.workload ? 400 : 20,
     retentionMs: retentionS === 0 ? null : Math.ceil(retentionS * 1_000),
     say: (sentence) => console.log(sentence),
   })

@@ -91,6 +91,8 @@ class ChaosRun {
   readonly #memory = new Map<number, MemoryWatch>()
   readonly #wrongs: string[] = []
   readonly #damagedDisks = new DamagedDisks(REPLICAS)
+  /** The next fault waits for these. */
+  readonly #pauses: Promise<void>[] = []
   #startMs = 0
 
   constructor(options: ChaosOptions, cluster: ChaosCluster) {
@@ -139,7 +141,7 @@ class ChaosRun {
             kafkaAddresses: kafkaAddresses!,
             key: chaosKey()!,
             replicationFactor: replicas,
-            hasEndlessFaults: true,
+            pauseFaults: (ended) => void this.#pauses.push(ended),
           },
           random: this.#random.fork('workload'),
           say: this.#options.say,
@@ -219,7 +221,7 @@ class ChaosRun {
       const atS = ((performance.now() - startMs) / 1_000).toFixed(1)
       say(`${atS} s: ${faults.map(showFault).join(' and ')} for ${(episode.durationMs / 1_000).toFixed(1)} s`)
       await this.#suffer({ ...episode, faults })
-      await pause(episode.quietMs)
+      await Promise.allSettled([pause(episode.quietMs), ...this.#pauses.splice(0)])
     }
   }
 

@@ -11,8 +11,7 @@ const REJECTIONS = ['unauthenticated', 'forbidden']
 export function startOperators(stage: Stage): void {
   const client = stage.connect()
   if (stage.has('trims')) stage.repeat('trimmer', 1_200, () => trim(stage, client))
-  if (stage.has('erasure'))
-    stage.repeat('eraser', 1_000, () => erase(stage, client), stage.run.target.hasEndlessFaults !== true)
+  if (stage.has('erasure')) stage.repeat('eraser', 1_000, () => erase(stage, client))
   if (stage.has('added-partitions')) stage.repeat('grower', 1_200, () => grow(stage, client))
   if (stage.has('revocations')) startGuests(stage, client)
 }
