@@ -1,5 +1,5 @@
 import { sh } from '../../base/codec/shell-word.ts'
-import { rejectInternalTopic, SynodError } from '../../base/errors.ts'
+import { afterChange, rejectInternalTopic, SynodError } from '../../base/errors.ts'
 import {
   AUDIT_TOPIC,
   TOPIC_NAME,
@@ -192,5 +192,6 @@ export async function beginTerm(
     ? ports.topics.openTerm(found, ends, by)
     : ports.topics.inheritTerms(found, inherited, ends, by))
   await ports.topics.propagate()
+  if (inherited === undefined) await afterChange('The term is open', () => ports.groups.enterTerm(topic))
   return topic
 }

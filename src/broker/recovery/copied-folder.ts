@@ -5,12 +5,12 @@ import type { Chore } from '../../base/time/chore.ts'
 import type { Topic } from '../../base/topic.ts'
 import type { Node } from '../../replication/node.ts'
 import { jsonCodec } from '../../replication/routing/call.ts'
-import type { RewindGroups } from '../../services/groups/service.ts'
+import type { ConsumerGroups } from '../../services/groups/port/groups.ts'
 import type { Log } from '../../services/log/port/log.ts'
 import type { Metadata } from '../../services/metadata/machine/metadata.ts'
 import type { MetadataGroup } from '../../services/metadata/machine/metadata-group.ts'
 import type { TopicDirectory } from '../../services/metadata/topics.ts'
-import { cutTopics, rewindsOf, type CutTopic } from './recovery-plan.ts'
+import { cutTopics, type CutTopic } from './recovery-plan.ts'
 import { inParts } from './survivor-calls.ts'
 
 /** How long the broker delays its readiness for the new terms. */
@@ -37,7 +37,7 @@ interface Uses {
   readonly metadataGroup: MetadataGroup
   readonly directory: TopicDirectory
   readonly log: Pick<Log, 'resolve'>
-  readonly rewindGroups: RewindGroups
+  readonly groups: Pick<ConsumerGroups, 'enterTerm'>
 }
 
 /**
@@ -119,7 +119,7 @@ export class CopiedFolder {
   }
 
   /** The terms begin with the first records since `sinceMs`, because clients and schedules may have appended some already. */
-  async #openTerms({ directory, log, rewindGroups }: Uses, sinceMs: number): Promise<void> {
+  async #openTerms({ directory, log, groups }: Uses, sinceMs: number): Promise<void> {
     const { metadata, store, logger } = this.#node
     const startsOf = async (topic: Topic) => {
       const starts: number[] = []
@@ -137,8 +137,9 @@ export class CopiedFolder {
     const open = async ({ topic }: CutTopic) => {
       const ends = await startsOf(topic)
       // The brokers derive one id, so that they open one term between them.
-      await directory.openTerm(topic, ends, undefined, `${store.identity.clusterId} ${topic.id} ${sinceMs}`)
-      await rewindGroups(rewindsOf([{ topic, ends }]))
+      const seed = `${store.identity.clusterId} ${topic.id} ${sinceMs}`
+      // The groups are as old as the logs. Moving them back to the term's start would only repeat their work since then.
+      await groups.enterTerm(await directory.openTerm(topic, ends, undefined, seed))
       this.#done.add(topic.id)
     }
     const waiting = cutTopics(metadata, new Map(), true).filter(

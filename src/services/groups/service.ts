@@ -1,5 +1,6 @@
 import type { EventEmitter } from 'node:events'
 import type { GroupId } from '../../base/ids.ts'
+import { latestTerm, type History } from '../../base/terms.ts'
 import { sharedRun } from '../../base/time/shared-run.ts'
 import { Ticker } from '../../base/time/ticker.ts'
 import type { Node, RunningService } from '../../replication/node.ts'
@@ -72,8 +73,10 @@ export function groupsService(node: Node<Metadata>, { config, requireWritable }:
     const kafkaConsumers = kafkaConsumerCalls(shards, kafkaGroups)
     const deliveries = new Deliveries(shards, host, node.traffic)
     const members = new Members(shards, host)
+    const rewindGroups = groupRewinder(shards)
     const groups = Object.assign(new Administration(shards, host, createShards), {
       ...transactionAcks(shards),
+      enterTerm: (topic: History) => rewindGroups([{ topicId: topic.id, term: latestTerm(topic) }]),
       list: groupLister(shards),
       fetch: deliveries.fetch.bind(deliveries),
       settle: deliveries.settle.bind(deliveries),
@@ -92,7 +95,7 @@ export function groupsService(node: Node<Metadata>, { config, requireWritable }:
     })
     return {
       ports: { groups, kafkaGroups, kafkaConsumers },
-      provides: { groups, kafkaGroups, kafkaConsumers, coordinators, rewindGroups: groupRewinder(shards) },
+      provides: { groups, kafkaGroups, kafkaConsumers, coordinators, rewindGroups },
       stop() {
         followTopics.stop()
         notices.stop()
@@ -110,14 +113,11 @@ function groupRewinder(shards: ShardRouter): RewindGroups {
   const rewind = shards.define(
     'rewind',
     'idempotent',
-    async ({ leadership, topicSync }, all: RecoverCommand['topics']) => {
+    async ({ leadership, topicSync }, topics: RecoverCommand['topics']) => {
       // The metadata may have lost a topic that has groups here.
       topicSync.wake()
-      // A new leader may not have applied the creation of a group yet.
-      await leadership.flush()
-      const known = new Set(leadership.machine.topicIds())
-      const consumed = all.filter(({ topicId }) => known.has(topicId))
-      if (consumed.length > 0) await leadership.submit({ kind: 'recover', topics: consumed })
+      // A shard without groups of these topics needs the command too, because it may have lost such groups.
+      await leadership.submit({ kind: 'recover', topics })
     },
   )
   return async (recovered) => {

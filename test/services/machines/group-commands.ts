@@ -61,9 +61,12 @@ export class GroupCommands {
       })),
       tick: () => ({ level: draw.maybe(1) }),
       recover: () => ({
-        topics: draw
-          .some(this.#machine.groups())
-          .map(({ topicId, partitions }) => ({ topicId, ends: this.#positions(partitions) })),
+        topics: draw.some(this.#machine.groups()).map(({ topicId, partitions }) =>
+          draw.pick([
+            { topicId, ends: this.#positions(partitions) },
+            { topicId, term: this.#request() },
+          ]),
+        ),
       }),
       lease: to((group) => ({
         request: this.#request(),

@@ -210,6 +210,45 @@ test('one data folder that is moved begins no term, although the other brokers h
   assert.equal((await api.get('').query({ linearizable: true })).body.terms.length, 1)
 })
 
+test('a group repeats nothing after its folder has moved to a machine whose clock is behind', async (t) => {
+  const root = tempDir(t)
+  const [before, after] = [join(root, 'before'), join(root, 'after')]
+  const broker = await startLocalBroker(t, { dataFolder: before })
+  const topic = topicAt(broker.publicUrl)
+  await topic.create()
+  const createdMs = Date.now()
+  await eventually(() => assert.ok(Date.now() > createdMs + 10))
+  await finishOne(topic, 'old')
+  await broker.stop()
+  cpSync(before, after, { recursive: true })
+  const clock = t.mock.method(Date, 'now', () => createdMs + 5)
+  const second = await startLocalBroker(t, { dataFolder: after })
+  const moved = topicAt(second.publicUrl)
+  clock.mock.restore()
+  assert.equal((await moved.api.get('')).body.terms.length, 2)
+  assert.equal((await finishOne(moved, 'new')).text, 'new')
+  await second.stop()
+})
+
+test('a term that an operator opens gives the groups a new source, and fences above all lost ones', async (t) => {
+  const topic = topicAt((await startLocalBroker(t)).publicUrl)
+  await topic.create()
+  const before = await finishOne(topic, 'old')
+  await topic.api.post('/terms').send({}).expect(200)
+  const after = await finishOne(topic, 'new')
+  assert.equal(after.text, 'new')
+  assert.notEqual(after.source, before.source)
+  assert.ok(after.fence > before.fence + 1_000_000)
+})
+
+/** Stores a value, and returns the next record of a group, which it has finished. */
+async function finishOne({ api, set }: Accounts, value: string) {
+  await set(value).expect(201)
+  const { delivery, records } = (await api.post('/groups/work/fetch?limit=1&wait=20s').expect(200)).body
+  await api.post('/groups/work/settle').send({ delivery, rest: 'done' }).expect(200)
+  return records[0] as { text: string; source: string; fence: number }
+}
+
 test('after a recovery, a broker that saw the lost records serves the new ones to all kinds of readers', async (t) => {
   const brokers = await startLocalCluster(t, 3, { 'webhooks.allow': '127.0.0.1' })
   const { body } = await topicAt(brokers[0]!.publicUrl).create({ replicationFactor: 1 })

@@ -139,7 +139,15 @@ export const COMMAND_SHAPES: {
   grow: { partitions: partitionCount },
   trim: { logs: list(object(LOG)) },
   tick: { level: optional(natural) },
-  recover: { topics: list(object({ topicId: text(NAME_BYTES_MAX), ends: list(object(POSITION)) })) },
+  recover: {
+    topics: list(
+      object({
+        topicId: text(NAME_BYTES_MAX),
+        ends: optional(list(object(POSITION))),
+        term: optional(request),
+      }),
+    ),
+  },
   lease: {
     request,
     worker: optional(member),

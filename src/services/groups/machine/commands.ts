@@ -163,10 +163,16 @@ export interface MarkerCommand {
   readonly isCommit: boolean
 }
 
-/** Written by an unsafe recovery. `ends` names only the partitions that it recovers. */
+/** Written by an unsafe recovery, and for each other new term of a topic. */
 export interface RecoverCommand {
   readonly kind: 'recover'
-  readonly topics: readonly { readonly topicId: string; readonly ends: readonly GroupPosition[] }[]
+  readonly topics: readonly {
+    readonly topicId: string
+    /** The recovered partitions. Without them, all partitions get a new source, and no position moves. */
+    readonly ends?: readonly GroupPosition[] | undefined
+    /** A group ignores a repetition with the same term. */
+    readonly term?: string | undefined
+  }[]
 }
 
 /** Saves the time. */

@@ -6,7 +6,6 @@ import type {
   DeleteCommand,
   LogRange,
   RecordRun,
-  RecoverCommand,
   ShardRefusal,
   ResultOf,
 } from './commands.ts'
@@ -16,19 +15,9 @@ import { groupInfo } from './queries.ts'
 import type { QueueRecords } from './queue-records.ts'
 import { openOffsetsIn } from './runs.ts'
 import type { ShardState } from './shard-state.ts'
-import {
-  newGroup,
-  REQUESTS_REMEMBERED,
-  sortedById,
-  type ConsumerGroup,
-  type GroupPartition,
-} from './state.ts'
+import { newGroup, REQUESTS_REMEMBERED, type ConsumerGroup, type GroupPartition } from './state.ts'
 
 const TOMBSTONES_MAX = 100
-/** Lost entries have issued ids and fences that clients and output topics still know. New ones must be higher. */
-const SERIALS_SKIPPED = 1_000_000_000
-/** More than a shard issues in a millisecond. A delivery token has 48 bits for a serial number. */
-const SERIALS_BY_TIME = { perMs: 32, max: 2 ** 47 }
 
 interface Modes {
   readonly queue: QueueRecords
@@ -59,7 +48,7 @@ export class ConsumerGroupAdmin {
     const progress = restored?.progress === undefined ? undefined : decodeProgress(state, restored.progress)
     if (progress !== undefined && 'error' in progress) return progress
 
-    if (restored !== undefined) this.#passLostSerials()
+    if (restored !== undefined) state.passLostSerials()
     const id = ++state.serial
     const group = newGroup({
       id,
@@ -169,38 +158,6 @@ export class ConsumerGroupAdmin {
     }
     const lostCount = unfinished.filter(([partition, offset]) => isGone(partition, offset)).length
     if (lostCount > 0) this.#state.countLost(group, lostCount)
-  }
-
-  /** Adapts a shard to an unsafe recovery, in which its own log and the consumed logs may each have lost their end. */
-  recover({ topics }: RecoverCommand): void {
-    this.#passLostSerials()
-    this.#state.serial += SERIALS_SKIPPED
-    for (const { topicId, ends } of topics) {
-      for (const group of sortedById(this.#state.topics.get(topicId) ?? new Map<string, ConsumerGroup>())) {
-        // A seek in a queue would wait for these leases.
-        if (group.mode === 'queue')
-          for (const delivery of sortedById(group.deliveries)) this.#modes.queue.expire(delivery)
-        for (const { partition: index, nextOffset } of ends) {
-          const partition = group.partitions[index]
-          if (partition !== undefined) this.#truncate(partition, nextOffset)
-        }
-      }
-    }
-  }
-
-  /** A backup, or a shard that starts empty, does not show which fences were issued later. Only the time is sure to be beyond them. */
-  #passLostSerials(): void {
-    const { perMs, max } = SERIALS_BY_TIME
-    this.#state.serial = Math.max(this.#state.serial, Math.min(max, Math.floor(this.#state.wallMs) * perMs))
-  }
-
-  /**
-   * New records will reuse the offsets from `end` on. Even a group that is behind needs the seek, for its new source:
-   * otherwise an output topic could drop the outputs of those records as duplicates.
-   */
-  #truncate(partition: GroupPartition, end: number): void {
-    partition.start = Math.min(partition.start, end)
-    this.#modes[partition.group.mode].seek(partition, Math.min(partition.next, end))
   }
 
   #change(group: ConsumerGroup, command: AlterCommand): ShardRefusal | undefined {

@@ -162,6 +162,18 @@ export class OrderedPartitions {
     this.skipTo(partition, partition.start)
   }
 
+  /** The log has lost its records from `end` on. A position that has survived keeps what a Kafka consumer has stored with it. */
+  truncate(partition: GroupPartition, end: number): void {
+    const { next, isUnset } = partition
+    if (next > end) this.#restartAt(partition, end)
+    else {
+      this.#newSource(partition)
+      this.#passTo(partition, next)
+    }
+    partition.isUnset = isUnset
+    this.skipTo(partition, partition.start)
+  }
+
   /** Sets the position for a Kafka consumer. To all other workers, a move back is a seek, like any move of their partition. */
   store(partition: GroupPartition, offset: number, isByOwner: boolean): void {
     const { next, isUnset, storedOffset = Infinity } = partition
@@ -228,13 +240,17 @@ export class OrderedPartitions {
   }
 
   #restartAt(partition: GroupPartition, offset: number): void {
+    this.#newSource(partition)
+    this.#state.closeRecords(partition, (parked) => parked >= offset)
+    this.#moveTo(partition, offset)
+  }
+
+  #newSource(partition: GroupPartition): void {
     const delivery = this.#state.deliveries.get(partition.fence)
     if (delivery !== undefined) this.block(partition, delivery.id, delivery.expiresAt)
-    this.#state.closeRecords(partition, (parked) => parked >= offset)
     this.raiseFence(partition, 'seek')
     partition.seekFence = partition.fence
     partition.isolateBelow = undefined
-    this.#moveTo(partition, offset)
   }
 
   #moveTo(partition: GroupPartition, next: number): void {

@@ -192,6 +192,13 @@ export class QueueRecords {
     else this.#state.save(partition)
   }
 
+  /** Forgets the records from `end` on, and waits for no lease, because those records are lost. A waiting seek takes effect first. */
+  truncate(partition: GroupPartition, end: number): void {
+    this.finishSeek(partition)
+    partition.seekTo = Math.min(partition.next, end)
+    this.finishSeek(partition)
+  }
+
   /** The position runs ahead of the records that wait for their key. A seek to it means to skip them, like all earlier new ones. */
   skipUntried(partition: GroupPartition): void {
     this.#backlogs.seek(partition, Infinity)

@@ -29,6 +29,7 @@ import { largestBacklog } from './queries.ts'
 import { QueueLeases } from './queue-leases.ts'
 import { QueueRecords } from './queue-records.ts'
 import { RecordActions } from './record-actions.ts'
+import { recoverGroups } from './recovery.ts'
 import { ShardRows } from './rows.ts'
 import { appendToRuns, type GrowingRun } from './runs.ts'
 import { ShardState } from './shard-state.ts'
@@ -243,7 +244,7 @@ export class ShardMachine extends RowMachine<AppliedEntry> {
       return {}
     }
     if (command.kind === 'recover') {
-      admin.recover(command)
+      recoverGroups(this.#parts, command)
       membership.rebalancePending()
       return {}
     }

@@ -15,6 +15,9 @@ import {
   type GroupPartition,
 } from './state.ts'
 
+/** More than a shard issues in a millisecond. A delivery token has 48 bits for a serial number. */
+const SERIALS_BY_TIME = { perMs: 32, max: 2 ** 47 }
+
 /** The open records of this many offsets share a row. It is part of the stored format. */
 export const CHUNK_OFFSETS = 32
 
@@ -80,6 +83,12 @@ export class ShardState {
   /** The groups of all topics with this name, oldest first. */
   groupsNamed(name: string): ConsumerGroup[] {
     return [...(this.named.get(name) ?? [])].sort((a, b) => a.id - b.id)
+  }
+
+  /** A backup, or a shard that starts empty, does not show which fences were issued later. Only the time is sure to be beyond them. */
+  passLostSerials(): void {
+    const { perMs, max } = SERIALS_BY_TIME
+    this.serial = Math.max(this.serial, Math.min(max, Math.floor(this.wallMs) * perMs))
   }
 
   addGroup(group: ConsumerGroup): void {

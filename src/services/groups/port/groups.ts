@@ -51,6 +51,11 @@ export interface ConsumerGroups {
       readonly starts: readonly GroupPosition[]
     },
   ): Promise<{ readonly group: GroupInfo; readonly created: boolean }>
+  /**
+   * Gives all groups of the topic a new source and higher fences, once for its latest term. No position moves, so the groups
+   * must have gone back in time together with the topic.
+   */
+  enterTerm(topic: Topic): Promise<void>
   find(group: GroupRef): Promise<GroupInfo | undefined>
   /** The group at one moment, for a backup. Error: 'upgrade-unfinished'. */
   copyOf(group: GroupRef): Promise<GroupCopy>

@@ -230,6 +230,28 @@ test('a seek takes the members’ places, so that they ask for the new offsets',
   assert.deepEqual([kafka.summary, kafka.offsets], ['joining 1: b', '0@4 1@0'])
 })
 
+const RECOVERED = [{ topicId: 't', ends: [0, 1].map((partition) => ({ partition, nextOffset: 4 })) }]
+
+test('a recovery takes the members’ places, so that they store no offset of a lost record', () => {
+  const { shard } = new TestGroup('ordered', [9, 9])
+  const kafka = new TestKafkaGroup(shard).start({ a: {} })
+  shard.send({ kind: 'recover', topics: RECOVERED })
+  assert.equal(
+    kafka.store([{ partition: 0, offset: 8 }], { member: 'a', generation: 1 }),
+    'UNKNOWN_MEMBER_ID',
+  )
+})
+
+test('a recovery keeps the metadata of a surviving offset, and stores none where a consumer had none', () => {
+  const { shard, state } = new TestGroup('ordered', [9, 9])
+  new TestKafkaGroup(shard).store([
+    { partition: 0, offset: 4, metadata: 'note' },
+    { partition: 1, offset: -1 },
+  ])
+  shard.send({ kind: 'recover', topics: RECOVERED })
+  assert.deepEqual([state.partitions[0]!.metadata, state.partitions[1]!.isUnset], ['note', true])
+})
+
 test('a commit that moves back, or that meets a delivery, is a seek for other workers', () => {
   const other = new TestGroup('ordered', [9, 0])
   const kafka = new TestKafkaGroup(other.shard)

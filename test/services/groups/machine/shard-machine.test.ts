@@ -99,6 +99,19 @@ test('a recovery keeps the retries below the end of the log, and moves members b
   assert.equal(ordered.owned('a')[0]!.nextOffset, 2)
 })
 
+test('a term ends the leases of a group once, however many brokers announce it', () => {
+  const queue = new TestGroup('queue', [1])
+  const announce = () => queue.shard.send({ kind: 'recover', topics: [{ topicId: 't', term: 'new' }] })
+  queue.lease()
+  announce()
+  const { attempts, seekFences } = queue.lease()
+  announce()
+  assert.deepEqual(
+    [attempts, queue.state.leased, seekFences],
+    [[2], 1, [queue.state.partitions[0]!.seekFence]],
+  )
+})
+
 test('shard time never moves back, and only consumers update usedAtMs', () => {
   const group = new TestGroup('queue', [1])
   group.shard.advance(9_000)

@@ -327,3 +327,43 @@ test('a member that gives back a record which its transaction has finished gets 
   group.send({ kind: 'commit', member: 'm', failed: [{ partition: 0, offset: 0, fence }] })
   assert.deepEqual([partition.fence > fence, partition.next, partition.attempts], [true, 2, 0])
 })
+
+function recover({ shard }: TestGroup, nextOffset: number): void {
+  shard.send({ kind: 'recover', topics: [{ topicId: 't', ends: [{ partition: 0, nextOffset }] }] })
+}
+
+for (const mode of GROUP_MODES)
+  test(`${mode}: after a recovery, the marker still decides about the staged records that have survived`, () => {
+    for (const [end, isCommit, expected] of [
+      [3, true, '0@2'],
+      [1, true, '0@1 0@2'],
+      [1, false, '0@0 0@1 0@2'],
+    ] as const) {
+      const group = new TestGroup(mode, [3])
+      stage(group, A, group.lease(2))
+      recover(group, end)
+      group.shard.advance(LEASE_MS)
+      group.logs[0]!.end = 1
+      assert.ok('why' in group.tryLease())
+      mark(group, A, isCommit)
+      group.logs[0]!.end = 3
+      assert.equal(text(group.lease()), expected)
+    }
+  })
+
+test('a recovery does not revive a staged ack that has lost to a seek', () => {
+  const group = new TestGroup('ordered', [3])
+  stage(group, A, group.lease(2))
+  group.seek(0, 0)
+  recover(group, 3)
+  mark(group, A, true)
+  assert.equal(group.state.partitions[0]!.next, 0)
+})
+
+test('an offset that was staged before a recovery skips no new records', () => {
+  const group = new TestGroup('ordered', [9])
+  store(group, A, 7)
+  recover(group, 2)
+  mark(group, A, true)
+  assert.equal(group.state.partitions[0]!.next, 2)
+})

@@ -149,6 +149,27 @@ export class Staging {
       this.#replaceOffsets(transaction, partitions, [])
   }
 
+  /**
+   * A recovery has cut an ordered partition at `end`, and has raised its `seekFence` from `formerFence`. Unlike a seek, it leaves
+   * the surviving records to their transactions, which may have committed their outputs. So their acks get the new fence.
+   */
+  truncated(partition: GroupPartition, end: number, formerFence: number): void {
+    if (partition.stagedCount === 0) return
+    const { group, seekFence } = partition
+    const cut = (item: Staged[number]): Staged[number] => {
+      if (item.group !== group.id || partitionOf(group, item) !== partition) return item
+      if ('offset' in item) return { ...item, offset: Math.min(item.offset, end) }
+      if (item.holder < formerFence) return item
+      // An ordered partition has one staged ack at most.
+      this.#state.staged.delete(item.holder)
+      this.#state.staged.set(seekFence, [item.runs])
+      return { ...item, holder: seekFence, nextOffset: Math.min(item.nextOffset!, end) }
+    }
+    for (const transaction of [...this.#transactions.open()])
+      if (transaction.held.some((item) => item.group === group.id))
+        this.#transactions.write(transaction, (held = []) => held.map(cut))
+  }
+
   mark({ transaction, isCommit }: MarkerCommand): void {
     this.#transactions.mark({ ...transaction, isCommit })
   }

@@ -1,0 +1,68 @@
+// Adapts a shard to a recovery or a new term, in which its own log and the consumed logs may each have lost their end.
+import type { GroupPosition } from '../port/status.ts'
+import type { RecoverCommand } from './commands.ts'
+import type { KafkaMachine } from './kafka/kafka-machine.ts'
+import type { OrderedPartitions } from './ordered-partitions.ts'
+import type { QueueRecords } from './queue-records.ts'
+import type { ShardState } from './shard-state.ts'
+import { REQUESTS_REMEMBERED, sortedById, type ConsumerGroup } from './state.ts'
+import type { Staging } from './transactions/staging.ts'
+
+/** Lost entries have issued ids and fences that clients and output topics still know. New ones must be higher. */
+const SERIALS_SKIPPED = 1_000_000_000
+
+interface Parts {
+  readonly state: ShardState
+  readonly partitions: OrderedPartitions
+  readonly deliveries: { readonly queue: QueueRecords }
+  readonly staging: Staging
+  readonly kafka: KafkaMachine
+}
+
+export function recoverGroups(parts: Parts, { topics }: RecoverCommand): void {
+  const { state, kafka } = parts
+  const due = topics.flatMap(({ topicId, ends, term }) =>
+    sortedById(state.topics.get(topicId) ?? new Map<string, ConsumerGroup>())
+      .filter(({ alterRequests }) => term === undefined || !alterRequests.includes(term))
+      .map((group) => ({ group, ends, term })),
+  )
+  state.passLostSerials()
+  // A broker may announce a term again and again, which must not use up the serial numbers.
+  if (topics.length === 0 || due.length > 0) state.serial += SERIALS_SKIPPED
+  for (const { group, ends, term } of due) {
+    if (term !== undefined) {
+      group.alterRequests = [...group.alterRequests, term].slice(-REQUESTS_REMEMBERED)
+      state.save(group)
+    }
+    truncate(
+      parts,
+      group,
+      ends ?? group.partitions.map((_, partition) => ({ partition, nextOffset: Infinity })),
+    )
+    if (ends !== undefined) kafka.sought(group)
+  }
+}
+
+/**
+ * New records will reuse the offsets from `ends` on. Even a group that is behind needs a new source: otherwise an output topic
+ * could drop the outputs of those records as duplicates.
+ */
+function truncate(parts: Parts, group: ConsumerGroup, ends: readonly GroupPosition[]): void {
+  const { state, partitions, staging } = parts
+  const { queue } = parts.deliveries
+  // A transaction may have committed the outputs of its staged records, so no other worker may get them.
+  if (group.mode === 'queue')
+    for (const delivery of sortedById(group.deliveries))
+      if (!state.staged.has(delivery.id)) queue.expire(delivery)
+  for (const { partition: index, nextOffset: end } of ends) {
+    const partition = group.partitions[index]
+    if (partition === undefined) continue
+    const { seekFence } = partition
+    partition.start = Math.min(partition.start, end)
+    if (group.mode === 'queue') queue.truncate(partition, end)
+    else {
+      partitions.truncate(partition, end)
+      staging.truncated(partition, end, seekFence)
+    }
+  }
+}
