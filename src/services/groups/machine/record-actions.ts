@@ -3,7 +3,7 @@ import type { ActCommand, ShardRefusal, ResultOf } from './commands.ts'
 import { UNTRIED } from './open-records.ts'
 import type { OrderedPartitions } from './ordered-partitions.ts'
 import type { QueueRecords } from './queue-records.ts'
-import { recordsInRuns } from './runs.ts'
+import { isInRuns, recordsInRuns } from './runs.ts'
 import type { ShardState } from './shard-state.ts'
 import { REQUESTS_REMEMBERED, type ConsumerGroup, type GroupPartition } from './state.ts'
 
@@ -34,13 +34,22 @@ export class RecordActions {
     // A repetition must not reach a record that has meanwhile returned to the same state.
     const repeated = group.actRequests.find(([known]) => known === request)
     if (repeated !== undefined) return repeated[1]
-    const records = recordsInRuns(runs)
+    const records = recordsInRuns(runs).filter((id) => action !== 'park' || !this.#isStaged(group, id))
     const refusal = this.#refusal(group, action, records)
     if (refusal !== undefined) return refusal
     const result = { changed: this.#applyTo(group, action, records) }
     group.actRequests = [...group.actRequests, [request, result] as const].slice(-REQUESTS_REMEMBERED)
     this.#state.save(group)
     return result
+  }
+
+  /** An open transaction may still finish such a record. A replay or a redrive would then store its outputs twice. */
+  #isStaged({ mode, partitions }: ConsumerGroup, id: RecordId): boolean {
+    const partition = partitions[id.partition]
+    if (mode === 'ordered') return (partition?.stagedCount ?? 0) > 0
+    const record = partition?.records?.get(id.offset)
+    const staged = record && this.#state.staged.get(record.delivery)
+    return staged?.some((runs) => isInRuns(runs, id)) ?? false
   }
 
   #refusal(

@@ -367,3 +367,11 @@ test('an offset that was staged before a recovery skips no new records', () => {
   mark(group, A, true)
   assert.equal(group.state.partitions[0]!.next, 2)
 })
+
+for (const mode of GROUP_MODES)
+  test(`${mode}: an operator cannot park a staged record, which would become a dead letter although it is done`, () => {
+    const group = new TestGroup(mode, [1])
+    stage(group, A, group.lease())
+    const result = group.send({ kind: 'act', request: 'p', action: 'park', runs: [[0, 0, 1]] })
+    assert.deepEqual([result, group.parked], [{ changed: 0 }, []])
+  })
