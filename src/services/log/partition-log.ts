@@ -1,4 +1,4 @@
-import { isChangeableRefusal, isLeaderless, SynodError } from '../../base/errors.ts'
+import { isChangeableRefusal, isLeaderless, SynodError, withSideEffects } from '../../base/errors.ts'
 import type { Traffic } from '../../base/observability/traffic.ts'
 import type { Clock } from '../../base/time/clock.ts'
 import type { Holder } from '../../base/pools/holder.ts'
@@ -124,6 +124,8 @@ export class PartitionLog implements Log {
         holder,
       })
       if (receipt === null) throw error
+      if (receipt === 'other-records')
+        throw withSideEffects('An earlier attempt has stored records of this request', error)
       return receipt
     }
   }

@@ -187,7 +187,7 @@ function defineFindReceipt(calls: CallTable, registry: Registry) {
   return calls.define({
     name: 'find-receipt',
     request: APPEND,
-    reply: jsonCodec<AppendReceipt | null>(),
+    reply: jsonCodec<AppendReceipt | 'other-records' | null>(),
     effect: () => 'read-only',
     run: async ({ batch, acks }, { group, timeoutMs }) =>
       (await registry.leading(group, Partition).findReceipt(batch, { acks, timeoutMs })) ?? null,

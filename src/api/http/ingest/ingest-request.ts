@@ -1,6 +1,6 @@
 import { skipBlank } from '../../../base/codec/json-syntax.ts'
 import { ERRORS } from '../../../base/error-codes.ts'
-import { SynodError } from '../../../base/errors.ts'
+import { isChangeableRefusal, SynodError } from '../../../base/errors.ts'
 import type { Topic } from '../../../base/topic.ts'
 import type { IngestLine } from '../../service/produce/ingest-lane.ts'
 import { findIngestTopic, Ingest } from '../../service/produce/ingest.ts'
@@ -86,11 +86,7 @@ class IngestRequest {
     } catch (error) {
       readError = error
     }
-    ingest.flush()
-    while (!ingest.isIdle) {
-      this.#checkClient()
-      await this.#inflow.change()
-    }
+    await this.#storeAll()
     ingest.end()
     this.#inflow.end()
     const error = ingest.stopError ?? readError
@@ -113,12 +109,39 @@ class IngestRequest {
       if (chunk === 'none') await this.#inflow.change()
       else if (chunk === 'end') break
       else {
-        for (const line of this.#lines.push(chunk)) this.#take(line)
+        for (const line of this.#lines.push(chunk))
+          try {
+            this.#take(line)
+          } catch (error) {
+            await this.#takeAgain(line, error)
+          }
         ingest.flush()
       }
     }
     const last = this.#lines.end()
-    if (last !== undefined) this.#take(last)
+    if (last === undefined) return
+    try {
+      this.#take(last)
+    } catch (error) {
+      await this.#takeAgain(last, error)
+    }
+  }
+
+  /** An earlier attempt may have stored a line that the topic now refuses. Later lines wait, because otherwise the ingest ends here. */
+  async #takeAgain(line: SourceLine, error: unknown): Promise<void> {
+    if (!this.#isIdempotent || !isChangeableRefusal(error)) throw error
+    await this.#storeAll()
+    this.#take(line, error)
+    await this.#storeAll()
+    if (this.#ingest.stopError !== undefined) throw error
+  }
+
+  async #storeAll(): Promise<void> {
+    this.#ingest.flush()
+    while (!this.#ingest.isIdle) {
+      this.#checkClient()
+      await this.#inflow.change()
+    }
   }
 
   #checkClient(): void {
@@ -127,11 +150,11 @@ class IngestRequest {
   }
 
   /** Throws if the line is invalid. The error names the line's number. */
-  #take(line: SourceLine): void {
+  #take(line: SourceLine, refusal?: SynodError): void {
     if (skipBlank(line.source, 0) === line.source.length) return this.#inflow.give(line.byteCount)
     this.#response.holdHead()
     try {
-      this.#ingest.add(this.#traced(parseRecord(line.source)), line)
+      this.#ingest.add(this.#traced(parseRecord(line.source)), line, refusal)
     } catch (error) {
       if (!(error instanceof SynodError)) throw error
       throw new SynodError(error.code, `Line ${line.number}: ${error.message}`, {

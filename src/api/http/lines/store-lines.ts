@@ -6,6 +6,7 @@ import { ClientGone } from '../../service/caller.ts'
 import {
   partitionOfKey,
   planAppend,
+  withoutRecordRules,
   type AppendOptions,
   type AppendPlan,
 } from '../../service/produce/plan.ts'
@@ -59,16 +60,18 @@ export async function storeLines(exchange: Exchange, target: LinesTarget): Promi
       pointer: target.pointer,
       context: contextOf(exchange.incoming),
     }
-    const plans = planner(exchange, target, rules)
+    let plans = planner(exchange, target, rules)
+    let refusal: SynodError | undefined
     try {
       await checkAll(exchange, plans(), rules, write)
     } catch (error) {
       if (target.options.idempotency === undefined || !isChangeableRefusal(error)) throw error
-      await findEarlierAttempt({ exchange, target, rules, write }, error, outcome)
-      return outcome
+      refusal = error
+      const lenient = { topic: withoutRecordRules(topic), recordBytesMax: exchange.options.recordBytesMax }
+      plans = planner(exchange, target, { ...rules, ...lenient })
     }
     for await (const { plan, splitCount } of plans()) {
-      await storeBatch(write, plan, outcome)
+      await storeBatch(write, { ...plan, topic, refusal }, outcome)
       outcome.splitLines += splitCount
     }
     return outcome
@@ -117,7 +120,8 @@ async function checkAll(
   const inheritedBytes = context === undefined ? 0 : contextBytes(context)
   const countMax = Math.min(LINES_MAX, Math.floor(INHERITED_BYTES_MAX / inheritedBytes))
   let [count, largestBytes] = [0, 0]
-  for await (const { drafts, byteCount } of batches) {
+  for await (const { drafts, byteCount, plan } of batches) {
+    if (plan.refusal !== undefined) throw plan.refusal
     if (count > 0) meter.pay('requestsPerSecond', 1)
     meter.pay('produceBytesPerSecond', drafts.length * inheritedBytes)
     largestBytes = Math.max(largestBytes, byteCount + drafts.length * inheritedBytes)
@@ -129,32 +133,6 @@ async function checkAll(
     })
   }
   write.reserve(largestBytes)
-}
-
-/**
- * The topic's settings refuse a line, but they may have changed since an earlier attempt. This cuts the body as that attempt may have
- * done, and only looks for receipts. It throws `refusal` unless all batches have one.
- */
-async function findEarlierAttempt(
-  request: { exchange: Exchange; target: LinesTarget; rules: LineRules; write: ProduceRequest },
-  refusal: SynodError,
-  outcome: LinesOutcome,
-): Promise<void> {
-  const { exchange, target, rules, write } = request
-  const config = { ...rules.topic.config, cleanup: 'delete', keyIndex: false } as const
-  for (const recordBytesMax of new Set([exchange.options.recordBytesMax, rules.recordBytesMax])) {
-    const former = { ...rules, topic: { ...rules.topic, config }, recordBytesMax }
-    try {
-      for await (const { plan, splitCount } of planner(exchange, target, former)()) {
-        await storeBatch(write, { ...plan, topic: rules.topic, refusal }, outcome)
-        outcome.splitLines += splitCount
-      }
-      return
-    } catch (error) {
-      if (outcome.stored > 0 || !isChangeableRefusal(error)) throw error
-    }
-  }
-  throw refusal
 }
 
 async function storeBatch(write: ProduceRequest, plan: AppendPlan, outcome: LinesOutcome): Promise<void> {
@@ -169,7 +147,10 @@ async function storeBatch(write: ProduceRequest, plan: AppendPlan, outcome: Line
 }
 
 function mayHaveStored(error: unknown): boolean {
-  return !(error instanceof SynodError) || ERRORS[error.code].sideEffects === 'possible'
+  return (
+    !(error instanceof SynodError) ||
+    (error.facts['sideEffects'] ?? ERRORS[error.code].sideEffects) === 'possible'
+  )
 }
 
 /** Every shipper retries after 503. Some drop their lines after 507 or 504, and most after 409. */

@@ -1,6 +1,6 @@
-import { hasCode, type SynodError } from '../../../base/errors.ts'
+import { hasCode, SynodError } from '../../../base/errors.ts'
 import type { Topic } from '../../../base/topic.ts'
-import { kafkaIdempotency } from '../../../services/log/port/record.ts'
+import { BATCH_BYTES_MAX, kafkaIdempotency } from '../../../services/log/port/record.ts'
 import { BatchProducer, type AdmitBatch } from '../../service/produce/batch-producer.ts'
 import { produceRulesOf } from '../admin/topic-config.ts'
 import { kafkaApi, type KafkaCall } from '../handler.ts'
@@ -63,10 +63,7 @@ async function startAll(write: Write): Promise<StartedBatch[]> {
         failure ?? (await start(write, { topic, partition, bytes: entry.records }, transactions)).outcome
       started.push({ group, outcome })
     } catch (error) {
-      started.push({
-        group,
-        outcome: hasCode(error, 'key-required') ? keylessRecords(call, error) : call.failure(error),
-      })
+      started.push({ group, outcome: call.failure(error) })
       await partitionTurn(call)
     }
   }
@@ -83,11 +80,9 @@ async function start(
   const { codec, producer } = sent
   const { batchBytesMax, usesAppendTime } = produceRulesOf(topic.config)
   const byteCount = sent.bytes.length
-  if (byteCount > batchBytesMax)
-    throw new KafkaError(
-      'MESSAGE_TOO_LARGE',
-      `The batch has ${byteCount} bytes, and max.message.bytes of topic '${topic.name}' is ${batchBytesMax}.`,
-    )
+  const refusal = byteCount > batchBytesMax ? batchTooLarge(topic, byteCount, batchBytesMax) : undefined
+  // Only a numbered batch that fits into the log can have a receipt.
+  if (refusal !== undefined && (producer === undefined || byteCount > BATCH_BYTES_MAX)) throw refusal
   if (sent.isTransactional && transactions === undefined)
     throw new KafkaError(
       'INVALID_TXN_STATE',
@@ -101,7 +96,7 @@ async function start(
     if (usesAppendTime) records.timestamps.fill(NaN)
     return records
   }
-  const batch = await admit({ topic, partition, byteCount, isCompressed: codec !== 0, unpack })
+  const batch = await admit({ topic, partition, byteCount, isCompressed: codec !== 0, refusal, unpack })
   const idempotency = producer && kafkaIdempotency(producer.id, producer.epoch, producer.seq)
   const outcome = batch
     .append(idempotency, transaction)
@@ -111,9 +106,20 @@ async function start(
         baseOffset,
         logAppendTimeMs: usesAppendTime ? appendedAtMs : -1,
       }),
-      transactions?.appendFailure ?? call.failure,
+      (error: unknown) =>
+        hasCode(error, 'key-required')
+          ? keylessRecords(call, error)
+          : (transactions?.appendFailure ?? call.failure)(error),
     )
   return { outcome }
+}
+
+function batchTooLarge({ name }: Topic, byteCount: number, bytesMax: number): SynodError {
+  return new SynodError(
+    'record-too-large',
+    `The batch has ${byteCount} bytes, and max.message.bytes of topic '${name}' is ${bytesMax}.`,
+    { hint: 'Send smaller batches, or raise that setting.' },
+  )
 }
 
 /** Names the records that spoil the batch (KIP-467). The service's hint is for HTTP. */

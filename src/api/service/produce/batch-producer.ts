@@ -34,12 +34,14 @@ export interface PackedBatch {
   readonly byteCount: number
   /** If so, `unpack` may produce up to `BATCH_BYTES_MAX`. */
   readonly isCompressed: boolean
+  /** As in `AppendRequest`, if a topic setting of the protocol refuses the batch. */
+  readonly refusal: SynodError | undefined
   unpack(): RecordSpans
 }
 
-/** A checked batch that has its place in the write queue. Always call `end`. */
+/** A batch that has its place in the write queue. Always call `end`. */
 export interface AdmittedBatch {
-  /** Errors: those of `Caller.authorize` and `Log.append`. */
+  /** Errors: those of `Caller.authorize`, `refusalOf` and `Log.append`. */
   append(idempotency: Idempotency | undefined, transaction?: TransactionRef): Promise<AppendReceipt>
   readonly end: () => void
 }
@@ -72,7 +74,7 @@ export class BatchProducer {
     return this.#requests.run(() => start((batch) => this.#admit(request, batch)))
   }
 
-  /** Errors: 'overloaded', 'partition-not-found', and those of `Caller.authorize`, `unpack` and `checkSpans`. */
+  /** Errors: 'overloaded', 'partition-not-found', and those of `Caller.authorize` and `unpack`. */
   async #admit(request: BatchRequest, batch: PackedBatch): Promise<AdmittedBatch> {
     const { caller } = request
     const { topic, partition } = batch
@@ -85,7 +87,7 @@ export class BatchProducer {
     let byteCount = batch.byteCount
     const attempt = async (): Promise<AdmittedBatch> => {
       const records = await unpackInTurn(request, batch, byteCount)
-      checkSpans(topic, records)
+      const refusal = batch.refusal ?? refusalOf(topic, records)
       byteCount = memoryOf(records)
       const leave = caller.service.admission.enter(caller.meter.writer, byteCount)
       this.#storingBytes += byteCount
@@ -97,6 +99,7 @@ export class BatchProducer {
             records,
             idempotency,
             transaction,
+            refusal,
             expectedOffset: undefined,
             acks: 'majority',
             holder: caller.meter.holder,
@@ -158,17 +161,17 @@ async function unpackInTurn(
   return service.queues.decompressions.run(meter.holder, unpack)
 }
 
-/** Like `checkRecord`. Errors: 'record-too-large', 'key-required' {indexes}. */
-function checkSpans(topic: Topic, { bytes, fields }: RecordSpans): void {
+/** Like `checkRecord`, but returns the error: 'record-too-large' or 'key-required' {indexes}. */
+function refusalOf(topic: Topic, { bytes, fields }: RecordSpans): SynodError | undefined {
   const bytesMax = topic.config.recordBytesMax
   const needsKeys = isCompacted(topic.config)
-  if (bytes.length <= bytesMax && !needsKeys) return
+  if (bytes.length <= bytesMax && !needsKeys) return undefined
   const indexes: number[] = []
   for (let at = 0, index = 0; at < fields.length; at = nextSpan(fields, at), index++) {
-    if (spanBytes(fields, at) > bytesMax) throw recordTooLarge(spanBytes(fields, at), bytesMax, index)
+    if (spanBytes(fields, at) > bytesMax) return recordTooLarge(spanBytes(fields, at), bytesMax, index)
     if (needsKeys && fields[at + SPAN.keyLength] === ABSENT) indexes.push(index)
   }
-  if (indexes.length > 0) throw keyRequired(topic, indexes[0], { indexes })
+  return indexes.length > 0 ? keyRequired(topic, indexes[0], { indexes }) : undefined
 }
 
 function appendSpans(caller: Caller, request: AppendRequest): Promise<AppendReceipt> {

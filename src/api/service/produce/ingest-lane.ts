@@ -18,6 +18,8 @@ export interface IngestLine {
   /** Its size in the request. */
   readonly byteCount: number
   readonly draft: RecordDraft
+  /** As in `AppendRequest`. */
+  readonly refusal: SynodError | undefined
   receipt?: RecordReceipt | undefined
   /** Set if the append failed or its outcome is unknown. */
   error?: unknown
@@ -95,7 +97,7 @@ export class IngestLane {
       const { topic } = this.#owner
       try {
         const part = { partition: this.#partition, drafts: rest.map(({ draft }) => draft), positions: [] }
-        const receipt = await this.#append(topic, part)
+        const receipt = await this.#append(topic, part, rest[0]!.refusal)
         if (receipt.baseOffset === undefined) return await this.#acknowledgeDuplicates(topic, rest)
         for (const [index, line] of rest.entries()) this.#acknowledge(line, receiptOf(part, receipt, index))
         return
@@ -113,7 +115,7 @@ export class IngestLane {
   }
 
   /** Retries for up to `produceTimeoutMs`. An unknown outcome is retried only if the log deduplicates the append. */
-  async #append(topic: Topic, part: PlanPart): Promise<AppendReceipt> {
+  async #append(topic: Topic, part: PlanPart, refusal: SynodError | undefined): Promise<AppendReceipt> {
     const { caller } = this.#owner
     const { timers, produceTimeoutMs } = caller.options
     const endMs = timers.nowMs() + produceTimeoutMs
@@ -121,7 +123,7 @@ export class IngestLane {
     for (;;) {
       try {
         const outcome = (
-          await appendParts(caller, { topic, options: this.#nextOptions(), parts: [part] })
+          await appendParts(caller, { topic, options: this.#nextOptions(), parts: [part], refusal })
         )[0]!
         if (outcome.receipt === undefined) throw outcome.error
         return outcome.receipt

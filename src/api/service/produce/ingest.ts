@@ -14,6 +14,7 @@ import {
   checkRecord,
   onePartitionOption,
   pinnedPartition,
+  withoutRecordRules,
   type AppendOptions,
   type PlacedDraft,
 } from './plan.ts'
@@ -116,18 +117,26 @@ export class Ingest implements LaneOwner {
     return this.#lines.slice(this.#head)
   }
 
-  /** Queues a line until `flush`. Errors: those of `planAppend`. */
-  add(placed: PlacedDraft, { number, byteCount }: Pick<IngestLine, 'number' | 'byteCount'>): void {
+  /**
+   * Queues a line until `flush`. A line with a `refusal` only looks for the receipt of an earlier attempt, and must be the only one
+   * that waits. Errors: those of `planAppend`.
+   */
+  add(
+    placed: PlacedDraft,
+    { number, byteCount }: Pick<IngestLine, 'number' | 'byteCount'>,
+    refusal?: SynodError,
+  ): void {
     const { draft } = placed
     if (this.#isKeyProducer && isKeyProducer(this.caller, this.#topic))
       checkKeyProducer(this.caller, this.#topic, [placed])
-    checkRecord(this.caller, this.#topic, draft)
+    const judged = refusal === undefined ? this.#topic : withoutRecordRules(this.#topic)
+    checkRecord(this.caller, judged, draft)
     // Lines without a key or partition stay in one partition, even if the topic grows meanwhile.
-    const topic = placed.partition === undefined && draft.key === undefined ? this.#firstTopic : this.#topic
+    const topic = placed.partition === undefined && draft.key === undefined ? this.#firstTopic : judged
     const partition =
       pinnedPartition(placed, topic, this.#options) ??
       (this.#free ??= this.caller.service.sticky.next(this.#topic))
-    const line = { number, byteCount, draft }
+    const line = { number, byteCount, draft, refusal }
     ;(this.#lanes.get(partition) ?? this.#openLane(partition)).add(line)
     this.#lines.push(line)
     this.#waitingBytes += byteCount

@@ -51,7 +51,7 @@ export interface AppendPlan {
   /** The request alone decides the partitions, so every broker would choose the same ones. */
   readonly isPinned: boolean
   /** The topic's settings refuse the records. The plan only serves to find the receipts of an earlier attempt. */
-  readonly refusal?: SynodError
+  readonly refusal?: SynodError | undefined
 }
 
 /**
@@ -69,16 +69,19 @@ export function planAppend(
     return planParts(caller, topic, records, asked)
   } catch (refusal) {
     if (asked.idempotency === undefined || !isChangeableRefusal(refusal)) throw refusal
-    // The settings may have changed since an earlier attempt. Without them, the records go to the same partitions as then.
-    const config = {
-      ...DEFAULT_TOPIC_CONFIG,
-      partitioner: topic.config.partitioner,
-      recordBytesMax: Infinity,
-    }
     const plain = ({ draft, partition }: PlacedDraft) => ({ draft, partition })
     const unconditional = Array.isArray(records) ? records.map(plain) : plain(records)
-    return { ...planParts(caller, { ...topic, config }, unconditional, asked), topic, refusal }
+    return { ...planParts(caller, withoutRecordRules(topic), unconditional, asked), topic, refusal }
   }
+}
+
+/**
+ * The topic without the settings that refuse records, which may have changed since an earlier attempt of a write. With it, the records
+ * go to the same partitions as then, where an append with a `refusal` finds their receipts.
+ */
+export function withoutRecordRules(topic: Topic): Topic {
+  const { partitioner } = topic.config
+  return { ...topic, config: { ...DEFAULT_TOPIC_CONFIG, partitioner, recordBytesMax: Infinity } }
 }
 
 function planParts(

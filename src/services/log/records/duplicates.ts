@@ -147,6 +147,20 @@ export function decide(view: DuplicateView, batch: OfferedBatch, atMs: number): 
   })
 }
 
+/**
+ * What an earlier attempt of a refused batch has stored, if anything. A resumed ingest groups its lines differently, and learns from
+ * 'out-of-order' how many are stored. 'other-records' means that the same request was cut into other records, or placed differently.
+ */
+export function earlierAttempt(view: DuplicateView, batch: OfferedBatch, atMs: number) {
+  const { idempotency } = batch
+  const decision = decide(view, batch, atMs)
+  if (decision.kind === 'duplicate') return decision
+  if (idempotency?.kind === 'producer')
+    return decision.kind === 'out-of-order' && decision.expectedSeq > idempotency.seq ? decision : undefined
+  const isKnown = idempotency !== undefined && view.key(idempotency.key, atMs) !== undefined
+  return isKnown && decision.kind === 'append' ? 'other-records' : undefined
+}
+
 /** Checks for a duplicate before the expected offset, so that retrying a successful conditional append succeeds. */
 export function decideAppend(view: DuplicateView, batch: OfferedBatch, atMs: number): DuplicateVerdict {
   const decision = decide(view, batch, atMs)

@@ -20,7 +20,7 @@ import type { RecordTime } from '../retention/checkpoint-ages.ts'
 import { AllInSyncAcks, proposalsDecided, RunningAppends } from './pending-appends.ts'
 import { coalesceBatches } from '../records/coalesce.ts'
 import type { PartitionKeys } from './partition-keys.ts'
-import { decide, readOffered } from '../records/duplicates.ts'
+import { decide, earlierAttempt, readOffered } from '../records/duplicates.ts'
 import { outOfRange } from '../../../replication/errors.ts'
 import { OneAtATime } from '../../../base/time/one-at-a-time.ts'
 import { LateCheckpoints } from '../retention/late-checkpoints.ts'
@@ -284,16 +284,16 @@ export class Partition implements HostedGroup, Participant {
   }
 
   /**
-   * Leader only. The receipt of an earlier attempt to append this batch, if one is stored. It writes nothing, so it also works
-   * in a full partition. Errors: those of `proposalsDecided`; 'outcome-unknown' with `acks: 'all'`.
+   * Leader only. The receipt of an earlier attempt to append this batch (see `earlierAttempt`). It writes nothing, so it also works
+   * in a full partition. Errors: those of `proposalsDecided`; 'sequence-gap'; 'outcome-unknown' with `acks: 'all'`.
    */
   async findReceipt(
     body: Uint8Array,
     { acks, timeoutMs }: Parameters<Partition['append']>[1],
-  ): Promise<AppendReceipt | undefined> {
+  ): Promise<AppendReceipt | 'other-records' | undefined> {
     await proposalsDecided(this.replica, this.#shared.host.loop.clock, timeoutMs)
-    const result = this.#decide(body)
-    if (result.kind !== 'duplicate') return undefined
+    const result = earlierAttempt(this.#machine, readOffered(body), this.#machine.lastAppendedAtMs)
+    if (result === undefined || result === 'other-records') return result
     if (acks === 'majority') return this.#receiptOf(result)
     return this.#onAllInSync(() => Promise.resolve({ result, slot: this.replica.appliedSlot }), timeoutMs)
   }
@@ -342,11 +342,7 @@ export class Partition implements HostedGroup, Participant {
 
   /** Whether the applied state would keep the batch out of the log because of its idempotency fields. */
   isRepeated(body: Uint8Array): boolean {
-    return this.#decide(body).kind !== 'append'
-  }
-
-  #decide(body: Uint8Array) {
-    return decide(this.#machine, readOffered(body), this.#machine.lastAppendedAtMs)
+    return decide(this.#machine, readOffered(body), this.#machine.lastAppendedAtMs).kind !== 'append'
   }
 
   /**

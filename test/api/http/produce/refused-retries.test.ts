@@ -5,6 +5,7 @@ import { test } from 'node:test'
 import type { TopicConfig } from '../../../../src/base/topic-settings.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { openGateway, type ProblemBody } from '../support/open-gateway.ts'
+import { openIngest } from '../support/open-ingest.ts'
 
 const TEXT = 'x'.repeat(2_000)
 const JSON_TYPE = { 'content-type': 'application/json' }
@@ -106,4 +107,35 @@ test('the retry of a transaction gets its receipts after one of its topics was d
   assert.equal((await send()).status, 200)
   await api.delete('/v1/topics/t').expect(204)
   await eventually(async () => assert.match((await send()).text, /"offset":0,.*"duplicate":true/))
+})
+
+test('a resumed ingest gets the receipts of its stored lines, and ends at the first new one that is refused', async (t) => {
+  const { url, ports } = await openGateway(t)
+  for (const code of ['record-too-large', 'key-required', 'topic-closed']) {
+    await ports.topics.add(code)
+    const send = async (...texts: string[]) => {
+      const ingest = await openIngest(t, `${url}/v1/topics/${code}/ingest`, { headers: byKey('k') })
+      ingest.send(texts.map((text) => `${JSON.stringify({ text })}\n`).join(''))
+      ingest.end()
+      return ingest.all
+    }
+    await send('a', TEXT, 'b')
+    await ports.topics.change(code, CHANGES[code]![0])
+    const retry = await send('a', TEXT, 'b', TEXT, 'c')
+    assert.deepEqual(
+      retry.map(({ offset, problem }) => offset ?? [problem?.code, problem?.line]),
+      [0, 1, 2, [code, 4]],
+    )
+  }
+})
+
+test('the refusal of lines admits that an earlier attempt has stored them in pieces', async (t) => {
+  const { call, ports } = await openGateway(t)
+  await ports.topics.add('t', 1, { recordBytesMax: 1_000 })
+  const [method, path, body, headers] = WRITES['lines']!('t', 'k')
+  const send = () => call(method, path, { body, headers: { ...headers } })
+  await send()
+  await ports.topics.change('t', { recordBytesMax: 100 })
+  const problem = (await send()).json() as ProblemBody
+  assert.deepEqual([problem.code, problem.sideEffects], ['record-too-large', 'possible'])
 })

@@ -195,6 +195,26 @@ test('max.message.bytes applies to a batch as it was sent, and recordBytesMax to
   )
 })
 
+test('the retry of a stored batch gets its offset, although the topic now refuses new ones', async () => {
+  const changes = [
+    ['smaller-records', { recordBytesMax: 10 }, 1, KAFKA_ERROR.MESSAGE_TOO_LARGE],
+    ['smaller-batches', { recordBytesMax: 2 ** 20 }, 2, KAFKA_ERROR.MESSAGE_TOO_LARGE],
+    ['now-compacted', { cleanup: 'compact' }, 1, KAFKA_ERROR.INVALID_RECORD],
+  ] as const
+  for (const [name, config, count, refusal] of changes) {
+    const topic = await cluster.topic(name, 1, { recordBytesMax: 2 ** 21 })
+    const values = Array.from({ length: count }, () => 'x'.repeat(600_000))
+    const send = (seq: number) =>
+      produceTo(client, topic, recordBatch(values, { producer: { id: 7, epoch: 0, seq } }))
+    assert.equal((await send(0)).errorCode, 0)
+    const headers = { 'content-type': 'application/json' }
+    await overHttp(name, { method: 'PATCH', headers, body: JSON.stringify({ config }) })
+    assert.equal((await send(count)).errorCode, refusal, name)
+    const { errorCode, baseOffset } = await send(0)
+    assert.deepEqual([errorCode, baseOffset], [0, 0], name)
+  }
+})
+
 test('a compacted topic needs keys, and with keyPlacement free it takes any key in any partition', async () => {
   const free = await cluster.topic('changelog', 2, { cleanup: 'compact', keyPlacement: 'free' })
   const checked = await cluster.topic('table', 2, { cleanup: 'compact' })
