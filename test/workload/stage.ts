@@ -205,12 +205,7 @@ export class Stage {
       if (error instanceof NoResponse) return new Failure(error)
       if (!(error instanceof SynodProblem)) throw error
       const { code, retryable } = error.problem
-      // A broker may not know of an added partition yet.
-      const isBehind = code === 'partition-not-found' && this.has('added-partitions')
-      if (
-        code !== 'internal' &&
-        (retryable || isBehind || code === 'outcome-unknown' || expected.includes(code))
-      )
+      if (code !== 'internal' && (retryable || code === 'outcome-unknown' || expected.includes(code)))
         return new Failure(error)
       throw new Violation('rejection', `a correct client got ${JSON.stringify(error.problem)}`)
     }

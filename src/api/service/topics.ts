@@ -52,11 +52,20 @@ export async function findTopicWith(caller: Caller, name: string, partition: num
 
 /**
  * Creates a missing topic if `autoCreateTopics` is on and the caller may manage it. Concurrent requests share one creation.
- * Returns a promise only if this broker does not know the topic. Errors: 'overloaded', and those of `findTopic` and `Topics.create`.
+ * Returns a promise only if this broker does not know the topic, or a partition that a record names, which may just have been
+ * added. Errors: 'overloaded', and those of `findTopic` and `Topics.create`.
  */
-export function findOrCreateTopic(caller: Caller, name: string): Topic | Promise<Topic> {
+export function findOrCreateTopic(
+  caller: Caller,
+  name: string,
+  records: readonly { readonly partition: number | undefined }[] = [],
+): Topic | Promise<Topic> {
   rejectInternalTopic(name)
-  return caller.ports.topics.known(name) ?? findOrCreateUnknown(caller, name)
+  const topic = caller.ports.topics.known(name)
+  if (topic === undefined) return findOrCreateUnknown(caller, name)
+  for (const { partition = 0 } of records)
+    if (partition >= topic.partitions.length) return findTopic(caller, name, { linearizable: true })
+  return topic
 }
 
 async function findOrCreateUnknown(caller: Caller, name: string): Promise<Topic> {

@@ -141,16 +141,12 @@ async function prepare(caller: Caller, { records, settle }: TransactionRequest):
   }
   const plans: TopicPlan[] = []
   for (const [name, indexes] of indexesByTopic) {
-    const topic = await findOrCreateTopic(caller, name)
+    const placed = indexes.map((index) => records[index]!)
+    const topic = await findOrCreateTopic(caller, name, placed)
     requireWritableTopic(topic, true)
     // The plan would name the record by its place among those of its topic.
     for (const index of indexes) checkRecord(caller, topic, records[index]!.draft, index)
-    const plan = planAppend(
-      caller,
-      topic,
-      indexes.map((index) => records[index]!),
-      PLAIN,
-    )
+    const plan = planAppend(caller, topic, placed, PLAIN)
     plans.push({ plan, indexes })
     for (const { partition } of plan.parts) participants.add(topic.partitions[partition]!.group)
   }

@@ -1,6 +1,6 @@
 import { skipBlank } from '../../../base/codec/json-syntax.ts'
 import { ERRORS } from '../../../base/error-codes.ts'
-import { isChangeableRefusal, SynodError } from '../../../base/errors.ts'
+import { hasCode, isChangeableRefusal, SynodError } from '../../../base/errors.ts'
 import type { Topic } from '../../../base/topic.ts'
 import type { IngestLine } from '../../service/produce/ingest-lane.ts'
 import { findIngestTopic, Ingest } from '../../service/produce/ingest.ts'
@@ -127,8 +127,15 @@ class IngestRequest {
     }
   }
 
-  /** An earlier attempt may have stored a line that the topic now refuses. Later lines wait, because otherwise the ingest ends here. */
+  /**
+   * The line's partition may just have been added, or an earlier attempt may have stored a line that the topic now refuses. Later
+   * lines wait, because the ingest ends here if neither is so.
+   */
   async #takeAgain(line: SourceLine, error: unknown): Promise<void> {
+    if (hasCode(error, 'partition-not-found')) {
+      await this.#exchange.ports.topics.catchUp()
+      return this.#take(line)
+    }
     if (!this.#isIdempotent || !isChangeableRefusal(error)) throw error
     await this.#storeAll()
     this.#take(line, error)

@@ -51,7 +51,7 @@ export async function storeLines(exchange: Exchange, target: LinesTarget): Promi
   const format = linesFormatOf(exchange.incoming.headers['content-type'])
   const write = new ProduceRequest(exchange, target.topic, Math.min(exchange.body.length, LINE_BATCH_BYTES))
   try {
-    const topic = await write.findTopic()
+    const topic = await write.findTopic([target])
     const recordBytesMax = Math.min(exchange.options.recordBytesMax, topic.config.recordBytesMax)
     const rules = {
       topic,

@@ -161,9 +161,9 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
         const context = contextOf(request.incoming)
         const draft = context === undefined ? sent : withContext(sent, context)
         const options = plainOptionsOf(request, headers, query.acks)
-        const found = write.findTopic()
-        const topic = found instanceof Promise ? await found : found
         const placed = { draft, partition: query.partition }
+        const found = write.findTopic([placed])
+        const topic = found instanceof Promise ? await found : found
         if ((query.delay ?? query.at) !== undefined) {
           const asked = { name: undefined, placed, options, ...timingOf(query, 'invalid-parameter') }
           return scheduleReceipt(request, 202, topic.name, await scheduleRecord(request, topic, asked))
@@ -208,7 +208,7 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
       try {
         const options = plainOptionsOf(request, headers, query.acks)
         const records = allWithContext(parseBatch(request.body), contextOf(request.incoming), write)
-        const found = write.findTopic()
+        const found = write.findTopic(records)
         const plan = planAppend(request, found instanceof Promise ? await found : found, records, options)
         const elsewhere = redirectionOf(request, query, plan)
         if (elsewhere !== undefined) return elsewhere

@@ -183,7 +183,7 @@ export const SCHEDULE_ENDPOINTS: readonly Endpoint[] = [
           options: plainOptionsOf(request, headers),
           ...parseSchedule(request),
         }
-        const stored = await scheduleRecord(request, await write.findTopic(), asked)
+        const stored = await scheduleRecord(request, await write.findTopic([asked.placed]), asked)
         return scheduleReceipt(request, stored.outcome === 'created' ? 201 : 200, params.topic, stored)
       } finally {
         write.end()

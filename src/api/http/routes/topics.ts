@@ -227,7 +227,7 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
       const ifRevision = await revisionToChange(c.env, name, c.req.header('if-match'))
       const change = { partitions, config: configChange(config) }
       const topic = await c.env.ports.topics.alter(name, change, ifRevision, authorOf(c.env.principal))
-      // A produce does not ask the controller, and `partition-not-found` is not retried.
+      // A broker that does not know the new partitions yet would send a key to its former partition.
       if (partitions !== undefined) await c.env.ports.topics.propagate()
       c.header('ETag', etagOf(topic))
       return c.json(await describe(c.env, topic), 200)

@@ -4,7 +4,7 @@ import type { AppendReceipt } from '../../../services/log/port/log.ts'
 import type { Caller, Need } from '../caller.ts'
 import { findOrCreateTopic } from '../topics.ts'
 import { authorizeKeys, isKeyProducer } from './key-producers.ts'
-import type { AppendPlan, PlanPart } from './plan.ts'
+import type { AppendPlan, PlacedDraft, PlanPart } from './plan.ts'
 
 /** How long the service waits beyond the log's own timeout. */
 export const DEADLINE_GRACE_MS = 1_000
@@ -75,8 +75,8 @@ export class ProduceRequest implements GrowingWrite {
   }
 
   /** Like `findOrCreateTopic`. */
-  findTopic(): Topic | Promise<Topic> {
-    return findOrCreateTopic(this.#caller, this.#need.topic)
+  findTopic(records: readonly Pick<PlacedDraft, 'partition'>[]): Topic | Promise<Topic> {
+    return findOrCreateTopic(this.#caller, this.#need.topic, records)
   }
 
   /** Resolves with one outcome for each part, in order. Errors: those of `Caller.authorize`. */

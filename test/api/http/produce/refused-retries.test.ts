@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
+import { SynodError } from '../../../../src/base/errors.ts'
 import type { TopicConfig } from '../../../../src/base/topic-settings.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { openGateway, type ProblemBody } from '../support/open-gateway.ts'
@@ -138,4 +139,23 @@ test('the refusal of lines admits that an earlier attempt has stored them in pie
   await ports.topics.change('t', { recordBytesMax: 100 })
   const problem = (await send()).json() as ProblemBody
   assert.deepEqual([problem.code, problem.sideEffects], ['record-too-large', 'possible'])
+})
+
+test('a broker that is cut off from the metadata does not deny a partition that may have been added', async (t) => {
+  const { call, ports } = await openGateway(t)
+  await ports.topics.add('t')
+  ports.topics.catchUp = ports.topics.find = (): Promise<never> =>
+    Promise.reject(new SynodError('no-quorum', 'Cut off.'))
+  const record = { text: 'a', partition: 1 }
+  for (const [path, body] of [
+    ['topics/t/records?partition=1', 'a'],
+    ['topics/t/lines?partition=1', 'a'],
+    ['topics/t/batches', { records: [record] }],
+    ['topics/t/ingest', record],
+    ['transactions', { records: [{ topic: 't', ...record }] }],
+  ] as const)
+    assert.match(
+      (await call('POST', `/v1/${path}`, { body: Buffer.from(JSON.stringify(body)) })).text,
+      /"code":"no-quorum"/,
+    )
 })

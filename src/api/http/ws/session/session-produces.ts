@@ -70,7 +70,7 @@ export class SessionProduces {
       const hold = records.some(({ expected }) => expected !== undefined)
         ? new Promise<void>((resolve) => (release = resolve))
         : undefined
-      const topic = await this.#inOrder(frame.topic, Promise.resolve(write.findTopic()), hold)
+      const topic = await this.#inOrder(frame.topic, Promise.resolve(write.findTopic(records)), hold)
       const plan = planAppend(caller, topic, records, { idempotency, expectedOffset: undefined, acks })
       const results = resultsJson(caller, plan, await write.append(plan))
       if (connection.isOpen) connection.write([codec.produced(id, results)])
