@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks'
+import { HELD_BACK_MS } from '../../src/base/topic.ts'
 import { api, body } from '../api/client.ts'
 import { curlFor } from '../api/curl.ts'
 import { useQuery } from '../api/hooks.ts'
@@ -9,8 +10,6 @@ import { durationText, plural } from '../ui/format.ts'
 import type { LoadedTopic } from './use-topic.ts'
 
 const REFRESH_MS = 2_000
-/** Most transactions end within milliseconds. */
-const PATIENCE_MS = 5_000
 
 const ageMs = (time: string) => Math.round((clusterNowMs() - Date.parse(time)) / 1_000) * 1_000
 
@@ -18,7 +17,7 @@ const ageMs = (time: string) => Math.round((clusterNowMs() - Date.parse(time)) /
 export function OpenTransactions({ topic: { name: topic, partitions } }: { topic: LoadedTopic }) {
   const [doomed, setDoomed] = useState<string>()
   const held = partitions.flatMap(({ heldBack }) =>
-    heldBack && ageMs(heldBack.since) >= PATIENCE_MS ? heldBack : [],
+    heldBack && ageMs(heldBack.since) >= HELD_BACK_MS ? heldBack : [],
   )
   const query = useQuery(
     held[0] && topic,

@@ -19,6 +19,9 @@ export function isInternalTopic(name: string): boolean {
   return name.startsWith(RESERVED_TOPIC_PREFIX)
 }
 
+/** A status mentions a transaction only after it has held readers back for this long. Most end within milliseconds. */
+export const HELD_BACK_MS = 5_000
+
 /** A smaller cluster puts a replica on each of its brokers. */
 export const REPLICATION_FACTOR_DEFAULT = 3
 export const REPLICATION_FACTOR_MAX = 7

@@ -148,6 +148,11 @@ const CASES: readonly (readonly [Partial<Facts>, GroupState, RegExp])[] = [
     'held-back',
     /^1,800 records behind[^.]*\. Transaction a-7 has sent offsets.*synod transaction list$/,
   ],
+  [
+    { heldBack: [{ partition: 1, transaction: 'a-7', offset: 3, sinceMs: 0, count: 40 }] },
+    'held-back',
+    /^1,840 records behind.* the last 40 records/,
+  ],
   [rates(20, 30), 'catching-up', /in about 3 min\./],
   [rates(100, 102), 'behind', /lag stays the same/],
 ]

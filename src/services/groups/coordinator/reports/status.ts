@@ -1,7 +1,7 @@
 // Combines the state of a group with the logs that it consumes.
 import { ignoreExpected } from '../../../../base/errors.ts'
 import type { GroupPartitionStatus, GroupStatus, GroupSummary, UnfinishedRecord } from '../../port/status.ts'
-import type { Topic } from '../../../../base/topic.ts'
+import { HELD_BACK_MS, type Topic } from '../../../../base/topic.ts'
 import { heldByKey, isUndecided, memberPartitions, partitionView } from '../../machine/queries.ts'
 import { visitRecords } from '../../machine/record-views.ts'
 import type { ConsumerGroup, GroupPartition } from '../../machine/state.ts'
@@ -23,8 +23,6 @@ const GLANCE_BYTES = 256 * 1024
 /** A record holds up its ordered partition for more than a moment after this many failures, or with such a delay. */
 const STUCK_FAILURES = 3
 const STUCK_DELAY_MS = 60_000
-/** Most transactions end within milliseconds. */
-const HELD_BACK_MS = 5_000
 
 /** The oldest record of an idle group stays the same, so a scrape need not read it again. */
 const oldestRecords: AppendTimes = new WeakMap()
@@ -152,7 +150,7 @@ function lookAhead(leadership: ShardLeadership, group: ConsumerGroup, bytesMax: 
   return lookahead.isNeeded(group) ? lookahead.look(group, bytesMax) : undefined
 }
 
-/** The verdict keeps these records apart, because no worker could take them. Everywhere else they count as lag. */
+/** The verdict chooses its state without these records, because no worker could take them. Everywhere else they count as lag. */
 function withHeldBack(
   summary: GroupSummary,
   partitions: GroupPartitionStatus[],

@@ -357,7 +357,9 @@ function upToDateText(facts: Facts): string {
   return `${text}${hasWorkers(facts) || isWebhookGroup(facts.name) ? '' : ' No worker is asking for records.'}`
 }
 
-function behind({ lag, topic }: Facts): string {
+/** Includes the records that a transaction holds back, as the lag beside the verdict does. */
+function behind({ lag: readable, heldBack = [], topic }: Facts): string {
+  const lag = heldBack.reduce((sum, each) => sum + each.count, readable)
   return lag === 0 ? `No record of ${topic} is waiting.` : `${count(lag, 'record')} behind in ${topic}.`
 }
 
