@@ -3448,12 +3448,18 @@ components:
           items:
             $ref: "#/components/schemas/TransactionPartition"
           description: Those that it writes to, of the topics that the caller may see.
+        groups:
+          type: array
+          items:
+            $ref: "#/components/schemas/TransactionGroup"
+          description: Those that its Kafka producer has sent offsets for, and that the caller may see.
       required:
         - name
         - state
         - startedAt
         - timeoutMs
         - partitions
+        - groups
     TransactionPartition:
       type: object
       properties:
@@ -3471,6 +3477,20 @@ components:
       required:
         - topic
         - partition
+    TransactionGroup:
+      type: object
+      properties:
+        topic:
+          type: string
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+          description: The name of a topic.
+          example: orders
+        group:
+          type: string
+          description: The name of the group.
+      required:
+        - topic
+        - group
     ScheduleInput:
       type: object
       properties:
@@ -6833,6 +6853,11 @@ components:
           type: array
           items:
             $ref: "#/components/schemas/OwnedWebhook"
+        deadLetters:
+          type: array
+          items:
+            $ref: "#/components/schemas/OwnedDeadLetters"
+          description: The groups whose dead letters are copied with its rights.
         incomplete:
           type: boolean
           description: "True if there may be more: a shard did not respond, or a change has stopped only some schedules of a topic."
@@ -6840,7 +6865,8 @@ components:
         - transactions
         - schedules
         - webhooks
-      description: When an owner loses its rights, its open transactions are aborted. Its schedules and webhooks stop, and keep their data. A change of credentials has this as `ended`, unless it ends nothing.
+        - deadLetters
+      description: When an owner loses its rights, its open transactions are aborted. Its schedules, webhooks and the copying of its dead letters stop, and keep their data. A change of credentials has this as `ended`, unless it ends nothing.
     OwnedSchedules:
       type: object
       properties:
@@ -6872,6 +6898,26 @@ components:
       required:
         - topic
         - name
+    OwnedDeadLetters:
+      type: object
+      properties:
+        topic:
+          type: string
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+          description: The name of a topic.
+          example: orders
+        group:
+          type: string
+          description: The name of the group.
+        deadLetterTopic:
+          type: string
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+          description: The name of a topic.
+          example: orders
+      required:
+        - topic
+        - group
+        - deadLetterTopic
     KeySpec:
       type: object
       properties:
@@ -13092,7 +13138,7 @@ paths:
       operationId: getOwnedWork
       tags:
         - access
-      summary: Show the transactions, schedules and webhooks of an owner
+      summary: Show the work of an owner
       description: This is what a revocation would end, or has stopped. Needs `admin`.
       parameters:
         - $ref: "#/components/parameters/owner-path"
@@ -13110,7 +13156,7 @@ paths:
       operationId: transferOwnedWork
       tags:
         - access
-      summary: Give the schedules and webhooks of an owner to a key
+      summary: Give the schedules, webhooks and dead letters of an owner to a key
       description: Those that were stopped go on where they were, and records that are overdue are appended at once. The key needs the grants for all of them. The request is safe to repeat. Needs `admin`.
       x-problems:
         - malformed-json
@@ -13123,6 +13169,10 @@ paths:
         - partition-stopped
         - outcome-unknown
         - not-found
+        - topic-not-found
+        - topic-deleted
+        - group-not-found
+        - etag-mismatch
         - invalid-config
         - too-many-schedules
         - not-enough-in-sync

@@ -8,12 +8,14 @@ export function EndingWork({ owner }: { owner: string }) {
   const { data } = useQuery(owner, (signal) =>
     body(api.GET('/v1/owners/{owner}', { params: { path: { owner } }, signal })),
   )
-  let text = 'This also ends any open transactions, schedules and webhooks.'
+  let text = 'This also ends any open transactions, schedules and webhooks, and the copying of dead letters.'
   if (data && !data.incomplete) {
-    const { transactions, schedules, webhooks } = data
+    const { transactions, schedules, webhooks, deadLetters } = data
     const scheduleCount = schedules.reduce((sum, { count }) => sum + count, 0)
-    if (transactions + scheduleCount + webhooks.length === 0) return null
+    if (transactions + scheduleCount + webhooks.length + deadLetters.length === 0) return null
     text = `This aborts ${plural(transactions, 'open transaction')}, and stops ${plural(scheduleCount, 'schedule')} and ${plural(webhooks.length, 'webhook')}.`
+    if (deadLetters.length > 0)
+      text += ` The dead letters of ${plural(deadLetters.length, 'group')} stay parked.`
   }
   return (
     <p class="note attention">

@@ -2401,7 +2401,7 @@ type ChangedIssuer struct {
 	// Ca The certificate of a private CA for fetching the keys, in PEM.
 	Ca *string `json:"ca,omitempty"`
 
-	// Ended When an owner loses its rights, its open transactions are aborted. Its schedules and webhooks stop, and keep their data. A change of credentials has this as `ended`, unless it ends nothing.
+	// Ended When an owner loses its rights, its open transactions are aborted. Its schedules, webhooks and the copying of its dead letters stop, and keep their data. A change of credentials has this as `ended`, unless it ends nothing.
 	Ended *OwnedWork `json:"ended,omitempty"`
 
 	// IssuedAfter Credentials that were issued earlier are rejected.
@@ -2440,7 +2440,7 @@ type ChangedKey struct {
 	// CreatedAt When the key was created.
 	CreatedAt *time.Time `json:"createdAt,omitempty"`
 
-	// Ended When an owner loses its rights, its open transactions are aborted. Its schedules and webhooks stop, and keep their data. A change of credentials has this as `ended`, unless it ends nothing.
+	// Ended When an owner loses its rights, its open transactions are aborted. Its schedules, webhooks and the copying of its dead letters stop, and keep their data. A change of credentials has this as `ended`, unless it ends nothing.
 	Ended *OwnedWork `json:"ended,omitempty"`
 
 	// ExpiresAt When the key expires.
@@ -2576,7 +2576,7 @@ type CreatedKey struct {
 	// CreatedAt When the key was created.
 	CreatedAt *time.Time `json:"createdAt,omitempty"`
 
-	// Ended When an owner loses its rights, its open transactions are aborted. Its schedules and webhooks stop, and keep their data. A change of credentials has this as `ended`, unless it ends nothing.
+	// Ended When an owner loses its rights, its open transactions are aborted. Its schedules, webhooks and the copying of its dead letters stop, and keep their data. A change of credentials has this as `ended`, unless it ends nothing.
 	Ended *OwnedWork `json:"ended,omitempty"`
 
 	// ExpiresAt When the key expires.
@@ -3677,6 +3677,9 @@ type Offsets struct {
 
 // OpenTransaction defines model for OpenTransaction.
 type OpenTransaction struct {
+	// Groups Those that its Kafka producer has sent offsets for, and that the caller may see.
+	Groups []TransactionGroup `json:"groups"`
+
 	// Name Names one transaction, and never a later one.
 	Name string `json:"name"`
 
@@ -3768,6 +3771,18 @@ type OperationList struct {
 	Items []Operation `json:"items"`
 }
 
+// OwnedDeadLetters defines model for OwnedDeadLetters.
+type OwnedDeadLetters struct {
+	// DeadLetterTopic The name of a topic.
+	DeadLetterTopic string `json:"deadLetterTopic"`
+
+	// Group The name of the group.
+	Group string `json:"group"`
+
+	// Topic The name of a topic.
+	Topic string `json:"topic"`
+}
+
 // OwnedSchedules defines model for OwnedSchedules.
 type OwnedSchedules struct {
 	// Count The number of schedules.
@@ -3786,8 +3801,11 @@ type OwnedWebhook struct {
 	Topic string `json:"topic"`
 }
 
-// OwnedWork When an owner loses its rights, its open transactions are aborted. Its schedules and webhooks stop, and keep their data. A change of credentials has this as `ended`, unless it ends nothing.
+// OwnedWork When an owner loses its rights, its open transactions are aborted. Its schedules, webhooks and the copying of its dead letters stop, and keep their data. A change of credentials has this as `ended`, unless it ends nothing.
 type OwnedWork struct {
+	// DeadLetters The groups whose dead letters are copied with its rights.
+	DeadLetters []OwnedDeadLetters `json:"deadLetters"`
+
 	// Incomplete True if there may be more: a shard did not respond, or a change has stopped only some schedules of a topic.
 	Incomplete *bool            `json:"incomplete,omitempty"`
 	Schedules  []OwnedSchedules `json:"schedules"`
@@ -4257,7 +4275,7 @@ type RestoredKeys struct {
 	// BrokersBehind The change holds at all brokers except these, which are down or did not confirm it in time.
 	BrokersBehind []string `json:"brokersBehind"`
 
-	// Ended When an owner loses its rights, its open transactions are aborted. Its schedules and webhooks stop, and keep their data. A change of credentials has this as `ended`, unless it ends nothing.
+	// Ended When an owner loses its rights, its open transactions are aborted. Its schedules, webhooks and the copying of its dead letters stop, and keep their data. A change of credentials has this as `ended`, unless it ends nothing.
 	Ended *OwnedWork `json:"ended,omitempty"`
 
 	// Existing The ids that the cluster already had. These keys are unchanged.
@@ -4953,6 +4971,15 @@ type TopicTotals struct {
 type Transaction struct {
 	Records *[]TransactionRecord     `json:"records,omitempty"`
 	Settle  *[]TransactionSettlement `json:"settle,omitempty"`
+}
+
+// TransactionGroup defines model for TransactionGroup.
+type TransactionGroup struct {
+	// Group The name of the group.
+	Group string `json:"group"`
+
+	// Topic The name of a topic.
+	Topic string `json:"topic"`
 }
 
 // TransactionPartition defines model for TransactionPartition.
@@ -7055,14 +7082,14 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/operations/{operation}/cancel (the `CancelOperation` operationId).
 	CancelOperation(ctx context.Context, operation OperationPath, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetOwnedWork Show the transactions, schedules and webhooks of an owner
+	// GetOwnedWork Show the work of an owner
 	//
 	// This is what a revocation would end, or has stopped. Needs `admin`.
 	//
 	// Corresponds with GET /v1/owners/{owner} (the `GetOwnedWork` operationId).
 	GetOwnedWork(ctx context.Context, owner OwnerPath, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// TransferOwnedWorkWithBody Give the schedules and webhooks of an owner to a key
+	// TransferOwnedWorkWithBody Give the schedules, webhooks and dead letters of an owner to a key
 	//
 	// Those that were stopped go on where they were, and records that are overdue are appended at once. The key needs the grants for all of them. The request is safe to repeat. Needs `admin`.
 	//
@@ -7071,7 +7098,7 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/owners/{owner}/transfer (the `TransferOwnedWork` operationId).
 	TransferOwnedWorkWithBody(ctx context.Context, owner OwnerPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// TransferOwnedWork Give the schedules and webhooks of an owner to a key
+	// TransferOwnedWork Give the schedules, webhooks and dead letters of an owner to a key
 	//
 	// Those that were stopped go on where they were, and records that are overdue are appended at once. The key needs the grants for all of them. The request is safe to repeat. Needs `admin`.
 	//
@@ -8595,7 +8622,7 @@ func (c *Client) CancelOperation(ctx context.Context, operation OperationPath, r
 	return c.Client.Do(req)
 }
 
-// GetOwnedWork Show the transactions, schedules and webhooks of an owner
+// GetOwnedWork Show the work of an owner
 //
 // This is what a revocation would end, or has stopped. Needs `admin`.
 //
@@ -8612,7 +8639,7 @@ func (c *Client) GetOwnedWork(ctx context.Context, owner OwnerPath, reqEditors .
 	return c.Client.Do(req)
 }
 
-// TransferOwnedWorkWithBody Give the schedules and webhooks of an owner to a key
+// TransferOwnedWorkWithBody Give the schedules, webhooks and dead letters of an owner to a key
 //
 // Those that were stopped go on where they were, and records that are overdue are appended at once. The key needs the grants for all of them. The request is safe to repeat. Needs `admin`.
 //
@@ -8631,7 +8658,7 @@ func (c *Client) TransferOwnedWorkWithBody(ctx context.Context, owner OwnerPath,
 	return c.Client.Do(req)
 }
 
-// TransferOwnedWork Give the schedules and webhooks of an owner to a key
+// TransferOwnedWork Give the schedules, webhooks and dead letters of an owner to a key
 //
 // Those that were stopped go on where they were, and records that are overdue are appended at once. The key needs the grants for all of them. The request is safe to repeat. Needs `admin`.
 //
@@ -18211,7 +18238,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/operations/{operation}/cancel (the `CancelOperation` operationId).
 	CancelOperationWithResponse(ctx context.Context, operation OperationPath, reqEditors ...RequestEditorFn) (*CancelOperationResponse, error)
 
-	// GetOwnedWorkWithResponse Show the transactions, schedules and webhooks of an owner
+	// GetOwnedWorkWithResponse Show the work of an owner
 	//
 	// This is what a revocation would end, or has stopped. Needs `admin`.
 	//
@@ -18220,7 +18247,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v1/owners/{owner} (the `GetOwnedWork` operationId).
 	GetOwnedWorkWithResponse(ctx context.Context, owner OwnerPath, reqEditors ...RequestEditorFn) (*GetOwnedWorkResponse, error)
 
-	// TransferOwnedWorkWithBodyWithResponse Give the schedules and webhooks of an owner to a key
+	// TransferOwnedWorkWithBodyWithResponse Give the schedules, webhooks and dead letters of an owner to a key
 	//
 	// Those that were stopped go on where they were, and records that are overdue are appended at once. The key needs the grants for all of them. The request is safe to repeat. Needs `admin`.
 	//
@@ -18229,7 +18256,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/owners/{owner}/transfer (the `TransferOwnedWork` operationId).
 	TransferOwnedWorkWithBodyWithResponse(ctx context.Context, owner OwnerPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*TransferOwnedWorkResponse, error)
 
-	// TransferOwnedWorkWithResponse Give the schedules and webhooks of an owner to a key
+	// TransferOwnedWorkWithResponse Give the schedules, webhooks and dead letters of an owner to a key
 	//
 	// Those that were stopped go on where they were, and records that are overdue are appended at once. The key needs the grants for all of them. The request is safe to repeat. Needs `admin`.
 	//
@@ -25467,7 +25494,7 @@ func (c *ClientWithResponses) CancelOperationWithResponse(ctx context.Context, o
 	return ParseCancelOperationResponse(rsp)
 }
 
-// GetOwnedWorkWithResponse Show the transactions, schedules and webhooks of an owner
+// GetOwnedWorkWithResponse Show the work of an owner
 //
 // This is what a revocation would end, or has stopped. Needs `admin`.
 //
@@ -25482,7 +25509,7 @@ func (c *ClientWithResponses) GetOwnedWorkWithResponse(ctx context.Context, owne
 	return ParseGetOwnedWorkResponse(rsp)
 }
 
-// TransferOwnedWorkWithBodyWithResponse Give the schedules and webhooks of an owner to a key
+// TransferOwnedWorkWithBodyWithResponse Give the schedules, webhooks and dead letters of an owner to a key
 //
 // Those that were stopped go on where they were, and records that are overdue are appended at once. The key needs the grants for all of them. The request is safe to repeat. Needs `admin`.
 //
@@ -25497,7 +25524,7 @@ func (c *ClientWithResponses) TransferOwnedWorkWithBodyWithResponse(ctx context.
 	return ParseTransferOwnedWorkResponse(rsp)
 }
 
-// TransferOwnedWorkWithResponse Give the schedules and webhooks of an owner to a key
+// TransferOwnedWorkWithResponse Give the schedules, webhooks and dead letters of an owner to a key
 //
 // Those that were stopped go on where they were, and records that are overdue are appended at once. The key needs the grants for all of them. The request is safe to repeat. Needs `admin`.
 //

@@ -3,6 +3,7 @@ import { afterChange, ignoreExpected, SynodError } from '../../base/errors.ts'
 import { keyOwner, whyStopped } from '../../services/access/owner.ts'
 import { ANONYMOUS, authorOf } from '../../services/access/principal.ts'
 import { missingGrants, permits } from '../../services/access/requirements.ts'
+import { whyCopyingStopped, type OwnedDeadLetters } from '../../services/groups/port/groups.ts'
 import type { OwnedSchedules } from '../../services/schedules/port/schedules.ts'
 import {
   isForbiddenTransaction,
@@ -10,6 +11,7 @@ import {
 } from '../../services/transactions/port/transactions.ts'
 import type { WebhookInfo } from '../../services/webhooks/port/webhooks.ts'
 import type { Caller } from './caller.ts'
+import { findTopic } from './topics.ts'
 
 /** A revocation is urgent, so a shard that does not respond delays it only this long. */
 const COUNTING_MS = { before: 1_000, after: 3_000 }
@@ -19,6 +21,7 @@ export interface OwnedWork {
   transactions: UnfinishedTransaction[]
   schedules: OwnedSchedules[]
   webhooks: WebhookInfo[]
+  deadLetters: OwnedDeadLetters[]
   /** There may be more, for example because a shard did not respond. */
   isIncomplete: boolean
 }
@@ -51,7 +54,9 @@ export async function endingWork<Result>(
   const result = await change()
   await waitFor(COUNTING_MS.after)
   const ended = endedAmong(caller, group, work)
-  const isEmpty = ended.transactions.length + ended.schedules.length + ended.webhooks.length === 0
+  const isEmpty =
+    ended.transactions.length + ended.schedules.length + ended.webhooks.length + ended.deadLetters.length ===
+    0
   return [result, isEmpty && !ended.isIncomplete ? undefined : ended]
 }
 
@@ -62,11 +67,15 @@ function endedAmong({ ports: { access } }: Caller, group: string, work: OwnedWor
   const webhooks = work.webhooks.filter(
     ({ owner, topic }) => whyStopped(owner, access.rightsOf(owner), 'send-out', { topic }) !== undefined,
   )
+  const deadLetters = work.deadLetters.filter(
+    ({ owner, topic, target }) => whyCopyingStopped(access, owner, topic, target) !== undefined,
+  )
   // Schedules are counted only by topic, but their rights can also depend on their subject and their record's key.
   if (access.issuers().some(({ name }) => group === `issuer:${name}`))
     return {
       transactions,
       webhooks,
+      deadLetters,
       schedules: [],
       isIncomplete: work.isIncomplete || work.schedules.length > 0,
     }
@@ -77,17 +86,18 @@ function endedAmong({ ports: { access } }: Caller, group: string, work: OwnedWor
   return {
     transactions,
     webhooks,
+    deadLetters,
     schedules,
     isIncomplete: work.isIncomplete || schedules.length < doubtful.length,
   }
 }
 
 /**
- * Makes a key the owner of all schedules and webhooks of `group`, and resolves with them. It is safe to repeat.
- * Errors: 'not-found', 'invalid-field', 'no-quorum', and those of `Schedules.transfer` and `Webhooks.transfer`.
+ * Makes a key the owner of all schedules, webhooks and dead letters of `group`, and resolves with them. It is safe to repeat.
+ * Errors: 'not-found', 'invalid-field', 'no-quorum', and those of `Schedules.transfer`, `Webhooks.transfer` and `ConsumerGroups.alter`.
  */
 export async function transferWork(caller: Caller, group: string, keyId: string): Promise<OwnedWork> {
-  const { access, topics, webhooks, schedules } = caller.ports
+  const { access, topics, webhooks, schedules, groups } = caller.ports
   await topics.catchUp()
   const owner = keyOwner(keyId)
   const rights = access.key(keyId) && access.rightsOf(owner)
@@ -103,6 +113,8 @@ export async function transferWork(caller: Caller, group: string, keyId: string)
   const missing = new Set([
     ...work.schedules.flatMap(({ topic }) => missingGrants(rights.grants, 'produce-keys', { topic })),
     ...work.webhooks.flatMap(({ topic }) => missingGrants(rights.grants, 'send-out', { topic })),
+    ...work.deadLetters.flatMap(({ topic }) => missingGrants(rights.grants, 'read', { topic })),
+    ...work.deadLetters.flatMap(({ target }) => missingGrants(rights.grants, 'produce', { topic: target })),
   ])
   if (missing.size > 0)
     throw new SynodError(
@@ -114,6 +126,11 @@ export async function transferWork(caller: Caller, group: string, keyId: string)
   if (work.webhooks.length > 0) await webhooks.transfer(group, owner, authorOf(caller.principal))
   await afterChange('Some of the work may have been transferred', async () => {
     if (work.schedules.length > 0) await schedules.transfer(group, owner, caller.meter.holder)
+    for (const { topic, group: name, id, revision, target } of work.deadLetters) {
+      const ref = { topic: await findTopic(caller, topic), name, id, holder: caller.meter.holder }
+      // With the revision, this cannot undo a change of the target that was made meanwhile.
+      await groups.alter(ref, { config: { deadLetterTopic: target }, deadLetterOwner: owner }, revision)
+    }
     await topics.propagate()
   })
   return { ...work, transactions: [] }
@@ -123,7 +140,13 @@ export async function transferWork(caller: Caller, group: string, keyId: string)
 function startCounting(caller: Caller, group: string) {
   caller.authorize({ rule: 'admin' })
   const { ports, meter } = caller
-  const work: OwnedWork = { transactions: [], schedules: [], webhooks: [], isIncomplete: true }
+  const work: OwnedWork = {
+    transactions: [],
+    schedules: [],
+    webhooks: [],
+    deadLetters: [],
+    isIncomplete: true,
+  }
   const parts = [
     async () => {
       for await (const part of ports.transactions.unfinished({}, meter.holder))
@@ -132,6 +155,7 @@ function startCounting(caller: Caller, group: string) {
         )
     },
     async () => void (work.schedules = await ports.schedules.ownedBy(group, meter.holder)),
+    async () => void (work.deadLetters = await ports.groups.deadLettersOwnedBy(group, meter.holder)),
     async () => {
       await ports.topics.catchUp()
       work.webhooks = ports.webhooks.list().filter(({ owner }) => owner.group === group)

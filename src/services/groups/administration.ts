@@ -1,4 +1,5 @@
 import { configError, groupConfigDiffers, hasCode, withSideEffects } from '../../base/errors.ts'
+import type { Holder } from '../../base/pools/holder.ts'
 import type {
   AlteredGroup,
   ConsumerGroups,
@@ -11,6 +12,7 @@ import type {
 import { defaultGroupConfig, groupConfigProblem, groupDifferences, groupSettings } from './port/settings.ts'
 import type { GroupInfo, GroupPosition, RecordAction, RecordState } from './port/status.ts'
 import { requireWhole, requireRestoring } from '../log/port/copy.ts'
+import { ownedDeadLetters } from './coordinator/dead-letters.ts'
 import { groupNotFound, overloaded } from './coordinator/errors.ts'
 import type { CoordinatorHost, GroupKey } from './coordinator/leadership.ts'
 import { act, listRecords, summarizeErrors, type ActRequest } from './coordinator/reports/record-list.ts'
@@ -65,6 +67,9 @@ function defineCalls(shards: ShardRouter) {
       'groups.errors',
       'read-only',
       (coordinator, [key, state]: [GroupKey, RecordState]) => summarizeErrors(coordinator, key, state),
+    ),
+    owned: shards.define('groups.owned-dead-letters', 'read-only', ({ leadership }, ownerGroup: string) =>
+      ownedDeadLetters(leadership, ownerGroup),
     ),
     alter: shards.define('groups.alter', 'idempotent', ({ leadership }, command: AlterCommand) =>
       leadership.submit(command),
@@ -168,6 +173,13 @@ export class Administration {
 
   lagSamples(ref: GroupRef) {
     return this.#shards.call(ref, this.#calls.lag, groupKey(ref))
+  }
+
+  async deadLettersOwnedBy(ownerGroup: string, holder: Holder) {
+    const asking = (await this.#shards.all()).map((shard) =>
+      this.#shards.limited(shard, this.#calls.owned, ownerGroup, { holder }),
+    )
+    return (await Promise.all(asking)).flat()
   }
 
   /** The command always names a revision, so that a delayed copy cannot overwrite a later change. */

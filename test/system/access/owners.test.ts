@@ -76,7 +76,12 @@ test('work that outlives its request has an owner', async (t) => {
     const alter = async (...grants: string[]) =>
       (await admin.api.patch(`/v1/keys/${key.id}`).send({ grants }).expect(200)).body.ended
     assert.equal(await alter('produce:ledger', 'join:*'), undefined)
-    assert.deepEqual(await alter('produce:other', 'join:*'), { transactions: 1, schedules: [], webhooks: [] })
+    assert.deepEqual(await alter('produce:other', 'join:*'), {
+      transactions: 1,
+      schedules: [],
+      webhooks: [],
+      deadLetters: [],
+    })
     assert.equal(await producer.end(true), KAFKA_ERROR.PRODUCER_FENCED)
     assert.deepEqual(await textsOf(admin.api, 'ledger'), [])
   })
@@ -162,7 +167,9 @@ test('work that outlives its request has an owner', async (t) => {
       await within(20_000, async () => assert.deepEqual(await textsOf(admin.api, 'dead'), ['first']))
       await keepOnly(changer.id, 'produce:dead')
       assert.match(await verdictOf(group), /no longer has read:jobs/)
-      await admin.synod('key', 'revoke', changer.id)
+      const copying = /the copying of dead letters \(of jobs\/mailer\)/
+      assert.match((await admin.synod('key', 'show', changer.id)).out, copying)
+      assert.match((await admin.synod('key', 'revoke', changer.id)).err, copying)
       await park('second')
       assert.match(await verdictOf(group), /stay parked.*was revoked/)
 
@@ -171,6 +178,13 @@ test('work that outlives its request has an owner', async (t) => {
       await keepOnly(hooker.id, 'read:jobs')
       assert.match(await verdictOf('/v1/topics/jobs/groups/_synod.webhook.out'), /no longer has produce:dead/)
       assert.deepEqual(await textsOf(admin.api, 'dead'), ['first'])
+
+      const takeOver = (id: string) => admin.synod('key', 'take-over', id, `key:${changer.id}`)
+      assert.match((await takeOver(hooker.id)).err, /lacks produce:dead/)
+      assert.match((await takeOver((await keyWith(grants)).id)).out, copying)
+      await within(20_000, async () =>
+        assert.deepEqual(await textsOf(admin.api, 'dead'), ['first', 'second']),
+      )
     },
   )
 
@@ -298,6 +312,7 @@ test('a transaction that has only sent offsets is named, listed and aborted like
   const { producer } = await sendOffsets('held', 1)
   assert.equal((await fetch()).why, 'held-back')
   const [{ name }] = (await manager.api.get('/v1/transactions?topic=in').expect(200)).body.items
+  assert.match((await manager.synod('transaction', 'list')).out, /the offsets of in\/app/)
   await within(30_000, async () => {
     // Sending the offsets again must not make the transaction look young.
     assert.equal(await producer.commitOffset('app', topic, 1), 0)

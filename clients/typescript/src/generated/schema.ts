@@ -1764,7 +1764,7 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Show the transactions, schedules and webhooks of an owner
+         * Show the work of an owner
          * @description This is what a revocation would end, or has stopped. Needs `admin`.
          */
         get: operations["getOwnedWork"];
@@ -1786,7 +1786,7 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Give the schedules and webhooks of an owner to a key
+         * Give the schedules, webhooks and dead letters of an owner to a key
          * @description Those that were stopped go on where they were, and records that are overdue are appended at once. The key needs the grants for all of them. The request is safe to repeat. Needs `admin`.
          */
         post: operations["transferOwnedWork"];
@@ -3894,6 +3894,8 @@ export interface components {
             timeoutMs: number;
             /** @description Those that it writes to, of the topics that the caller may see. */
             partitions: components["schemas"]["TransactionPartition"][];
+            /** @description Those that its Kafka producer has sent offsets for, and that the caller may see. */
+            groups: components["schemas"]["TransactionGroup"][];
         };
         TransactionPartition: {
             /**
@@ -3906,6 +3908,15 @@ export interface components {
              * @description The partition number, starting at 0.
              */
             partition: number;
+        };
+        TransactionGroup: {
+            /**
+             * @description The name of a topic.
+             * @example orders
+             */
+            topic: string;
+            /** @description The name of the group. */
+            group: string;
         };
         /** @description A RecordInput, and `delay`, `at` or `cron`. Together with `cron`, the other two set the first turn. */
         ScheduleInput: {
@@ -6034,7 +6045,7 @@ export interface components {
             /** @description The secret. It is shown only this once. */
             key: string;
         };
-        /** @description When an owner loses its rights, its open transactions are aborted. Its schedules and webhooks stop, and keep their data. A change of credentials has this as `ended`, unless it ends nothing. */
+        /** @description When an owner loses its rights, its open transactions are aborted. Its schedules, webhooks and the copying of its dead letters stop, and keep their data. A change of credentials has this as `ended`, unless it ends nothing. */
         OwnedWork: {
             /**
              * Format: int64
@@ -6043,6 +6054,8 @@ export interface components {
             transactions: number;
             schedules: components["schemas"]["OwnedSchedules"][];
             webhooks: components["schemas"]["OwnedWebhook"][];
+            /** @description The groups whose dead letters are copied with its rights. */
+            deadLetters: components["schemas"]["OwnedDeadLetters"][];
             /** @description True if there may be more: a shard did not respond, or a change has stopped only some schedules of a topic. */
             incomplete?: boolean;
         };
@@ -6066,6 +6079,20 @@ export interface components {
             topic: string;
             /** @description The name of the webhook. */
             name: string;
+        };
+        OwnedDeadLetters: {
+            /**
+             * @description The name of a topic.
+             * @example orders
+             */
+            topic: string;
+            /** @description The name of the group. */
+            group: string;
+            /**
+             * @description The name of a topic.
+             * @example orders
+             */
+            deadLetterTopic: string;
         };
         KeySpec: {
             /** @description A label for people. It need not be unique. */

@@ -33,6 +33,13 @@ const transactionSchema = z
     partitions: z
       .array(z.object({ topic: topicNameSchema, partition: partitionNumber }).openapi('TransactionPartition'))
       .describe('Those that it writes to, of the topics that the caller may see.'),
+    groups: z
+      .array(
+        z
+          .object({ topic: topicNameSchema, group: z.string().describe('The name of the group.') })
+          .openapi('TransactionGroup'),
+      )
+      .describe('Those that its Kafka producer has sent offsets for, and that the caller may see.'),
   })
   .openapi('OpenTransaction')
 
@@ -101,7 +108,7 @@ export const OPEN_TRANSACTION_ENDPOINTS: readonly Endpoint[] = [
 ]
 
 function transactionJson(transaction: UnfinishedTransaction): z.infer<typeof transactionSchema> {
-  const { id, owner, state, startedAtMs, timeoutMs, partitions } = transaction
+  const { id, owner, state, startedAtMs, timeoutMs, partitions, groups } = transaction
   return {
     name: transactionName(transaction),
     transactionalId: id,
@@ -110,5 +117,6 @@ function transactionJson(transaction: UnfinishedTransaction): z.infer<typeof tra
     startedAt: timeText(startedAtMs),
     timeoutMs,
     partitions: [...partitions],
+    groups: [...groups],
   }
 }

@@ -10,7 +10,7 @@ import type {
 import type { Caller } from '../caller.ts'
 
 /**
- * Up to `limit` unfinished transactions that the caller may see, without the topics that it may not see.
+ * Up to `limit` unfinished transactions that the caller may see, without the topics and groups that it may not see.
  * Errors: those of `Transactions.unfinished`.
  */
 export async function listUnfinished(
@@ -29,7 +29,7 @@ export async function listUnfinished(
     found.push(...part.filter((each) => isResponsible(caller, each, 'observe')))
     if (found.length >= limit) break
   }
-  return found.slice(0, limit).map((each) => withVisibleTopics(caller, each))
+  return found.slice(0, limit).map((each) => visiblePart(caller, each))
 }
 
 /** Errors: 'not-found', 'forbidden', 'transaction-ended' if it commits, and those of `Transactions.abort`. */
@@ -42,7 +42,7 @@ export async function abortTransaction(caller: Caller, ref: TransactionRef): Pro
     })
   if (!isResponsible(caller, found, 'operate')) throw new Refusal(caller.principal, ['operate'])
   if (await ports.transactions.abort(ref, meter.holder))
-    return withVisibleTopics(caller, { ...found, state: 'aborting' as const })
+    return visiblePart(caller, { ...found, state: 'aborting' })
   throw new SynodError('transaction-ended', `Transaction ${transactionName(ref)} has already been decided.`, {
     hint: 'Nothing was changed. If it is still listed, one of its partitions has no leader: run synod doctor.',
   })
@@ -61,6 +61,11 @@ function isResponsible(
     [...partitions, ...groups].some(({ topic }) => permits(grants, 'manage', { topic })) ||
     (owner !== undefined && ownerKey(owner) === ownerKey(ports.access.ownerOf(principal)))
   )
+}
+
+function visiblePart(caller: Caller, transaction: UnfinishedTransaction): UnfinishedTransaction {
+  const groups = transaction.groups.filter((each) => permits(caller.principal.grants, 'see-group', each))
+  return { ...withVisibleTopics(caller, transaction), groups }
 }
 
 export function withVisibleTopics<Status extends Pick<UnfinishedTransaction, 'partitions'>>(

@@ -114,7 +114,7 @@ export function addKey(program: Command, output: Output): void {
     .option('--name <name>', 'rename the key')
     .addHelpText('after', GRANTS_HELP)
     .action((text: string, options: AlterOptions) => alter(text, options, output))
-  subcommand('take-over', 'give a key the schedules and webhooks of another owner')
+  subcommand('take-over', 'give a key the work of another owner')
     .argument(...KEY_ARGUMENT)
     .argument('<owner>', 'another key, or key:ID if it is revoked, issuer:NAME, or anonymous')
     .action((text: string, owner: string, options: ClientOptions) => takeOver(text, owner, options, output))
@@ -193,7 +193,7 @@ async function takeOver(text: string, from: string, { cluster, json }: ClientOpt
   const request = { params: { path: { owner } }, body: { key: key.id } }
   const work = await dataOf(cluster.api.POST('/v1/owners/{owner}/transfer', request))
   if (json === true) output.line(JSON.stringify(work))
-  else if (ownedText(work) === '') output.line(`${owner} owns no schedule and no webhook.`)
+  else if (ownedText(work) === '') output.line(`${owner} owns no schedules, webhooks or dead letters.`)
   else output.line(`The key ${outColors.bold(key.name)} has taken over ${ownedText(work)}.`)
 }
 

@@ -1,9 +1,9 @@
-// What the commands for keys and issuers say about the transactions, schedules and webhooks that these own.
+// What the commands for keys and issuers say about the work that these own.
 import { sh } from '../../../base/codec/shell-word.ts'
 import type { Schemas } from '../../../../clients/typescript/src/api.ts'
 import { dataOf, type ClusterClient } from '../../client/cluster-client.ts'
 import type { Output } from '../../process/output.ts'
-import { countText, namesText } from '../../process/text.ts'
+import { countText, namesText, printable } from '../../process/text.ts'
 import { warningText } from './shared.ts'
 
 type OwnedWork = Schemas['OwnedWork']
@@ -13,7 +13,7 @@ export function ownedWorkOf({ api }: ClusterClient, owner: string): Promise<Owne
 }
 
 /** Such as '2 schedules (of orders) and 1 webhook (orders/shop)'. Empty if there is nothing. */
-export function ownedText({ transactions, schedules, webhooks, incomplete }: OwnedWork): string {
+export function ownedText({ transactions, schedules, webhooks, deadLetters, incomplete }: OwnedWork): string {
   const scheduleCount = schedules.reduce((sum, { count }) => sum + count, 0)
   const parts = [
     transactions > 0 && countText(transactions, 'open transaction'),
@@ -21,6 +21,8 @@ export function ownedText({ transactions, schedules, webhooks, incomplete }: Own
       `${countText(scheduleCount, 'schedule')} (of ${namesText(schedules.map(({ topic }) => topic))})`,
     webhooks.length > 0 &&
       `${countText(webhooks.length, 'webhook')} (${namesText(webhooks.map(({ topic, name }) => `${topic}/${name}`))})`,
+    deadLetters.length > 0 &&
+      `the copying of dead letters (of ${printable(namesText(deadLetters.map(({ topic, group }) => `${topic}/${group}`)))})`,
     incomplete === true && 'perhaps work that could not be counted',
   ]
   return namesText(parts.filter((part) => part !== false))

@@ -48,10 +48,10 @@ async function list(topic: string | undefined, { cluster, json }: ClientOptions,
     each.state,
     ageText(each),
     durationText(each.timeoutMs),
-    partitionsText(each),
+    targetsText(each),
   ])
   output.line(
-    table(['transaction', 'transactional id', 'owner', 'state', 'age', 'timeout', 'partitions'], rows),
+    table(['transaction', 'transactional id', 'owner', 'state', 'age', 'timeout', 'writes to'], rows),
   )
   output.note('To let the readers behind one go on: synod transaction abort TRANSACTION')
 }
@@ -69,7 +69,7 @@ async function abort(
     const producer = printable(found.transactionalId ?? found.owner ?? 'a broker')
     throw new CommandError(
       EXIT.usage,
-      `Aborting ${name} discards all that ${producer} has written in it during the last ${ageText(found)}, to ${partitionsText(found)}. Its producer gets an error.`,
+      `Aborting ${name} discards all that ${producer} has written in it during the last ${ageText(found)}, to ${targetsText(found)}. Its producer gets an error.`,
       { hint: sh`To confirm, run: synod transaction abort ${name} --yes` },
     )
   }
@@ -86,9 +86,11 @@ function ageText({ startedAt }: Transaction): string {
   return durationText(Math.max(0, Date.now() - Date.parse(startedAt)))
 }
 
-function partitionsText({ partitions }: Transaction): string {
+function targetsText({ partitions, groups }: Transaction): string {
   return (
-    namesText(partitions.map(({ topic, partition }) => `${topic}/${partition}`)) ||
-    'no topic that you may see'
+    namesText([
+      ...partitions.map(({ topic, partition }) => `${topic}/${partition}`),
+      ...groups.map(({ topic, group }) => `the offsets of ${topic}/${printable(group)}`),
+    ]) || 'no topic that you may see'
   )
 }

@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto'
 import { hasCode, SynodError } from '../../../base/errors.ts'
-import { whyStopped, type Owners } from '../../access/owner.ts'
 import { requireWhole } from '../../log/port/copy.ts'
 import { HEADERS_PER_RECORD_MAX } from '../../log/records/record-codec.ts'
 import { hashPartition } from '../../log/port/partitioner.ts'
+import { whyCopyingStopped, type OwnedDeadLetters } from '../port/groups.ts'
 import type { ParkedRecord } from '../port/status.ts'
 import type { RecordHeader } from '../../log/port/record.ts'
 import { isCompacted } from '../../../base/topic-settings.ts'
@@ -50,7 +50,7 @@ export class DeadLetters {
     const source = topics.withPartitions(group.topicId, group.partitions.length)
     // A restore that is resumed brings the parked records back, and they would be copied twice.
     requireWhole(source)
-    const problem = whyForbidden(owners, group, source.name, name)
+    const problem = whyCopyingStopped(owners, group.deadLetterOwner, source.name, name)
     if (problem !== undefined)
       throw new SynodError('forbidden', problem, { hint: 'Set deadLetterTopic again, or change it.' })
     const parked = parkedRecords(group, BATCH_RECORDS)
@@ -119,23 +119,22 @@ export function deadLetterObstacle(
   const target = topics.known(name)
   if (target === undefined) return 'gone'
   if (isCompacted(target.config)) return 'compacted'
-  const problem = whyForbidden(owners, group, source.name, name)
+  const problem = whyCopyingStopped(owners, group.deadLetterOwner, source.name, name)
   return problem === undefined ? undefined : { whyForbidden: problem }
 }
 
-/** The brokers copy only while the owner could copy the records itself. */
-function whyForbidden(
-  owners: Owners,
-  { deadLetterOwner: owner }: ConsumerGroup,
-  source: string,
-  target: string,
-): string | undefined {
-  if (owner === undefined) return 'It has no owner.'
-  const rights = owners.rightsOf(owner)
-  return (
-    whyStopped(owner, rights, 'read', { topic: source }) ??
-    whyStopped(owner, rights, 'produce', { topic: target })
-  )
+export async function ownedDeadLetters(
+  leadership: ShardLeadership,
+  ownerGroup: string,
+): Promise<OwnedDeadLetters[]> {
+  await leadership.confirm()
+  return leadership.machine
+    .groups()
+    .flatMap(({ id, revision, name, topicId, config, deadLetterOwner: owner }) => {
+      const [topic, target] = [leadership.host.topics.byId(topicId)?.name, config.deadLetterTopic]
+      if (owner?.group !== ownerGroup || topic === undefined || target === null) return []
+      return { id, revision, topic, group: name, target, owner }
+    })
 }
 
 function hasDeadLetters(group: ConsumerGroup): boolean {

@@ -1,4 +1,4 @@
-import type { Owner } from '../../access/owner.ts'
+import { whyStopped, type Owner, type Owners } from '../../access/owner.ts'
 import type { WaitSignal } from '../../../base/time/light-abort.ts'
 import type { GroupConfig, GroupMode, LeaseTerms } from './settings.ts'
 import type {
@@ -69,6 +69,8 @@ export interface ConsumerGroups {
   lagSamples(group: GroupRef): Promise<readonly LagSample[]>
   /** It fails only if no shard responds. */
   list(query: GroupQuery): Promise<GroupPage>
+  /** `ownerGroup` is the `group` of an `Owner`. It fails unless all shards respond. */
+  deadLettersOwnedBy(ownerGroup: string, holder: Holder): Promise<OwnedDeadLetters[]>
   /** Errors: 'etag-mismatch', 'invalid-config'. */
   alter(group: GroupRef, change: GroupChange, ifRevision: number | undefined): Promise<AlteredGroup>
   /** Error: 'etag-mismatch'. */
@@ -106,6 +108,28 @@ export interface ConsumerGroups {
 export interface DeadLetterOwnership {
   /** Replaces the owner of the copying if `config` has a `deadLetterTopic`. Without an owner, records stay parked. */
   readonly deadLetterOwner?: Owner | undefined
+}
+
+/** A group of `topic` whose dead letters are copied to `target`. */
+export interface OwnedDeadLetters extends Pick<GroupInfo, 'id' | 'revision'> {
+  readonly topic: string
+  readonly group: string
+  readonly target: string
+  readonly owner: Owner
+}
+
+/** The brokers copy dead letters only while their owner could copy them itself. */
+export function whyCopyingStopped(
+  owners: Owners,
+  owner: Owner | undefined,
+  topic: string,
+  target: string,
+): string | undefined {
+  if (owner === undefined) return 'It has no owner.'
+  const rights = owners.rightsOf(owner)
+  return (
+    whyStopped(owner, rights, 'read', { topic }) ?? whyStopped(owner, rights, 'produce', { topic: target })
+  )
 }
 
 export interface GroupCopy {

@@ -32,6 +32,17 @@ export const ownedWorkSchema = z
         .object({ topic: topicNameSchema, name: z.string().describe('The name of the webhook.') })
         .openapi('OwnedWebhook'),
     ),
+    deadLetters: z
+      .array(
+        z
+          .object({
+            topic: topicNameSchema,
+            group: z.string().describe('The name of the group.'),
+            deadLetterTopic: topicNameSchema,
+          })
+          .openapi('OwnedDeadLetters'),
+      )
+      .describe('The groups whose dead letters are copied with its rights.'),
     incomplete: z
       .boolean()
       .optional()
@@ -41,7 +52,7 @@ export const ownedWorkSchema = z
   })
   .openapi('OwnedWork', {
     description:
-      'When an owner loses its rights, its open transactions are aborted. Its schedules and webhooks stop, and keep their data. A change of credentials has this as `ended`, unless it ends nothing.',
+      'When an owner loses its rights, its open transactions are aborted. Its schedules, webhooks and the copying of its dead letters stop, and keep their data. A change of credentials has this as `ended`, unless it ends nothing.',
   })
 
 const transferSchema = z
@@ -61,7 +72,7 @@ export const OWNER_ENDPOINTS: readonly Endpoint[] = [
       operationId: 'getOwnedWork',
       tags: ['access'],
       access: 'admin',
-      summary: 'Show the transactions, schedules and webhooks of an owner',
+      summary: 'Show the work of an owner',
       description: 'This is what a revocation would end, or has stopped.',
       request: { params },
       responses: { 200: jsonResponse('Its work.', ownedWorkSchema) },
@@ -75,7 +86,7 @@ export const OWNER_ENDPOINTS: readonly Endpoint[] = [
       operationId: 'transferOwnedWork',
       tags: ['access'],
       access: 'admin',
-      summary: 'Give the schedules and webhooks of an owner to a key',
+      summary: 'Give the schedules, webhooks and dead letters of an owner to a key',
       description:
         'Those that were stopped go on where they were, and records that are overdue are appended at once. The key needs the ' +
         'grants for all of them. The request is safe to repeat.',
@@ -85,6 +96,10 @@ export const OWNER_ENDPOINTS: readonly Endpoint[] = [
         ...INVALID_BODY,
         ...UNREACHABLE,
         'not-found',
+        'topic-not-found',
+        'topic-deleted',
+        'group-not-found',
+        'etag-mismatch',
         'invalid-config',
         'too-many-schedules',
         'not-enough-in-sync',
@@ -100,11 +115,12 @@ export const OWNER_ENDPOINTS: readonly Endpoint[] = [
 ]
 
 export function ownedWorkJson(work: OwnedWork): z.infer<typeof ownedWorkSchema> {
-  const { transactions, schedules, webhooks, isIncomplete } = work
+  const { transactions, schedules, webhooks, deadLetters, isIncomplete } = work
   return {
     transactions: transactions.length,
     schedules,
     webhooks: webhooks.map(({ topic, name }) => ({ topic, name })),
+    deadLetters: deadLetters.map(({ topic, group, target }) => ({ topic, group, deadLetterTopic: target })),
     incomplete: isIncomplete || undefined,
   }
 }
