@@ -246,10 +246,10 @@ export class Model {
     return stale && `${nameOf(stale)} is not compacted away`
   }
 
-  /** Whether the job has an output, or may have had one that is removed. */
-  isDone(job: string): boolean {
+  /** Whether an output of the job is `present`, or the job may have had one that is removed. */
+  isDone(job: string, present: readonly Entry[]): boolean {
     const outputs = [...this.entries.values()].filter((entry) => entry.job === job && mayBeStored(entry))
-    return this.handled.has(job) || outputs.some((each) => each.fate === 'stored' || this.removalOf(each))
+    return this.handled.has(job) || outputs.some((each) => present.includes(each) || this.removalOf(each))
   }
 
   /** Checks the rules that need the offsets of all records, and so cannot be checked at once. */

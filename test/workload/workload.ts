@@ -137,8 +137,8 @@ export class Workload implements Run {
       const jobs = [...stage.groups].flatMap(([group, isDue]) =>
         inputs.filter(isDue).map((input) => jobOf(group, input)),
       )
-      const undone = jobs.find((job) => !model.isDone(job))
-      return model.whyIncomplete(present) ?? (undone && `the job ${undone} is not done`)
+      const undone = jobs.find((job) => !model.isDone(job, present))
+      return undone === undefined ? model.whyIncomplete(present) : `the job ${undone} has no output`
     }
     for (const url of this.target.urls) await stage.until(() => whyUnfinished(url))
     if (stage.has('revocations')) await checkNoIntruder(stage)

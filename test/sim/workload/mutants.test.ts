@@ -11,7 +11,7 @@ for (const { install, ...withoutBug } of MUTANTS)
   test(`catches ${withoutBug.name}: ${withoutBug.about}`, { skip: SKIPPED_WITH_FEW_SEEDS }, async (t) => {
     for (const seed of seedsFrom(1, SEEDS_MAX)) {
       const { violation } = await simulate(seed, { mutant: { ...withoutBug, install: install! } })
-      if (violation === undefined) continue
+      if (violation === undefined || withoutBug.symptom?.test(violation.message) === false) continue
       const control = await simulate(seed, { mutant: withoutBug })
       assert.equal(control.violation?.message, undefined, `Seed ${seed} also fails without the bug.`)
       return t.diagnostic(`seed ${seed}, ${violation.message.slice(0, 120)}`)

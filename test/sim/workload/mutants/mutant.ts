@@ -8,6 +8,8 @@ import type { AimedFaults } from '../faults.ts'
 export interface WorkloadMutant extends BrokersMutant {
   readonly plan?: Partial<Plan>
   readonly aimed?: Partial<AimedFaults>
+  /** The violation that the test demands, if the bug could also cause others. */
+  readonly symptom?: RegExp
 }
 
 const RATES = Object.keys(drawBrokersSwarm(new Random(0))).filter((name) => name.endsWith('EveryMs'))
