@@ -4,6 +4,7 @@ import { jsonCodec } from '../../replication/routing/call.ts'
 import { sleep } from '../../base/time/clock.ts'
 import { CONTROLLER_GROUP, type BrokerId, type GroupId, type StoreId } from '../../base/ids.ts'
 import type { Node } from '../../replication/node.ts'
+import { encodeCommand } from '../../services/metadata/machine/commands.ts'
 import type { Copy } from './recovery-plan.ts'
 
 const TIMEOUT_MS = 10_000
@@ -102,7 +103,11 @@ export class SurvivorCalls {
     const { registry, clock } = this.#node
     const replicas = orders.map(({ group, configuration }) => {
       const replica = this.#replicaOf(group)
-      replica.takeOver(configuration, registry.partition(group)?.recoveryCommand?.())
+      const command =
+        group === CONTROLLER_GROUP
+          ? encodeCommand({ kind: 'skipGroupIds' })
+          : registry.partition(group)?.recoveryCommand?.()
+      replica.takeOver(configuration, command)
       return replica
     })
     await this.#until(() =>

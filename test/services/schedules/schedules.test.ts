@@ -2,12 +2,14 @@ import { CLUSTER_OWNER } from '../../../src/services/access/owner.ts'
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { SynodError } from '../../../src/base/errors.ts'
+import { CONTROLLER_GROUP } from '../../../src/base/ids.ts'
 import { SCHEDULES_TOPIC, type Topic } from '../../../src/base/topic.ts'
 import { PartitionLog } from '../../../src/services/log/partition-log.ts'
 import type { AppendRequest } from '../../../src/services/log/port/log.ts'
 import { encodeScheduled } from '../../../src/services/schedules/port/scheduled-record.ts'
 import { SCHEDULE_LIMITS, type ScheduleTiming } from '../../../src/services/schedules/port/schedules.ts'
 import { ShardLog } from '../../../src/services/schedules/shard-log.ts'
+import { continueAlone } from '../../broker/recovery/continue-alone.ts'
 import { TestCluster, textRecord } from '../../support/cluster.ts'
 import { upTo } from '../../support/lists.ts'
 import { BY_OPERATOR } from '../../support/operator.ts'
@@ -205,4 +207,19 @@ test('a caller that has used up its room leaves some for the next, and gets it b
   await put('small', later, { holder: { ...HOLDER, group: 'other' } })
   await cluster.finish(ports().schedules.cancel(topic, { name: 'a', keys: undefined }, HOLDER))
   await put('c', later, large)
+})
+
+test('a new topic does not get the schedules of one that a recovery of the metadata has lost', async (t) => {
+  const { cluster, put, list } = await scene(t)
+  await put('kept', { delayMs: 20_000 })
+  await cluster.pass(500)
+  const survivor = cluster.broker(3).control.group.isController ? 2 : 3
+  cluster.network.loses = (_from, to, group) => to === survivor && group === CONTROLLER_GROUP
+  const spec = { partitions: 1, replicationFactor: undefined, config: {} }
+  const { topic: lost } = await cluster.finish(cluster.services(1).directory.create('lost', spec))
+  await put('stray', { delayMs: 20_000 }, { to: lost })
+  await continueAlone(cluster, survivor)
+  assert.equal(cluster.services(survivor).directory.known('lost'), undefined)
+  const other = await cluster.topic('other')
+  assert.deepEqual([(await list()).total, (await list(other)).total], [1, 0])
 })

@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { GROUP_ID_MAX } from '../../../../base/ids.ts'
 import type { Member, PartitionPlacement } from '../../../../base/topic.ts'
 import { rememberFactor } from '../../placement/placement-change.ts'
 import { doneWith, IGNORED, rejectWith, type MetadataApplied, type MetadataEvent } from '../outcomes.ts'
@@ -17,6 +18,8 @@ import { inProgress, noBroker } from './operation-checks.ts'
 
 /** The most groups in one `recoverUnsafely` command. */
 export const RECOVERED_GROUPS_MAX = 1_000
+/** Far more partitions than a cluster creates while a working broker lags behind in the metadata. */
+const GROUP_IDS_SKIPPED = 100_000
 
 /**
  * Records that an operator made `broker` the only voter of these groups (docs/protocol-disks.md#unsafe-recovery). The groups
@@ -72,7 +75,20 @@ const recoverUnsafely = defineCommand({
   },
 })
 
-export const REPLACEMENT_COMMANDS = [recoverUnsafely]
+/**
+ * The first command of recovered metadata. Schedules and transactions in other logs may still name the groups that its lost end has
+ * created. Those groups now count as deleted, and no new topic gets their ids.
+ */
+const skipGroupIds = defineCommand({
+  kind: 'skipGroupIds',
+  fields: {},
+  apply(_, tables) {
+    tables.allocate('nextGroup', Math.min(GROUP_IDS_SKIPPED, GROUP_ID_MAX + 1 - tables.cluster.nextGroup))
+    return doneWith({})
+  },
+})
+
+export const REPLACEMENT_COMMANDS = [recoverUnsafely, skipGroupIds]
 
 /** Starts the replacement of a broker's registered store. */
 export function startReplacement(start: OperationStart, spec: Replacement, tables: Tables): MetadataApplied {
