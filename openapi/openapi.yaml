@@ -5635,6 +5635,9 @@ components:
         createdByKafka:
           type: boolean
           description: A Kafka consumer has created the group.
+        deadLettersStopped:
+          type: boolean
+          description: The caller that set `deadLetterTopic` has lost its rights. The restored group copies no dead letters until that is set again.
         progress:
           type: string
           description: "Opaque: the unfinished and parked records below the positions, their attempts, and the metadata of Kafka’s offsets."

@@ -2733,6 +2733,9 @@ type GroupCopy struct {
 	// CreatedByKafka A Kafka consumer has created the group.
 	CreatedByKafka *bool `json:"createdByKafka,omitempty"`
 
+	// DeadLettersStopped The caller that set `deadLetterTopic` has lost its rights. The restored group copies no dead letters until that is set again.
+	DeadLettersStopped *bool `json:"deadLettersStopped,omitempty"`
+
 	// Mode `ordered`: each partition has one owner at a time. `queue`: each record is leased to one worker at a time.
 	Mode GroupMode `json:"mode"`
 

@@ -69,6 +69,7 @@ const SCHEMAS = {
       mode: z.enum(['ordered', 'queue']),
       config: z.object({ deadLetterTopic: topicName.nullish() }).optional(),
       paused: z.boolean().optional(),
+      deadLettersStopped: z.boolean().optional(),
       positions: z.array(z.object({ partition: whole, nextOffset: whole })),
       progress: text.optional(),
     }),

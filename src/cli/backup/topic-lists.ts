@@ -35,8 +35,12 @@ async function restoreGroups(job: RestoringJob, planned: PlannedTopic): Promise<
         params: { path: { topic, group: group.name } },
         body: { ...group, config: { ...group.config, deadLetterTopic }, paused },
       })
-      if (await unlessRefused(job, { kind: 'group', name: group.name, topic }, putting))
-        restored.add(group.name)
+      if (!(await unlessRefused(job, { kind: 'group', name: group.name, topic }, putting))) continue
+      restored.add(group.name)
+      if (group.deadLettersStopped === true && deadLetterTopic !== null)
+        job.reporter.warn(
+          `The group ${group.name} of ${topic} copies no dead letters, because their owner had lost its rights. To copy them with yours: ${sh`synod group set ${topic} ${group.name} deadLetterTopic=${deadLetterTopic}`}`,
+        )
     }
   return restored
 }

@@ -12,7 +12,7 @@ import type {
 import { defaultGroupConfig, groupConfigProblem, groupDifferences, groupSettings } from './port/settings.ts'
 import type { GroupInfo, GroupPosition, RecordAction, RecordState } from './port/status.ts'
 import { requireWhole, requireRestoring } from '../log/port/copy.ts'
-import { ownedDeadLetters } from './coordinator/dead-letters.ts'
+import { areDeadLettersStopped, ownedDeadLetters } from './coordinator/dead-letters.ts'
 import { groupNotFound, overloaded } from './coordinator/errors.ts'
 import type { CoordinatorHost, GroupKey } from './coordinator/leadership.ts'
 import { act, listRecords, summarizeErrors, type ActRequest } from './coordinator/reports/record-list.ts'
@@ -50,6 +50,7 @@ function defineCalls(shards: ShardRouter) {
           paused,
           positions,
           createdByKafka: isCreatedByKafka(group),
+          ...(areDeadLettersStopped(leadership.host, group, key.topic) && { deadLettersStopped: true }),
           progress,
         }
       },

@@ -111,6 +111,26 @@ test('a restore leaves out a stopped webhook, and names the owners whose schedul
   assert.match(err, /schedules that key:\w+ had in mails now belong to you/)
 })
 
+test('the copying of dead letters stays stopped after a restore', async (t) => {
+  const { source, fresh, folder } = await startBackupScene(t)
+  for (const name of ['jobs', 'dead']) await source.topic(name, 0)
+  const ops = (await synod(source, '', 'key create ops --grant admin')).out.trim()
+  const app = (await synod(source, ops, 'key create app --grant admin')).out.trim()
+  for (const [group, key] of Object.entries({ running: ops, stopped: app })) {
+    await synod(source, key, `group create jobs ${group}`)
+    await synod(source, key, `group set jobs ${group} deadLetterTopic=dead`)
+  }
+  await synod(source, ops, 'key revoke app')
+  await synod(source, ops, `backup create ${folder}`)
+  const { err } = await synod(fresh, '', `backup restore ${folder} --keys none`)
+  assert.match(err, /group stopped of jobs copies no dead letters/)
+  const isStopped = async (group: string) =>
+    (await fresh.direct(`group show jobs ${group} --json`)).includes('has no owner')
+  assert.deepEqual([await isStopped('running'), await isStopped('stopped')], [false, true])
+  await fresh.direct('group set jobs stopped deadLetterTopic=dead')
+  assert.equal(await isStopped('stopped'), false)
+})
+
 test('a tenant restores its own topic, but opens no other term', async (t) => {
   const { source, folder } = await startBackupScene(t)
   await source.topic('own', 1)

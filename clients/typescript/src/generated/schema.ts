@@ -5302,6 +5302,8 @@ export interface components {
             }[];
             /** @description A Kafka consumer has created the group. */
             createdByKafka?: boolean;
+            /** @description The caller that set `deadLetterTopic` has lost its rights. The restored group copies no dead letters until that is set again. */
+            deadLettersStopped?: boolean;
             /** @description Opaque: the unfinished and parked records below the positions, their attempts, and the metadata of Kafka’s offsets. */
             progress?: string;
         };

@@ -137,6 +137,16 @@ export async function ownedDeadLetters(
     })
 }
 
+/** Whether the owner lacks the rights for the copying, whatever the state of the dead-letter topic. */
+export function areDeadLettersStopped(
+  { owners }: CoordinatorHost,
+  group: ConsumerGroup,
+  source: string,
+): boolean {
+  const target = group.config.deadLetterTopic
+  return target !== null && whyCopyingStopped(owners, group.deadLetterOwner, source, target) !== undefined
+}
+
 function hasDeadLetters(group: ConsumerGroup): boolean {
   return group.parked > 0 && group.config.deadLetterTopic !== null
 }

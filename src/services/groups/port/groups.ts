@@ -139,6 +139,8 @@ export interface GroupCopy {
   readonly paused: boolean
   readonly positions: readonly GroupPosition[]
   readonly createdByKafka: boolean
+  /** The owner of the copying to the dead-letter topic lacks the rights for it. */
+  readonly deadLettersStopped?: boolean | undefined
   /** Opaque: the unfinished and parked records below the positions, their attempts, and what Kafka's consumers have stored. */
   readonly progress?: string | undefined
 }

@@ -47,6 +47,12 @@ const groupCopySchema = z
       'Where the group continues. Other partitions begin at offset 0.',
     ),
     createdByKafka: z.boolean().optional().describe('A Kafka consumer has created the group.'),
+    deadLettersStopped: z
+      .boolean()
+      .optional()
+      .describe(
+        'The caller that set `deadLetterTopic` has lost its rights. The restored group copies no dead letters until that is set again.',
+      ),
     progress: z
       .string()
       .optional()
@@ -144,7 +150,8 @@ export const GROUP_COPY_ENDPOINTS: readonly Endpoint[] = [
         await authorizeOutflow(c.env, ref)
         const config = allowedGroupConfig(c.env, ref.topic, settings.config)
         c.env.meter.payPartitions(positions.length)
-        const deadLetterOwner = deadLetterOwnerOf(c.env, config)
+        const deadLetterOwner =
+          settings.deadLettersStopped === true ? undefined : deadLetterOwnerOf(c.env, config)
         const copy = { mode, selection, config, deadLetterOwner, paused, positions, createdByKafka, progress }
         return c.json(groupInfoJson(ref.topic, await c.env.ports.groups.restore(ref, copy)), 200)
       }),
