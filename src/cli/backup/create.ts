@@ -81,9 +81,8 @@ export async function createBackup(job: BackupJob, options: BackupOptions): Prom
       })
     await writeManifest(store, manifest)
     const summary = backupSummary(manifest)
-    // An older backup may be the last one that has an omitted topic.
     const pruned =
-      options.keep === undefined || omitted.length > 0
+      options.keep === undefined
         ? { deletedBackups: [], freedBytes: 0 }
         : await pruneBackups(job, summary, options.keep)
     return { ...summary, writtenBytes: writer.writtenBytes, ...pruned }

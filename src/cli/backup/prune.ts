@@ -40,16 +40,20 @@ export function isSameSeries(...[a, b]: readonly Pick<BackupSummary, 'cluster' |
   return a!.cluster.id === b!.cluster.id && String(a!.selection) === String(b!.selection)
 }
 
-/** Keeps `own` and the newest others of its series, `keep` in all, and any that began later. Call it within `whileMarked`. */
+/**
+ * Keeps `own` and the newest others of its series, `keep` in all, and any that began later. For each topic that `own` omits, it also
+ * keeps the newest backup that has it. Call it within `whileMarked`.
+ */
 export async function pruneBackups(job: BackupJob, own: BackupSummary, keep: number): Promise<Pruned> {
   const { backups } = await readCatalog(job.store)
-  const series = backups
-    .filter((each) => isSameSeries(each, own))
-    .map(({ id }) => id)
-    .toReversed()
-  const ownIndex = series.indexOf(own.id)
+  const series = backups.filter((each) => isSameSeries(each, own)).toReversed()
+  const ownIndex = series.findIndex(({ id }) => id === own.id)
+  const lastCopies = new Set(
+    own.omitted?.map(({ name }) => series.find(({ topics }) => topics.some((topic) => topic.name === name))),
+  )
   // Two runs at once would delete each other's backup. So a run deletes only older ones, and none if its own is gone.
-  const deletedBackups = ownIndex < 0 ? [] : series.slice(Math.max(keep, ownIndex + 1))
+  const older = ownIndex < 0 ? [] : series.slice(Math.max(keep, ownIndex + 1))
+  const deletedBackups = older.filter((each) => !lastCopies.has(each)).map(({ id }) => id)
   for (const id of deletedBackups) await job.store.remove(manifestFile(id))
   return { deletedBackups, freedBytes: await deleteUnusedBlocks(job, own.id) }
 }

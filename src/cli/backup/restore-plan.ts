@@ -48,8 +48,8 @@ export interface PlannedTopic {
   readonly deadLetterTopics: ReadonlyMap<string, string>
   /** Why it cannot be restored. The other topics can. */
   readonly error: CommandError | undefined
-  /** How far an interrupted run of the same restore has come. */
-  readonly state: 'missing' | 'created' | 'finished'
+  /** How far an interrupted run of the same restore has come. `taken` means that another topic has the name. */
+  readonly state: 'missing' | 'created' | 'finished' | 'taken'
 }
 
 export interface RestorePlan {
@@ -61,6 +61,7 @@ export interface RestorePlan {
 
 /** Any caller that creates a topic can choose its origin, so only this form is repeated in a hint. */
 const RESTORE_ORIGIN = /^restore (--backup [\w-]+(?: --until [\w:.+-]+)?) \(/
+const TAKEN_HINT = 'A restore never overwrites a topic. Delete it first, or add --rename OLD=NEW.'
 
 export async function planRestore(
   job: BackupJob,
@@ -78,15 +79,18 @@ export async function planRestore(
   const originOf = ({ name }: SavedTopic) => `restore ${options} (${sha256Of(name).slice(0, 8)})`
   const existing = new Map((await listTopics(job.cluster)).map((topic) => [topic.name, topic]))
   const wanted = saved.map((topic) => ({ saved: topic, name: nameOf(topic.name), origin: originOf(topic) }))
-  const states = statesOf(wanted, existing, until, (others) => commandFor(job, options, wishes, others))
-  const planned = new Set(saved.map(({ name }) => name))
+  checkAnyLeft(wanted, existing)
+  const states = statesOf(wanted, existing, until)
+  const planned = new Set(saved.filter((_, index) => states[index] !== 'taken').map(({ name }) => name))
   const { brokerCount } = await dataOf(job.cluster.api.GET('/v1/cluster'))
   if ((wishes.replicationFactor ?? 0) > brokerCount)
     throw new CommandError(EXIT.usage, `The cluster has only ${countText(brokerCount, 'broker')}.`, {
       hint: 'Lower --replication-factor, or leave it out.',
     })
   const isStored = await storedBlocks(job.store)
-  const errors = await sideBySide(saved, BLOCKS_AT_ONCE, (topic) => errorOf(job, topic, isStored))
+  const errors = await sideBySide(saved, BLOCKS_AT_ONCE, async (topic) =>
+    planned.has(topic.name) ? errorOf(job, topic, isStored) : takenError(existing.get(nameOf(topic.name))!),
+  )
   checkRetention(
     saved.filter((_, index) => errors[index] === undefined),
     backup,
@@ -159,73 +163,42 @@ function checkNames(saved: readonly SavedTopic[], rename: ReadonlyMap<string, st
 type WantedTopic = Pick<PlannedTopic, 'saved' | 'name' | 'origin'>
 type ExistingTopics = ReadonlyMap<string, Schemas['TopicSummary']>
 
-/** The same restore, of these topics only. */
-function commandFor(
-  { store }: BackupJob,
-  options: string,
-  wishes: RestoreWishes,
-  topics: readonly WantedTopic[],
-): string {
-  const { replicationFactor, retention, schedules } = wishes
-  const rest = [
-    ...topics.flatMap(({ saved, name }) =>
-      name === saved.name ? [] : ['--rename', `${saved.name}=${name}`],
-    ),
-    ...(replicationFactor === undefined ? [] : ['--replication-factor', replicationFactor]),
-    ...(retention === undefined ? [] : ['--retention', retention]),
-    ...(schedules === false ? ['--no-schedules'] : []),
-  ]
-  const names = topics.map(({ saved }) => saved.name).join()
-  return [sh`synod backup restore ${store.target}`, options, sh`--topics ${names} ${rest}`].join(' ')
-}
-
-/** Errors: `refused` if a name is taken, or if there is nothing left to do. */
 function statesOf(
   wanted: readonly WantedTopic[],
   existing: ExistingTopics,
   until: string | undefined,
-  commandOf: (topics: readonly WantedTopic[]) => string,
 ): PlannedTopic['state'][] {
-  const originOf = ({ name }: WantedTopic) => existing.get(name)?.config.origin
-  const foreign = wanted.filter((each) => ![undefined, null, each.origin].includes(originOf(each)))
-  if (foreign.length > 0)
-    throw new CommandError(
-      EXIT.refused,
-      `Another restore has begun to fill ${namesText(foreign.map(({ name }) => name))}.`,
-      {
-        hint: `To finish it, repeat its options, with ${RESTORE_ORIGIN.exec(originOf(foreign[0]!)!)?.[1] ?? 'the same backup'}. To give it up, delete its topics.`,
-      },
-    )
-  const open = wanted.filter((each) => originOf(each) === null)
-  const isInterrupted = wanted.some((each) => originOf(each) === each.origin)
-  const isFinished = ({ saved, name }: WantedTopic): boolean => {
-    const ends = restoredEnds(existing.get(name)!, saved)
-    if (until !== undefined) return ends !== undefined && isInterrupted
-    return saved.partitions.every(({ end }, partition) => ends?.[partition] === end)
-  }
-  const taken = open
-    .filter((each) => open.length === wanted.length || !isFinished(each))
-    .map(({ name }) => name)
-  const others = wanted.filter((each) => !open.includes(each))
-  if (taken.length > 0)
-    throw new CommandError(
-      EXIT.refused,
-      `The cluster already has ${namesText(taken)}, so nothing was restored.`,
-      {
-        hint: [
-          sh`A restore never overwrites a topic. Delete it first, or add --rename ${taken[0]!}=NAME.`,
-          ...(others.length === 0
-            ? []
-            : [
-                'If this is the right cluster, this restores the other topics (add your --url, --config or --keys):',
-                `  ${commandOf(others)}`,
-              ]),
-        ].join('\n'),
-      },
-    )
-  return wanted.map((each) =>
-    open.includes(each) ? 'finished' : existing.has(each.name) ? 'created' : 'missing',
-  )
+  const isInterrupted = wanted.some(({ name, origin }) => existing.get(name)?.config.origin === origin)
+  return wanted.map(({ saved, name, origin }) => {
+    const topic = existing.get(name)
+    if (topic === undefined) return 'missing'
+    if (topic.config.origin !== null) return topic.config.origin === origin ? 'created' : 'taken'
+    const ends = restoredEnds(topic, saved)
+    const isFinished =
+      until === undefined
+        ? saved.partitions.every(({ end }, partition) => ends?.[partition] === end)
+        : ends !== undefined && isInterrupted
+    return isFinished ? 'finished' : 'taken'
+  })
+}
+
+/** Errors: `refused` if the cluster has all the topics, and none is being restored. */
+function checkAnyLeft(wanted: readonly WantedTopic[], existing: ExistingTopics): void {
+  if (wanted.length === 0 || wanted.some(({ name }) => existing.get(name)?.config.origin !== null)) return
+  const names = namesText(wanted.map(({ name }) => name))
+  throw new CommandError(EXIT.refused, `The cluster already has ${names}, so nothing was restored.`, {
+    hint: TAKEN_HINT,
+  })
+}
+
+function takenError({ config: { origin } }: Schemas['TopicSummary']): CommandError {
+  if (origin === null)
+    return new CommandError(EXIT.refused, 'The cluster already has a topic of that name.', {
+      hint: TAKEN_HINT,
+    })
+  return new CommandError(EXIT.refused, 'Another restore has begun to fill a topic of that name.', {
+    hint: `To finish that restore, repeat its options, with ${RESTORE_ORIGIN.exec(origin)?.[1] ?? 'the same backup'}. To give it up, delete its topics.`,
+  })
 }
 
 /** Where the restored records of each partition end. Undefined unless the topic was restored from the saved one. */
@@ -243,7 +216,7 @@ function planDeadLetters(
   const { nameOf, planned, existing } = restore
   const kept = new Map<string, string>()
   for (const target of deadLetterTopics) {
-    if (!planned.has(target) && nameOf(name) !== name) {
+    if (!planned.has(target) && (nameOf(name) !== name || nameOf(target) !== target)) {
       const command = sh`synod group set ${nameOf(name)} GROUP deadLetterTopic=${target}`
       reporter.warn(
         `The groups of ${nameOf(name)} keep their parked records, because their dead-letter topic ${target} is not restored with them. To use it: ${command}`,

@@ -63,10 +63,12 @@ test('a restore checks names and dead-letter topics before it writes anything', 
   await createQueue(source, 'jobs', { deadLetterTopic: 'dead' })
   await fresh.topic('other', 0)
   await backUp()
-  await assert.rejects(restore(), { exitCode: 1, message: /already has other/, hint: /--rename other=/ })
-  await assert.rejects(restore('--rename dead=gone --no-schedules'), {
-    hint: /\n {2}synod backup restore \S+ --backup \S+ --topics dead,jobs --rename 'dead=gone' --no-schedules$/,
+  await assert.rejects(restore('--topics other'), {
+    exitCode: 1,
+    message: /already has other/,
+    hint: /--rename/,
   })
+  await assert.rejects(restore('--dry-run'), { exitCode: 1, message: /^other is NOT restored/ })
   assert.match(await restore('--topics jobs --dry-run'), /dead-letter topic dead of jobs is missing/)
   await assert.rejects(restore('--topics jobs,missing'), /no backup that has jobs and missing/)
   await assert.rejects(restore('--rename other=jobs'), /Two topics would get the name jobs/)
@@ -114,7 +116,7 @@ test('a restore continues after an interruption at any of its writes', async (t)
     if (stopCount === 2) {
       await assert.rejects(fresh.put('a', { text: 'too early' }), /origin|restor/)
       await assert.rejects(restore('--topics a --until 1s'), {
-        message: /Another restore has begun to fill a/,
+        message: /^a is NOT restored. Another restore has begun/,
         hint: /with --backup [\w-]+\. /,
       })
     }
@@ -181,7 +183,7 @@ test('--until names the earlier backup if a topic was replaced or trimmed after 
   )
 })
 
-test('a restore does not take a topic that someone has created meanwhile for its own', async (t) => {
+test('a topic whose name someone has taken meanwhile fails alone', async (t) => {
   const { source, fresh, backUp, restore } = await startBackupScene(t)
   for (const name of ['a', 'b']) await source.topic(name, 2)
   await backUp()
@@ -190,7 +192,15 @@ test('a restore does not take a topic that someone has created meanwhile for its
   fresh.proxy.fault = () => {}
   await fresh.direct('topic delete a --yes')
   await fresh.topic('a', 5)
-  await assert.rejects(restore(), /already has a,/)
+  const before = await fresh.exported('a')
+  await assert.rejects(restore(), {
+    exitCode: 1,
+    message: /^a is NOT restored. The cluster already has/,
+    hint: /--rename OLD=NEW\.$/,
+  })
+  assert.equal(await fresh.exported('a'), before)
+  assert.equal(await fresh.exported('b'), await source.exported('b'))
+  await fresh.put('b', { text: 'open' })
 })
 
 test('--backup takes a day or yesterday, and records that have expired need --retention', async (t) => {

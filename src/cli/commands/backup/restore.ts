@@ -48,7 +48,7 @@ export async function restoreBackup(target: string, options: RestoreOptions, out
   if (wanted.keys.length + wanted.issuers.length > 0) checkAdministrator(caller)
   await warnOfLaterLosses(run, series, backup, options)
   const finished = plan.topics.filter(({ state }) => state === 'finished').map(({ name }) => name)
-  if (plan.topics.some(({ state }) => state !== 'missing'))
+  if (plan.topics.some(({ state }) => state === 'created' || state === 'finished'))
     run.note(
       `Continuing an interrupted restore${finished.length === 0 ? '' : `, which has finished ${namesText(finished)}`}.`,
     )
@@ -119,7 +119,8 @@ function failureOf(failed: readonly FailedTopic[], plan: RestorePlan, options: R
   )
   const errors = failed.map(({ error }) => error)
   const hints = new Set(errors.flatMap(({ hint }) => hint ?? []))
-  if (options.dryRun !== true)
+  const takenCount = plan.topics.filter(({ state }) => state === 'taken').length
+  if (options.dryRun !== true && failed.length > takenCount)
     hints.add(
       `An unfinished topic takes no writes and no workers. Delete it, or remove the cause and run the command again with ${plan.options}${options.schedules === false ? ' --no-schedules' : ''}`,
     )
