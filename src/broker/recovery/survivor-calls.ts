@@ -9,6 +9,8 @@ import type { Copy } from './recovery-plan.ts'
 
 const TIMEOUT_MS = 10_000
 const POLL_MS = 10
+/** Far more partitions than a cluster creates while a working broker lags behind in the metadata. */
+const GROUP_IDS_SKIPPED = 100_000
 /** The most groups in one call. */
 export const GROUPS_MAX = 1_000
 
@@ -105,7 +107,7 @@ export class SurvivorCalls {
       const replica = this.#replicaOf(group)
       const command =
         group === CONTROLLER_GROUP
-          ? encodeCommand({ kind: 'skipGroupIds' })
+          ? encodeCommand({ kind: 'skipGroupIds', count: GROUP_IDS_SKIPPED })
           : registry.partition(group)?.recoveryCommand?.()
       replica.takeOver(configuration, command)
       return replica

@@ -133,7 +133,7 @@ export const SAMPLE_LOG = [
     id: KEY.id,
     by: { principal: 'jwt:corp/ada', issuer: { name: 'corp', version: 'v1' } },
   },
-  { kind: 'skipGroupIds' },
+  { kind: 'skipGroupIds', count: 100 },
 ] as readonly MetadataCommand[]
 
 /** A command with the rows that it changed: the key in hex, and the value or null for a deletion. */

@@ -18,8 +18,6 @@ import { inProgress, noBroker } from './operation-checks.ts'
 
 /** The most groups in one `recoverUnsafely` command. */
 export const RECOVERED_GROUPS_MAX = 1_000
-/** Far more partitions than a cluster creates while a working broker lags behind in the metadata. */
-const GROUP_IDS_SKIPPED = 100_000
 
 /**
  * Records that an operator made `broker` the only voter of these groups (docs/protocol-disks.md#unsafe-recovery). The groups
@@ -81,9 +79,9 @@ const recoverUnsafely = defineCommand({
  */
 const skipGroupIds = defineCommand({
   kind: 'skipGroupIds',
-  fields: {},
-  apply(_, tables) {
-    tables.allocate('nextGroup', Math.min(GROUP_IDS_SKIPPED, GROUP_ID_MAX + 1 - tables.cluster.nextGroup))
+  fields: { count: FIELD.whole },
+  apply({ count }, tables) {
+    tables.allocate('nextGroup', Math.min(count, GROUP_ID_MAX + 1 - tables.cluster.nextGroup))
     return doneWith({})
   },
 })
