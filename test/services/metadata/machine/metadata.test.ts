@@ -215,6 +215,9 @@ test('partitions are added once, after those they were placed for', () => {
   const add = (after: number, placed: BrokerId[]) =>
     kindOf(alter('a', { addPartitions: { after, replicas: [placed] } }))
   assert.equal(add(1, ids(1, 2, 3)), 'etag-mismatch')
+  // A retry that its first attempt has overtaken.
+  assert.equal(add(2, ids(1, 2, 3)), 'done')
+  assert.equal(metadata.topic('a'), topic)
   assert.equal(add(3, ids(1, 2)), 'invalid-config')
 })
 

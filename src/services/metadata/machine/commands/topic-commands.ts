@@ -170,7 +170,7 @@ const alterTopic = defineCommand({
     return topic === undefined ? topicGone(command.name) : alterationProblem(topic, command, tables)
   },
   apply(command, tables) {
-    const { name, addPartitions, by } = command
+    const { name, by } = command
     const former = formerResult(command.requestId, tables)
     if (former !== undefined) return former
     const entry = tables.topics.get(name)
@@ -178,9 +178,12 @@ const alterTopic = defineCommand({
     const { topic } = entry
     const result = { topicId: topic.id }
     if (entry.alteredBy === command.requestId) return doneWith(result)
-    const problem = alterationProblem(topic, command, tables)
-    if (problem !== undefined) return rejectWith(problem)
     const before = topic.partitions.length
+    const asked = command.addPartitions
+    // A client's retry has another request id, and may have been prepared before its first attempt added these partitions.
+    const addPartitions = asked && asked.after + asked.replicas.length !== before ? asked : undefined
+    const problem = alterationProblem(topic, { ...command, addPartitions }, tables)
+    if (problem !== undefined) return rejectWith(problem)
     const config = topicSettings.merge(topic.config, command.config ?? {})
     const isConfigSame = sameConfig(topic.config, config)
     if (isConfigSame && addPartitions === undefined) return doneWith(result)
