@@ -77,7 +77,9 @@ export async function planRestore(
   checkNames(saved, rename)
   const options = sh`--backup ${backup.id} ${until === undefined ? [] : ['--until', until]}`
   const originOf = ({ name }: SavedTopic) => `restore ${options} (${sha256Of(name).slice(0, 8)})`
-  const existing = new Map((await listTopics(job.cluster)).map((topic) => [topic.name, topic]))
+  // A broker that is behind would still list a topic that was deleted to make way for the restore.
+  const listed = await listTopics(job.cluster, '', { linearizable: 'true' })
+  const existing = new Map(listed.map((topic) => [topic.name, topic]))
   const wanted = saved.map((topic) => ({ saved: topic, name: nameOf(topic.name), origin: originOf(topic) }))
   checkAnyLeft(wanted, existing)
   const states = statesOf(wanted, existing, until)
