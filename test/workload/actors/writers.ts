@@ -33,7 +33,8 @@ async function transact(stage: Stage, client: Client): Promise<void> {
   const entries = upTo(2 + stage.random.integer(3)).map(() => draft(stage))
   for (const entry of entries) entry.batch = entries.map(({ id }) => id)
   const records = entries.map((entry) => ({ ...stage.recordOf(entry), topic: entry.topic }))
-  const options = { idempotencyKey: entries[0]!.id, signal: stage.signal }
+  // The key of a transaction belongs to its caller, whom all runs in a cluster share.
+  const options = { idempotencyKey: `${stage.inputs}-${entries[0]!.id}`, signal: stage.signal }
   const receipts = await stage.must(() => client.transact(records, options))
   for (const [index, entry] of entries.entries()) {
     stage.model.settle(entry, 'stored', receipts[index]!.offset)

@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs'
+import { existsSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { call } from '../../api.ts'
 import type { ChaosCluster } from '../chaos-cluster.ts'
@@ -88,6 +88,9 @@ export class Operator {
     }
     const recovery = damagedDisks.markRecovered(incident, storeId)
     if (recovery === undefined) return
+    // An erasure waits until the operator has deleted such a store (docs/personal-data.md).
+    for (const name of readdirSync(folder))
+      if (name.startsWith('damaged-')) rmSync(join(folder, name), { recursive: true, force: true })
     const how = recovery.isReplaced ? ', with a new store' : ''
     say(`  broker ${id} recovered after ${(recovery.healedMs / 1_000).toFixed(1)} s${how}`)
   }

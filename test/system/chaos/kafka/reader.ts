@@ -1,7 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { KAFKA_ERROR } from '../../../../src/api/kafka/wire/errors.ts'
 import { recordsIn } from '../../../api/kafka/support/record-batches.ts'
-import { firstOffsets } from '../load/first-offsets.ts'
+import { firstOffset } from '../load/first-offsets.ts'
 import { Reader } from '../load/readers.ts'
 import { KafkaLink, RETRIED } from '../../../api/kafka/support/link.ts'
 import { kafkaLogin } from '../credentials.ts'
@@ -50,10 +50,9 @@ export class KafkaReader extends Reader {
 
   /** Only a trim explains the error. After any other cause, a real consumer would lose its position. */
   async #skip(partition: number, from: number): Promise<void> {
-    const logStart = await firstOffsets(this.options.url, this.options.topic, [partition]).then(
-      (offsets) => offsets.get(partition)!,
-      () => undefined,
-    )
+    const { url, topic } = this.options
+    // A broker that is behind gets the error from the leader, before its own replica knows of the trim.
+    const logStart = await firstOffset(url, topic, partition, '?linearizable=true').catch(() => undefined)
     if (logStart === undefined) return
     if (logStart <= from)
       return this.options.unexpected(

@@ -20,8 +20,13 @@ export async function firstOffsets(
   return begins
 }
 
-async function firstOffset(url: string, topic: string, partition: number): Promise<number> {
-  const path = `/v1/topics/${topic}/partitions/${partition}/offsets`
+export async function firstOffset(
+  url: string,
+  topic: string,
+  partition: number,
+  query = '',
+): Promise<number> {
+  const path = `/v1/topics/${topic}/partitions/${partition}/offsets${query}`
   const { status, body } = await call(url, path, { signal: AbortSignal.timeout(ASK_MS_MAX) })
   if (status !== 200) throw new Error(`${url}${path} answered ${status}: ${JSON.stringify(body)}`)
   return Number(body['earliest'])
