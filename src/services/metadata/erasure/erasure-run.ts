@@ -43,6 +43,8 @@ export class ErasureRun {
   readonly #rounds = new Map<GroupId, { readonly slot: number; readonly configuration: number }>()
   /** The highest count of erased records that a leader of each partition has given. */
   readonly #recordCounts = new Map<GroupId, number>()
+  /** The brokers that have dropped the entries. One that falls silent stays here, or each restart would make all purge again. */
+  readonly #dropped = new Set<BrokerId>()
   /** The purge that the brokers are asked for, and the brokers that had dropped the entries before it. */
   #purge: { readonly name: string; readonly brokers: string } | undefined
   #obstacle: { readonly text: string | undefined; readonly sinceMs: number } = { text: undefined, sinceMs: 0 }
@@ -93,6 +95,9 @@ export class ErasureRun {
       return isOpen ? { ...found, beforeOffset } : []
     })
     if (open.length === 0) return undefined
+    // Another round raises the bounds, so earlier confirmations no longer count.
+    this.#dropped.clear()
+    this.#purge = undefined
     const able = open.filter(({ placement }) => hasMajority(placement, metadata, peers.isVoting))
     const polled = able.slice(0, Math.min(PARTITIONS_AT_ONCE, budget.partitions))
     budget.partitions -= polled.length
@@ -135,7 +140,10 @@ export class ErasureRun {
     const check = { operation: this.#id, bounds: this.#bounds(), purge: asked?.name }
     const states = await disks.of(members, check)
     const purgedCount = members.filter((id) => states.get(id)?.kind === 'purged').length
-    const brokers = members.filter((id) => (states.get(id)?.kind ?? 'behind') !== 'behind').join()
+    for (const [id, state] of states)
+      if (state.kind !== 'behind') this.#dropped.add(id)
+      else if (state.group !== undefined) this.#dropped.delete(id)
+    const brokers = members.filter((id) => this.#dropped.has(id)).join()
     if (asked?.brokers !== brokers) this.#purge = { name: newId(), brokers }
     return {
       stepsDone: this.#erasure.partitions.length + purgedCount,

@@ -175,3 +175,19 @@ test('an erasure says why its rounds fail, and ends when they no longer do', asy
   await cluster.open(follower)
   await done(operation)
 })
+
+test('a broker that restarts during the purge does not make the others purge again', async (t) => {
+  const { cluster, erase, done, waits, holding } = await scene(t)
+  const [steady, restarted] = cluster.brokers.filter(({ control }) => !control.group.isController)
+  const purges = t.mock.method(steady!.store, 'purge').mock
+  const hanging = t.mock.method(restarted!.store, 'purge', () => new Promise(() => {})).mock
+  const operation = await erase('ada')
+  await cluster.until(() => assert.ok(hanging.callCount() > 0), { withinMs: 60_000 })
+  await cluster.pass(3_000)
+  const count = purges.callCount()
+  await cluster.kill(restarted!.id)
+  await waits(operation, /does not respond/)
+  await cluster.open(restarted!.id)
+  await done(operation)
+  assert.deepEqual([purges.callCount(), await holding(ADDRESS)], [count, []])
+})
