@@ -33,6 +33,8 @@ export interface Target {
   /** It has the grant `admin`. */
   readonly key: string
   readonly replicationFactor: number | undefined
+  /** How long a run waits for progress, if `PATIENCE_MS` is too short for this world. */
+  readonly patienceMs?: number
   /** Starts no new fault until `ended` settles. The simulator needs no such pause, because its faults end by themselves. */
   pauseFaults?(ended: Promise<void>): void
 }
@@ -237,11 +239,12 @@ export class Stage {
   }
 
   async #poll(whyNot: WhyNot): Promise<void> {
-    const endMs = performance.now() + PATIENCE_MS
+    const { patienceMs = PATIENCE_MS } = this.run.target
+    const endMs = performance.now() + patienceMs
     for (let pauseMs = RETRY_MS; ; pauseMs = Math.min(1.5 * pauseMs, 10_000)) {
       const reason = await whyNot()
       if (reason === undefined) return
-      if (performance.now() > endMs) throw new Violation('progress', `after ${PATIENCE_MS} ms ${reason}`)
+      if (performance.now() > endMs) throw new Violation('progress', `after ${patienceMs} ms ${reason}`)
       await sleep(pauseMs)
     }
   }

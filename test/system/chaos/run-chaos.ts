@@ -62,6 +62,8 @@ export interface ChaosOptions {
 
 const TOPIC = 'chaos'
 const HEAL_MS_MAX = 90_000
+/** A disk may first have to heal. An erasure can then wait for three purges, with a rest of up to a minute after each. */
+const WORKLOAD_PATIENCE_MS = 420_000
 const SAMPLE_MS = 1_000
 const WRONGS_MAX = 50
 
@@ -141,6 +143,7 @@ class ChaosRun {
             kafkaAddresses: kafkaAddresses!,
             key: chaosKey()!,
             replicationFactor: replicas,
+            patienceMs: WORKLOAD_PATIENCE_MS,
             pauseFaults: (ended) => void this.#pauses.push(ended),
           },
           random: this.#random.fork('workload'),
