@@ -85,6 +85,7 @@ test('keeps a handler after an outage if the broker answers before an overdue ti
   const group = await member(t)
   await group.receive({ type: 'goaway' })
   await group.pass(LEASE_MS, 'silent')
+  for (const last = group.socket(); group.socket() === last;) await group.pass(100, 'silent')
   group.socket().onopen?.()
   group.freeze(300)
   await group.receive({ type: 'subscribed', mode: 'ordered', member: '_m', leaseMs: LEASE_MS })
