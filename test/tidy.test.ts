@@ -276,6 +276,7 @@ const PLANTED: readonly (readonly [path: string, rule: string, source: string])[
   }).map(
     ([folder, target]) => [`src/${folder}/planted.ts`, 'layers', `export { a } from '${target}'\n`] as const,
   ),
+  ['src/api/http/routes/planted.ts', 'layers', 'export const b = Object.create(null).ports\n'],
   ['src/consensus/paxos/planted-clock.ts', 'no-restricted-globals', 'export const b = Date.now()\n'],
   ['src/consensus/paxos/planted-chance.ts', 'no-restricted-properties', 'export const b = Math.random()\n'],
   ['src/consensus/detector/planted.ts', 'no-restricted-globals', 'export const b = setTimeout(() => 1, 1)\n'],

@@ -34,7 +34,7 @@ export const ORDER = {
     'caller.ts',
     'audit.ts',
     ['gate.ts', 'topics.ts'],
-    ['produce', 'read', 'administration.ts'],
+    ['produce', 'read', 'administration.ts', 'operations.ts', 'statistics.ts'],
     ['groups', 'keys', 'transactions'],
   ],
   'src/api/http': [
@@ -105,4 +105,12 @@ export const BANNED_PACKAGES = {
   'src/base/filter': /./,
   // It serves every protocol.
   'src/api/service': /^(?:node:https?|hono|@hono|ws|zod)\b/,
+}
+
+/** The identifiers that a part must not use, and what to do instead. */
+export const BANNED_NAMES = {
+  'src/api/http/routes': {
+    names: ['ports', 'queues', 'authorize', 'authorizeOutflow', 'permits', 'may', 'payPartitions', 'payScan'],
+    advice: 'Rights and charges belong in src/api/service. Call a function there, or use `direct`',
+  },
 }

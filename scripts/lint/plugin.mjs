@@ -1,7 +1,7 @@
 // An oxlint rule for the tables in layers.mjs. The built-in `no-restricted-imports` matches the text of an import and not
 // the file it resolves to, so it would need one copy of each rule for every folder depth.
 import { dirname, join, relative } from 'node:path'
-import { BANNED_PACKAGES, ONLY, ORDER } from './layers.mjs'
+import { BANNED_NAMES, BANNED_PACKAGES, ONLY, ORDER } from './layers.mjs'
 import { suggestedCommands } from './suggested-commands.mjs'
 
 const contains = (part, path) => path === part || path.startsWith(`${part}/`)
@@ -49,7 +49,12 @@ function create(context) {
     const reason = typeof source?.value === 'string' ? objection(file, source.value) : undefined
     if (reason !== undefined) report(source, reason)
   }
+  const banned = BANNED_NAMES[nearest(BANNED_NAMES, file)]
+  const checkName = (node) => {
+    if (banned.names.includes(node.name)) report(node, banned.advice)
+  }
   return {
+    ...(banned && { Identifier: checkName }),
     ImportDeclaration: check,
     ImportExpression: check,
     ExportAllDeclaration: check,

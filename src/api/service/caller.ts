@@ -12,7 +12,7 @@ import {
 } from '../../services/access/requirements.ts'
 import type { Log, ReadResult } from '../../services/log/port/log.ts'
 import type { ServiceOptions } from './options.ts'
-import type { Ports } from './ports.ts'
+import type { DirectPorts, Ports } from './ports.ts'
 import { draining, type ApiService } from './service.ts'
 import type { ConnectionAccount } from './resources/connection-account.ts'
 
@@ -119,6 +119,10 @@ export class Caller implements Arrival {
   }
 
   get ports(): Ports {
+    return this.service.ports
+  }
+
+  get direct(): DirectPorts {
     return this.service.ports
   }
 

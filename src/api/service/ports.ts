@@ -37,3 +37,21 @@ export interface Ports {
   readonly statistics: Statistics
   readonly audit: Audit
 }
+
+/**
+ * The calls that an HTTP route may make itself, because the `access` that it declares is their only rule. A call that needs a
+ * further right, a charge or a second step is left out here, and has a function in this folder.
+ */
+export interface DirectPorts {
+  readonly access: Access
+  readonly copies: LogCopies
+  readonly cluster: Omit<Cluster, 'checkStop' | 'watch'>
+  readonly operations: Omit<OperationsPort, 'erase' | 'find'>
+  readonly topics: Pick<
+    Topics,
+    'create' | 'delete' | 'find' | 'catchUp' | 'describe' | 'paxos' | 'trim' | 'moveLeader' | 'resetPartition'
+  >
+  readonly groups: Pick<ConsumerGroups, 'find' | 'delete' | 'removeMember' | 'lagSamples'>
+  readonly webhooks: Pick<Webhooks, 'get' | 'test'>
+  readonly statistics: Pick<Statistics, 'brokers'>
+}

@@ -5,6 +5,7 @@ import {
   TOPIC_NAME,
   TOPIC_NAME_HINT,
   type Topic,
+  type TopicChange,
   type TopicQuery,
   type TopicSpec,
 } from '../../base/topic.ts'
@@ -16,7 +17,7 @@ import { GROUP_NAME_HINT, isGroupName } from '../../services/groups/port/name.ts
 import { auditFirstUse, isDenial } from './audit.ts'
 import { hintUrl, type Caller } from './caller.ts'
 
-// Except for `findTopics` and `visibleTopics`, these are for a caller that has been authorized: their errors reveal whether a topic exists.
+// Except for `findTopics` and the lists of visible topics, these are for a caller that has been authorized: their errors reveal whether a topic exists.
 
 const DEFAULT_SPEC: TopicSpec = { partitions: undefined, replicationFactor: undefined, config: {} }
 const CREATIONS_PER_LOOKUP_MAX = 100
@@ -42,6 +43,13 @@ export async function findTopic(
   const topic = await caller.ports.topics.find(name, options)
   if (topic !== undefined) return topic
   throw topicNotFound(caller, name)
+}
+
+/** Like `findTopic`, and charges for a request that goes on to ask each partition. */
+export async function findWholeTopic(caller: Caller, name: string, linearizable: boolean): Promise<Topic> {
+  const topic = await findTopic(caller, name, { linearizable })
+  caller.meter.payPartitions(topic.partitions.length)
+  return topic
 }
 
 /** Like `findTopic`. A partition that this broker does not know may just have been added, so it then asks the controller. */
@@ -130,6 +138,14 @@ export function visibleTopics(
   return [...new Set(found)].sort((a, b) => (a.name < b.name ? -1 : 1)).slice(0, query.limit)
 }
 
+/** Leaves out the names that this broker does not list, or that the caller may not see. */
+export function visibleTopicsNamed({ ports, principal }: Caller, names: readonly string[]): Topic[] {
+  const first = (prefix: string) => ports.topics.list({ prefix, after: '', limit: 1 })
+  return [...new Set(names)]
+    .filter((topic) => permits(principal.grants, 'see-topic', { topic }))
+    .flatMap((name) => first(name).filter((topic) => topic.name === name))
+}
+
 function mayAutoCreate({ options, principal }: Caller, name: string): boolean {
   return options.autoCreateTopics && permits(principal.grants, 'manage', { topic: name })
 }
@@ -170,6 +186,13 @@ export function findPartition(topic: Topic, partition: number): number {
   })
 }
 
+export async function changeTopic(caller: Caller, name: string, change: TopicChange, ifRevision?: number) {
+  const topic = await caller.ports.topics.alter(name, change, ifRevision, authorOf(caller.principal))
+  // A broker that does not know the new partitions yet would send a key to its former partition.
+  if (change.partitions !== undefined) await caller.ports.topics.propagate()
+  return topic
+}
+
 /**
  * Opens a term at the ends of the partitions. With `inherited`, that is the topic's own first term, which then follows those of a
  * backup. Errors: 'forbidden', and those of `findTopic`, `Log.resolve` and `Topics.inheritTerms`.
@@ -179,23 +202,14 @@ export async function beginTerm(
   name: string,
   inherited?: readonly TopicTerm[],
 ): Promise<Topic> {
-  const { ports, meter, principal } = caller
+  const { ports, principal } = caller
   rejectInternalTopic(name)
   // A new term ends each running backup that has the topic, so a tenant could prevent the backups of all others.
   if (inherited === undefined) caller.authorize({ rule: 'operate' })
-  const found = await findTopic(caller, name, { linearizable: true })
-  meter.payPartitions(found.partitions.length)
+  const found = await findWholeTopic(caller, name, true)
   const ends: number[] = []
   for (const { partition } of found.partitions)
-    ends.push(
-      await ports.log.resolve(
-        found,
-        partition,
-        { kind: 'end' },
-        { consistency: 'linearizable' },
-        meter.holder,
-      ),
-    )
+    ends.push(await caller.log.resolve(found, partition, { kind: 'end' }, { consistency: 'linearizable' }))
   const by = authorOf(principal)
   const topic = await (inherited === undefined
     ? ports.topics.openTerm(found, ends, by)

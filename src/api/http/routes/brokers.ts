@@ -4,8 +4,8 @@ import { SynodError } from '../../../base/errors.ts'
 import { IMPACTS, type BrokerStatus } from '../../../base/status.ts'
 import { hostAndPort } from '../../../base/topic.ts'
 import { authorOf } from '../../../services/access/principal.ts'
-import { permits } from '../../../services/access/requirements.ts'
 import type { BrokerStats } from '../../../services/insight/port/statistics.ts'
+import { checkBrokerStop, seesBrokerDetails } from '../../service/statistics.ts'
 import { brokerSchema, operationJson } from '../api/cluster-schemas.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import { brokerParams } from '../api/parameters.ts'
@@ -110,10 +110,9 @@ export const BROKER_ENDPOINTS: readonly Endpoint[] = [
       problems: ['not-found'],
     },
     handle: async (c) => {
-      const { cluster } = c.env.ports
+      const { cluster } = c.env.direct
       const { id } = namedMember(cluster.brokers(), c.req.valid('param').broker)
-      const { isSafe, metadata, internalTopics, partitionCounts, examples } =
-        await c.env.service.queues.stopChecks.run(c.env.meter.holder, () => cluster.checkStop(id))
+      const { isSafe, metadata, internalTopics, partitionCounts, examples } = await checkBrokerStop(c.env, id)
       const { spare, 'no-spare': noSpare, unknown, stops } = partitionCounts
       const partitions = { spare, noSpare, unknown, stops }
       return c.json({ safe: isSafe, metadata, internalTopics, partitions, examples: [...examples] }, 200)
@@ -140,7 +139,7 @@ export const BROKER_ENDPOINTS: readonly Endpoint[] = [
         throw new SynodError('not-found', 'Only the brokers of `synod dev` can be killed through the API.', {
           hint: 'Stop the broker’s process on its machine.',
         })
-      const { id } = namedMember(c.env.ports.cluster.brokers(), c.req.valid('param').broker)
+      const { id } = namedMember(c.env.direct.cluster.brokers(), c.req.valid('param').broker)
       // The response leaves first, because this broker may be the victim.
       c.env.outgoing.once('finish', () => dev.kill(String(id)))
       return c.body(null, 202, { 'Content-Length': '0' })
@@ -173,7 +172,7 @@ export const BROKER_ENDPOINTS: readonly Endpoint[] = [
     handle: async (c) => {
       const broker = namedBroker(c.req.valid('param').broker)
       const isForced = c.req.valid('query').force === 'true'
-      const operation = await c.env.ports.operations.remove(broker, isForced, authorOf(c.env.principal))
+      const operation = await c.env.direct.operations.remove(broker, isForced, authorOf(c.env.principal))
       return c.json(operationJson(operation), 202, locationOf(operation))
     },
   }),
@@ -194,7 +193,7 @@ export const BROKER_ENDPOINTS: readonly Endpoint[] = [
     },
     handle: async (c) => {
       const broker = namedBroker(c.req.valid('param').broker)
-      const operation = await c.env.ports.operations.drain(broker, authorOf(c.env.principal))
+      const operation = await c.env.direct.operations.drain(broker, authorOf(c.env.principal))
       return c.json(operationJson(operation), 202, locationOf(operation))
     },
   }),
@@ -212,7 +211,7 @@ export const BROKER_ENDPOINTS: readonly Endpoint[] = [
       problems: ['not-found', 'reassignment-in-progress', ...UNREACHABLE],
     },
     handle: async (c) => {
-      await c.env.ports.operations.activate(
+      await c.env.direct.operations.activate(
         namedBroker(c.req.valid('param').broker),
         authorOf(c.env.principal),
       )
@@ -221,12 +220,11 @@ export const BROKER_ENDPOINTS: readonly Endpoint[] = [
   }),
 ]
 
-async function describeBrokers({ ports, principal }: RequestContext) {
-  const [stats, brokers] = await Promise.all([ports.statistics.brokers(), ports.cluster.describe()])
+async function describeBrokers(context: RequestContext) {
+  const { direct } = context
+  const [stats, brokers] = await Promise.all([direct.statistics.brokers(), direct.cluster.describe()])
   // Rate and latency reveal the traffic of all topics.
-  const hidden = permits(principal.grants, 'observe')
-    ? {}
-    : { recordsPerSecond: undefined, latency: undefined }
+  const hidden = seesBrokerDetails(context) ? {} : { recordsPerSecond: undefined, latency: undefined }
   return brokers.map((broker) => ({ ...brokerJson(broker, stats.get(broker.id)), ...hidden }))
 }
 

@@ -131,7 +131,7 @@ export const CLUSTER_ENDPOINTS: readonly Endpoint[] = [
       problems: [...INVALID_BODY, 'upgrade-unfinished', ...UNREACHABLE],
     },
     handle: async (c) => {
-      await c.env.ports.operations.renameCluster(c.req.valid('json').name, authorOf(c.env.principal))
+      await c.env.direct.operations.renameCluster(c.req.valid('json').name, authorOf(c.env.principal))
       return c.json(clusterJson(c.env), 200)
     },
   }),
@@ -150,7 +150,7 @@ export const CLUSTER_ENDPOINTS: readonly Endpoint[] = [
       responses: { 200: jsonResponse('One entry per member.', clusterHealthSchema) },
     },
     handle: async (c) => {
-      const { cluster } = c.env.ports
+      const { cluster } = c.env.direct
       return c.json(
         { broker: String(cluster.broker), items: (await cluster.gatherHealth()).map(healthJson) },
         200,
@@ -182,26 +182,26 @@ export const CLUSTER_ENDPOINTS: readonly Endpoint[] = [
       problems: ['upgrade-unfinished', ...UNREACHABLE],
     },
     handle: async (c) => {
-      await c.env.ports.operations.finishUpgrade(authorOf(c.env.principal))
+      await c.env.direct.operations.finishUpgrade(authorOf(c.env.principal))
       return c.body(null, 204)
     },
   }),
 ]
 
 function clusterJson(context: RequestContext) {
-  const { ports, options } = context
-  const brokers = ports.cluster.brokers()
+  const { direct, options } = context
+  const brokers = direct.cluster.brokers()
   return {
-    id: ports.cluster.clusterId,
+    id: direct.cluster.clusterId,
     name: clusterName(context),
-    broker: String(ports.cluster.broker),
+    broker: String(direct.cluster.broker),
     version: options.version,
-    featureLevel: ports.cluster.featureLevel(),
+    featureLevel: direct.cluster.featureLevel(),
     brokerCount: brokers.length,
     aliveCount: brokers.filter(({ state }) => state === 'alive').length,
     dev: options.dev && { restartAfterMs: options.dev.restartAfterMs },
     fencedBrokers: brokers.filter(({ state }) => state === 'fenced').map(({ id }) => String(id)),
-    controller: ports.cluster.controller()?.toString(),
+    controller: direct.cluster.controller()?.toString(),
   }
 }
 

@@ -62,14 +62,15 @@ export const CONSOLE_ENDPOINTS: readonly Endpoint[] = [
   }),
 ]
 
-export function servedOf({ ports, options }: RequestContext): Served {
-  const { cluster, access } = ports
+export function servedOf(context: RequestContext): Served {
+  const { options } = context
+  const { cluster, access } = context.direct
   // Pages need no credentials, and only the console needs the members.
   const brokers = options.console === 'off' ? [] : cluster.brokers().toSorted((a, b) => a.id - b.id)
   const issuers = options.console === 'off' ? [] : access.issuers().filter((issuer) => issuer.kind === 'jwt')
   return {
     cluster: cluster.clusterId,
-    clusterName: clusterName({ ports, options }),
+    clusterName: clusterName(context),
     broker: String(cluster.broker),
     mode: options.console,
     brokers: brokers.map(({ id, publicUrl }) => ({ id: String(id), url: publicUrl })),

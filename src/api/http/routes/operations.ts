@@ -1,12 +1,10 @@
 import { z } from '@hono/zod-openapi'
 
-import { afterChange, SynodError, type ErrorCode } from '../../../base/errors.ts'
+import { SynodError, type ErrorCode } from '../../../base/errors.ts'
 import { brokerId, BROKERS_PER_CLUSTER_MAX, type BrokerId } from '../../../base/ids.ts'
 import { authorOf } from '../../../services/access/principal.ts'
-import { authorize, permits } from '../../../services/access/requirements.ts'
-import { requireWhole } from '../../../services/log/port/copy.ts'
 import { ERASED_KEYS_MAX, recoveryJson, type Operation } from '../../../services/metadata/port/operation.ts'
-import { checkName, findTopic } from '../../service/topics.ts'
+import { findOperation, startErasure } from '../../service/operations.ts'
 import { operationJson, operationSchema } from '../api/cluster-schemas.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import { integerParameter, partitionParams, topicParams } from '../api/parameters.ts'
@@ -148,7 +146,7 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
       ],
     },
     handle: async (c) => {
-      const { operations } = c.env.ports
+      const { operations } = c.env.direct
       const { topic, partition } = await findTopicPartition(c.env, c.req.valid('param'))
       const target = c.req.valid('json').brokers.map((id) => namedBroker(id, 'not-enough-brokers'))
       const operation = await operations.moveReplicas(topic, partition, target, authorOf(c.env.principal))
@@ -172,7 +170,7 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
     },
     handle: async (c) => {
       const { topic, partition } = c.req.valid('param')
-      await c.env.ports.topics.resetPartition(topic, partition, authorOf(c.env.principal))
+      await c.env.direct.topics.resetPartition(topic, partition, authorOf(c.env.principal))
       return c.body(null, 204)
     },
   }),
@@ -208,15 +206,7 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
       const { topic: name } = c.req.valid('param')
       const keys = keysOf(c.req.valid('json'))
       c.env.changes?.set('keyCount', keys.length)
-      checkName('topic', name)
-      if (keys.length > 0) requireWhole(await findTopic(c.env, name))
-      c.env.meter.payPartitions(c.env.ports.topics.known(name)?.partitions.length ?? 0)
-      const { topics, schedules, operations } = c.env.ports
-      // The schedules go first, so that the erasure also covers a record that one of them appends meanwhile.
-      const operation = await afterChange('Schedules with these keys may have been cancelled', async () => {
-        const scheduleLogs = await schedules.erase(topics.known(name), keys, c.env.meter.holder)
-        return operations.erase(name, keys, authorOf(c.env.principal), scheduleLogs)
-      })
+      const operation = await startErasure(c.env, name, keys)
       c.env.changes?.set('operation', operation.id)
       return c.json(operationJson(operation), 202, locationOf(operation))
     },
@@ -240,7 +230,7 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
     },
     handle: (c) => {
       const { limit = OPERATIONS.default } = c.req.valid('query')
-      const found = c.env.ports.operations.list(limit)
+      const found = c.env.direct.operations.list(limit)
       return c.json({ items: found.map(operationJson) }, 200)
     },
   }),
@@ -261,13 +251,7 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
     },
     handle: async (c) => {
       const { operation: id } = c.req.valid('param')
-      const { principal, ports } = c.env
-      // Only a caller who may start an erasure gets as far as the lookup without `observe`.
-      if (!principal.grants.some((grant) => grant.startsWith('manage'))) authorize(principal, 'observe')
-      const operation = await ports.operations.find(id)
-      const subject = operation?.subject
-      if (subject?.kind !== 'erase' || !permits(principal.grants, 'manage', subject))
-        authorize(principal, 'observe')
+      const operation = await findOperation(c.env, id)
       if (operation !== undefined) return c.json(operationJson(operation), 200)
       throw new SynodError('not-found', `There is no operation '${id}'.`, {
         hint: 'List them with GET /v1/operations.',
@@ -291,7 +275,7 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
       problems: ['not-found', 'operation-ended', ...UNREACHABLE],
     },
     handle: async (c) => {
-      const operation = await c.env.ports.operations.cancel(
+      const operation = await c.env.direct.operations.cancel(
         c.req.valid('param').operation,
         authorOf(c.env.principal),
       )
@@ -311,7 +295,7 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
       problems: ['not-enough-brokers', ...UNREACHABLE],
     },
     handle: async (c) => {
-      const moves = await c.env.ports.operations.planRebalance()
+      const moves = await c.env.direct.operations.planRebalance()
       const texts = moves.map((move) => ({ ...move, from: move.from.map(String), to: move.to.map(String) }))
       return c.json({ moves: texts }, 200)
     },
@@ -331,7 +315,7 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
       problems: ['not-enough-brokers', 'reassignment-in-progress', 'upgrade-unfinished', ...UNREACHABLE],
     },
     handle: async (c) => {
-      const operation = await c.env.ports.operations.rebalance(authorOf(c.env.principal))
+      const operation = await c.env.direct.operations.rebalance(authorOf(c.env.principal))
       return c.json(operationJson(operation), 202, locationOf(operation))
     },
   }),
@@ -358,7 +342,7 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
           hint: 'A dry run lists them.',
         })
       const lost = named?.map((id) => namedBroker(id, 'invalid-field'))
-      const recovery = await c.env.ports.operations.recover({ isDryRun, lost, by: c.env.principal.name })
+      const recovery = await c.env.direct.operations.recover({ isDryRun, lost, by: c.env.principal.name })
       return c.json(recoveryJson(recovery), 200)
     },
   }),

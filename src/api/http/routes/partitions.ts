@@ -198,7 +198,7 @@ export const PARTITION_ENDPOINTS: readonly Endpoint[] = [
     },
     handle: async (c) => {
       const { topic, partition } = await findTopicPartition(c.env, c.req.valid('param'))
-      const state = await c.env.ports.topics.paxos(topic, partition)
+      const state = await c.env.direct.topics.paxos(topic, partition)
       return c.json(paxosJson(topic, partition, state), 200)
     },
   }),
@@ -243,7 +243,7 @@ export const PARTITION_ENDPOINTS: readonly Endpoint[] = [
     handle: async (c) => {
       const { topic, partition } = await findTopicPartition(c.env, c.req.valid('param'))
       const { broker } = c.req.valid('json')
-      await c.env.ports.topics.moveLeader(topic, partition, Number(broker) as BrokerId)
+      await c.env.direct.topics.moveLeader(topic, partition, Number(broker) as BrokerId)
       return c.json({ broker }, 202)
     },
   }),
@@ -278,7 +278,7 @@ export const PARTITION_ENDPOINTS: readonly Endpoint[] = [
     handle: async (c) => {
       const { topic, partition } = await findTopicPartition(c.env, c.req.valid('param'))
       const { beforeOffset } = c.req.valid('json')
-      const logStart = await c.env.ports.topics.trim(topic, partition, beforeOffset)
+      const logStart = await c.env.direct.topics.trim(topic, partition, beforeOffset)
       return c.json({ topic: topic.name, partition, logStart }, 200)
     },
   }),

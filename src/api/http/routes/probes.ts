@@ -3,7 +3,7 @@ import { z } from '@hono/zod-openapi'
 
 import { SynodError } from '../../../base/errors.ts'
 import type { Health } from '../../../base/status.ts'
-import { permits } from '../../../services/access/requirements.ts'
+import { seesBrokerDetails } from '../../service/statistics.ts'
 import { endpoint, type Endpoint, type Route } from '../api/endpoint.ts'
 import { jsonResponse, textResponse } from '../api/responses.ts'
 import type { GatewayOptions, SharedMachine } from '../options.ts'
@@ -118,14 +118,13 @@ function probe(route: Probe): Endpoint {
     handle: (c) => {
       // The texts name other brokers. A starting broker knows no keys, so it also shows them to its own machine.
       const isShown =
-        new RequestCredentials(c.env.incoming, c.env.address).isLocal ||
-        permits(c.env.principal.grants, 'observe')
-      const { status, body } = probeResponse(route.path, c.env.ports.cluster.health(), {
+        new RequestCredentials(c.env.incoming, c.env.address).isLocal || seesBrokerDetails(c.env)
+      const { status, body } = probeResponse(route.path, c.env.direct.cluster.health(), {
         isClosing: c.env.service.closing.aborted,
         isShown,
         machine: machineBehind(c.env.options, c.env.incoming),
       })
-      return c.json(body, status, { 'Synod-Cluster': c.env.ports.cluster.clusterId })
+      return c.json(body, status, { 'Synod-Cluster': c.env.direct.cluster.clusterId })
     },
   })
 }

@@ -218,7 +218,6 @@ export const SCHEDULE_ENDPOINTS: readonly Endpoint[] = [
     handle: async ({ env: exchange, req }) => {
       const { topic } = req.valid('param')
       const { limit = LIST_LIMIT.default, pageToken, encoded = false, complete } = req.valid('query')
-      if (encoded) exchange.authorize({ rule: 'read', topic })
       const place =
         pageToken === undefined ? '0 0' : decodePageToken(pageToken, /^\d{1,15}(?: \d{1,15}){1,2}$/)
       const from = place.split(' ').map(Number) as unknown as ListPlace
@@ -226,6 +225,7 @@ export const SCHEDULE_ENDPOINTS: readonly Endpoint[] = [
         from,
         limit,
         isComplete: complete,
+        needsRecords: encoded,
       })
       const rest = JSON.stringify({ nextPageToken: next && pageTokenOf(next.join(' ')), ...status })
       return send(

@@ -2,9 +2,9 @@ import { z } from '@hono/zod-openapi'
 
 import { SynodError } from '../../../base/errors.ts'
 import type { Topic } from '../../../base/topic.ts'
-import { permits } from '../../../services/access/requirements.ts'
 import type { Rates } from '../../../services/insight/port/statistics.ts'
-import { findPartition, findTopic, visibleTopics } from '../../service/topics.ts'
+import { readHistogram, readRates } from '../../service/statistics.ts'
+import { findTopic, visibleTopics, visibleTopicsNamed } from '../../service/topics.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import { integerParameter, topicParams } from '../api/parameters.ts'
 import { jsonResponse, TOPIC_MISSING } from '../api/responses.ts'
@@ -127,11 +127,9 @@ export const STATISTICS_ENDPOINTS: readonly Endpoint[] = [
     },
     handle: async (c) => {
       const { by = 'broker', minutes = MINUTES.default, topics: names } = c.req.valid('query')
-      const { statistics, cluster } = c.env.ports
+      const { cluster } = c.env.direct
       const topics = await countedTopics(c.env, names, by)
-      const rates = await c.env.service.queues.statistics.run(c.env.meter.holder, () =>
-        statistics.rates(topics, { by, minutes }),
-      )
+      const rates = await readRates(c.env, topics, { by, minutes })
       // A broker that was just removed still has its part in the history.
       const brokers = () =>
         new Set([...cluster.brokers().map(({ id }) => String(id)), ...rates.series.keys()])
@@ -163,13 +161,8 @@ export const STATISTICS_ENDPOINTS: readonly Endpoint[] = [
           `'from' (${timeText(from)}) is later than 'to' (${timeText(to)}).`,
         )
       const topic = await findTopic(c.env, c.req.valid('param').topic)
-      if (partition !== undefined) findPartition(topic, partition)
-      else c.env.meter.payPartitions(topic.partitions.length)
       const query = { fromMs: from, toMs: to, partition, bucketsMax: buckets }
-      const { fromMs, toMs, bucketMs, ...lists } = await c.env.service.queues.statistics.run(
-        c.env.meter.holder,
-        () => c.env.ports.statistics.histogram(topic, query),
-      )
+      const { fromMs, toMs, bucketMs, ...lists } = await readHistogram(c.env, topic, query)
       const [counts, missingPartitions] = [[...lists.counts], [...lists.missingPartitions]]
       return c.json({ from: timeText(fromMs), to: timeText(toMs), bucketMs, counts, missingPartitions }, 200)
     },
@@ -181,15 +174,7 @@ async function countedTopics(
   names: string | undefined,
   by: string,
 ): Promise<readonly Topic[]> {
-  if (names !== undefined) {
-    return [...new Set(names.split(','))]
-      .filter((topic) => permits(context.principal.grants, 'see-topic', { topic }))
-      .flatMap((name) =>
-        context.ports.topics
-          .list({ prefix: name, after: '', limit: 1 })
-          .filter((topic) => topic.name === name),
-      )
-  }
+  if (names !== undefined) return visibleTopicsNamed(context, names.split(','))
   if (by === 'broker') return visibleTopics(context)
   const sorted = await sortedTopics(context, visibleTopics(context), 'activity')
   return sorted.slice(0, SERIES_MAX).map(({ topic }) => topic)

@@ -2,6 +2,7 @@ import { z } from '@hono/zod-openapi'
 
 import { replicationFactorOf, TOPIC_NAME, type Topic } from '../../../base/topic.ts'
 import type { TopicStats } from '../../../services/insight/port/statistics.ts'
+import { readTopicStats } from '../../service/statistics.ts'
 import { visibleTopics } from '../../service/topics.ts'
 import { endpoint } from '../api/endpoint.ts'
 import { topicIdSchema } from '../api/group-schemas.ts'
@@ -120,7 +121,7 @@ export const LIST_TOPICS_ENDPOINT = endpoint({
     const { prefix = '', search = '', sort = 'name', limit = LIST_LIMIT.default, pageToken } = query
     const after = pageToken === undefined ? undefined : decodePosition(pageToken, sort)
     // The lookup of any name brings all of this broker's metadata up to date.
-    if (query.linearizable === 'true') await c.env.ports.topics.find('', { linearizable: true })
+    if (query.linearizable === 'true') await c.env.direct.topics.find('', { linearizable: true })
     if (query.stats !== 'true' && sort === 'name') {
       const range = { prefix, after: after?.name ?? '', limit: search === '' ? limit + 1 : Infinity }
       const found = matching(visibleTopics(c.env, range), search)
@@ -141,12 +142,8 @@ export const LIST_TOPICS_ENDPOINT = endpoint({
   },
 })
 
-export async function sortedTopics(
-  { ports, service, meter }: RequestContext,
-  topics: readonly Topic[],
-  order: Order,
-) {
-  const all = await service.queues.statistics.run(meter.holder, () => ports.statistics.topics(topics))
+export async function sortedTopics(context: RequestContext, topics: readonly Topic[], order: Order) {
+  const all = await readTopicStats(context, topics)
   const entries = topics.map((topic, index) => {
     const stats = all[index]!
     return { topic, stats, name: topic.name, value: ORDERS[order](stats) }

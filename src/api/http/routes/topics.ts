@@ -19,7 +19,7 @@ import {
   topicNameSchema,
 } from '../api/schemas.ts'
 import { timeText } from '../records/timestamp.ts'
-import { beginTerm, findTopic } from '../../service/topics.ts'
+import { beginTerm, changeTopic, findTopic, findWholeTopic } from '../../service/topics.ts'
 import type { RequestContext } from '../server/context.ts'
 
 const configShape = settingsShape(topicSettings)
@@ -159,7 +159,7 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
       const { topic: name } = c.req.valid('param')
       const { partitions, replicationFactor, config } = c.req.valid('json')
       const spec = { partitions, replicationFactor, config: configChange(config) }
-      const { topic, created } = await c.env.ports.topics.create(name, spec, authorOf(c.env.principal))
+      const { topic, created } = await c.env.direct.topics.create(name, spec, authorOf(c.env.principal))
       c.header('ETag', etagOf(topic))
       const body = await describe(c.env, topic)
       return created ? c.json(body, 201) : c.json(body, 200)
@@ -184,9 +184,8 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
       problems: [...TOPIC_MISSING, 'no-leader', 'no-quorum'],
     },
     handle: async (c) => {
-      const options = { linearizable: c.req.valid('query').linearizable === 'true' }
-      const topic = await findTopic(c.env, c.req.valid('param').topic, options)
-      c.env.meter.payPartitions(topic.partitions.length)
+      const isLinearizable = c.req.valid('query').linearizable === 'true'
+      const topic = await findWholeTopic(c.env, c.req.valid('param').topic, isLinearizable)
       c.header('ETag', etagOf(topic))
       return c.json(await describe(c.env, topic), 200)
     },
@@ -225,10 +224,7 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
       const { partitions, config } = c.req.valid('json')
       const { topic: name } = c.req.valid('param')
       const ifRevision = await revisionToChange(c.env, name, c.req.header('if-match'))
-      const change = { partitions, config: configChange(config) }
-      const topic = await c.env.ports.topics.alter(name, change, ifRevision, authorOf(c.env.principal))
-      // A broker that does not know the new partitions yet would send a key to its former partition.
-      if (partitions !== undefined) await c.env.ports.topics.propagate()
+      const topic = await changeTopic(c.env, name, { partitions, config: configChange(config) }, ifRevision)
       c.header('ETag', etagOf(topic))
       return c.json(await describe(c.env, topic), 200)
     },
@@ -249,7 +245,7 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
     handle: async (c) => {
       const { topic: name } = c.req.valid('param')
       const ifRevision = await revisionToChange(c.env, name, c.req.header('if-match'))
-      await c.env.ports.topics.delete(name, ifRevision, authorOf(c.env.principal))
+      await c.env.direct.topics.delete(name, ifRevision, authorOf(c.env.principal))
       return c.body(null, 204)
     },
   }),
@@ -277,8 +273,8 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
   }),
 ]
 
-async function describe({ ports }: RequestContext, topic: Topic): Promise<z.infer<typeof topicSchema>> {
-  const partitions = (await ports.topics.describe(topic)).map((state) => ({
+async function describe({ direct }: RequestContext, topic: Topic): Promise<z.infer<typeof topicSchema>> {
+  const partitions = (await direct.topics.describe(topic)).map((state) => ({
     partition: state.partition,
     leader: state.leader?.toString(),
     replicas: state.replicas.map(String),

@@ -13,12 +13,15 @@ import {
   WEBHOOK_GROUP_CONFIG,
   type WebhookInfo,
   type WebhookRef,
+  type Webhooks,
   type WebhookSpec,
 } from '../../../services/webhooks/port/webhooks.ts'
 import type { Caller } from '../caller.ts'
 import { findTopic } from '../topics.ts'
+import { checkDeadLetterTopic } from './changes.ts'
 import { resolvePositions } from './lookup.ts'
 import { deadLetterOwnerOf } from './outflow.ts'
+import { readGroupStatus, unlessGroupDeleted } from './reports.ts'
 
 /** `group` is undefined if it is missing or cannot be reached. */
 interface WebhookStatus {
@@ -51,6 +54,7 @@ export async function putWebhook(
   ref: WebhookRef,
   change: WebhookChange,
 ): Promise<string | undefined> {
+  await checkDeadLetterTopic(caller, ref.topic, change.config)
   const { ports, principal } = caller
   const { from, selection, config, ...receiver } = change
   const owner = ports.access.ownerOf(principal)
@@ -71,29 +75,40 @@ export async function putWebhook(
   })
 }
 
+/** Resolves with the new secret, once the other brokers know it. */
+export async function rotateWebhookSecret(
+  { ports, principal }: Caller,
+  ref: WebhookRef,
+  rotation: Parameters<Webhooks['rotate']>[1],
+): Promise<string> {
+  const secret = await ports.webhooks.rotate(ref, rotation, authorOf(principal))
+  await ports.topics.propagate()
+  return secret
+}
+
 /** The group goes first, so that a request that fails halfway can be repeated. Error: 'not-found'. */
 export async function deleteWebhook(caller: Caller, ref: WebhookRef): Promise<void> {
   const { webhooks, groups, topics } = caller.ports
   webhooks.get(ref)
-  await groups.delete(groupRefOf(caller, ref), undefined).catch((error: unknown) => {
-    if (!hasCode(error, 'group-not-found')) throw error
-  })
+  await groups.delete(groupRefOf(caller, ref), undefined).catch(unlessGroupDeleted)
   await afterChange("The webhook's group is deleted", async () => {
     await webhooks.delete(ref, authorOf(caller.principal))
     await topics.propagate()
   })
 }
 
-/** The webhooks that the caller may manage, after the `webhookKey` `after`. */
-export function visibleWebhooks(caller: Caller, topic: string | undefined, after: string): WebhookInfo[] {
+/** The webhooks that the caller may manage, after the `webhookKey` `after`. It pays for a page of `limit` of them. */
+export function visibleWebhooks(caller: Caller, topic: string | undefined, after: string, limit: number) {
   const all = caller.ports.webhooks.list()
   caller.meter.payScan(all.length)
-  return all.filter(
+  const found = all.filter(
     (each) =>
       webhookKey(each) > after &&
       each.topic === (topic ?? each.topic) &&
       permits(caller.principal.grants, 'manage', { topic: each.topic }),
   )
+  caller.meter.payPartitions(Math.min(found.length, limit))
+  return found
 }
 
 /** It reports errors in the verdict, so that a response with a new secret is never lost to one. */
@@ -102,8 +117,7 @@ export async function webhookStatus(caller: Caller, webhook: WebhookInfo): Promi
   try {
     const topic = await findTopic(caller, webhook.topic)
     const ref = groupRefOf(caller, { topic, name: webhook.name })
-    meter.payPartitions(topic.partitions.length)
-    const group = await ports.groups.describe(ref)
+    const group = await readGroupStatus(caller, ref)
     const hasFailure = group.waiting + group.parked > 0
     const reasonAmong = async (state: 'waiting' | 'parked') => {
       const { errors, open } = await ports.groups.errors(ref, state)

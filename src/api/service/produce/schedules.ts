@@ -132,8 +132,9 @@ export async function getSchedule(caller: Caller, topicName: string, name: strin
 export async function listSchedules(
   caller: Caller,
   topicName: string,
-  query: ScheduleQuery,
+  { needsRecords, ...query }: ScheduleQuery & { readonly needsRecords: boolean },
 ): Promise<Omit<SchedulePage, 'items'> & { readonly items: readonly ShownSchedule[] }> {
+  if (needsRecords) caller.authorize({ rule: 'read', topic: topicName })
   const topic = await findTopic(caller, topicName)
   const page = await caller.ports.schedules.list(topic, query, caller.meter.holder)
   // A page of changes costs a read of the log, however few of them belong to this topic.

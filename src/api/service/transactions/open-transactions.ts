@@ -77,3 +77,10 @@ export function withVisibleTopics<Status extends Pick<UnfinishedTransaction, 'pa
   )
   return { ...status, partitions }
 }
+
+/** Which transactions are committed at this moment, for a backup. */
+export async function readTransactionCut({ ports, meter }: Caller) {
+  const shards = await ports.transactions.cut(meter.holder)
+  meter.payScan(shards.reduce((sum, { uncommitted }) => sum + uncommitted.length, 0))
+  return shards
+}

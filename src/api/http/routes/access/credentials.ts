@@ -132,7 +132,7 @@ export const CREDENTIAL_ENDPOINTS: readonly Endpoint[] = [
           limits,
           remaining: remainingOf(c.env),
           expiresAt,
-          rules: explainRules(c.env.principal, c.env.ports.access.issuers()),
+          rules: explainRules(c.env.principal, c.env.direct.access.issuers()),
         },
         200,
       )
@@ -160,7 +160,7 @@ export const CREDENTIAL_ENDPOINTS: readonly Endpoint[] = [
     },
     handle: (c) => {
       const { grants, subject, expiresInMs = TOKEN_LIFETIME_MS.default } = c.req.valid('json')
-      const { token, expiresAtMs } = c.env.ports.access.createToken(c.env.principal, {
+      const { token, expiresAtMs } = c.env.direct.access.createToken(c.env.principal, {
         grants,
         subject,
         expiresInMs,
@@ -188,7 +188,7 @@ export const CREDENTIAL_ENDPOINTS: readonly Endpoint[] = [
     },
     handle: (c) => {
       const origin = c.req.valid('json').origin ?? c.req.header('origin')
-      const ticket = c.env.ports.access.createTicket(c.env.principal, origin)
+      const ticket = c.env.direct.access.createTicket(c.env.principal, origin)
       return c.json({ ticket, expiresAt: timeText(Date.now() + TICKET_LIFETIME_MS) }, 201)
     },
   }),
@@ -208,12 +208,12 @@ export const CREDENTIAL_ENDPOINTS: readonly Endpoint[] = [
       problems: ['invalid-config'],
     },
     handle: (c) => {
-      const { incoming, ports, principal } = c.env
+      const { incoming, direct, principal } = c.env
       if (!principal.isOpen) {
-        const { token, expiresAtMs } = ports.access.createLogin(principal)
+        const { token, expiresAtMs } = direct.access.createLogin(principal)
         c.header(
           'Set-Cookie',
-          loginCookie(incoming, ports.cluster.clusterId, token, expiresAtMs - Date.now()),
+          loginCookie(incoming, direct.cluster.clusterId, token, expiresAtMs - Date.now()),
         )
       }
       return c.body(null, 204)
@@ -234,19 +234,19 @@ export const CREDENTIAL_ENDPOINTS: readonly Endpoint[] = [
       problems: ['invalid-config'],
     },
     handle: (c) => {
-      c.header('Set-Cookie', loginCookie(c.env.incoming, c.env.ports.cluster.clusterId, '', 0))
+      c.header('Set-Cookie', loginCookie(c.env.incoming, c.env.direct.cluster.clusterId, '', 0))
       return c.body(null, 204)
     },
   }),
 ]
 
-function remainingOf({ meter, principal, ports }: RequestContext) {
+function remainingOf({ meter, principal, direct }: RequestContext) {
   const { partitions } = principal.limits
   return {
     requests: meter.left('requestsPerSecond'),
     produceBytes: meter.left('produceBytesPerSecond'),
     readBytes: meter.left('readBytesPerSecond'),
     streams: meter.left('streams'),
-    partitions: partitions && Math.max(0, partitions - ports.access.partitionsCreatedBy(principal)),
+    partitions: partitions && Math.max(0, partitions - direct.access.partitionsCreatedBy(principal)),
   }
 }

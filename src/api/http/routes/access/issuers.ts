@@ -176,7 +176,7 @@ export const ISSUER_ENDPOINTS: readonly Endpoint[] = [
       // A malformed ETag fails only after the body is checked, so that the audit log never copies a private key.
       const ifVersion = requiredTag(c.req.header('if-match'))
       const [stored, ended] = await endingWork(c.env, `issuer:${name}`, () =>
-        c.env.ports.access.putIssuer(name, spec, ifVersion, authorOf(c.env.principal)),
+        c.env.direct.access.putIssuer(name, spec, ifVersion, authorOf(c.env.principal)),
       )
       c.header('ETag', `"${stored.value.version}"`)
       return c.json(
@@ -199,7 +199,7 @@ export const ISSUER_ENDPOINTS: readonly Endpoint[] = [
       },
     },
     handle: (c) => {
-      const { access } = c.env.ports
+      const { access } = c.env.direct
       return c.json({ items: access.issuers().map((issuer) => issuerWithStatus(issuer, access)) }, 200)
     },
   }),
@@ -218,13 +218,13 @@ export const ISSUER_ENDPOINTS: readonly Endpoint[] = [
     },
     handle: (c) => {
       const { issuer: name } = c.req.valid('param')
-      const issuer = c.env.ports.access.issuers().find((each) => each.name === name)
+      const issuer = c.env.direct.access.issuers().find((each) => each.name === name)
       if (issuer === undefined)
         throw new SynodError('not-found', `There is no issuer '${name}'.`, {
           hint: 'List the issuers with GET /v1/issuers.',
         })
       c.header('ETag', `"${issuer.version}"`)
-      return c.json(issuerWithStatus(issuer, c.env.ports.access), 200)
+      return c.json(issuerWithStatus(issuer, c.env.direct.access), 200)
     },
   }),
   endpoint({
@@ -245,7 +245,7 @@ export const ISSUER_ENDPOINTS: readonly Endpoint[] = [
       const { issuer: name } = c.req.valid('param')
       const ifVersion = requiredTag(c.req.header('if-match'))
       const [deleted, ended] = await endingWork(c.env, `issuer:${name}`, () =>
-        c.env.ports.access.deleteIssuer(name, ifVersion, authorOf(c.env.principal)),
+        c.env.direct.access.deleteIssuer(name, ifVersion, authorOf(c.env.principal)),
       )
       return c.json({ ...changedIssuerJson(deleted), ended: ended && ownedWorkJson(ended) }, 200)
     },
@@ -263,7 +263,7 @@ export const ISSUER_ENDPOINTS: readonly Endpoint[] = [
       problems: ['not-found'],
     },
     handle: (c) => {
-      const issuers = c.env.ports.access.issuers().filter((issuer) => issuer.kind === 'jwt')
+      const issuers = c.env.direct.access.issuers().filter((issuer) => issuer.kind === 'jwt')
       if (issuers.length === 0)
         throw new SynodError('not-found', 'This cluster accepts no JWTs.', {
           hint: 'Use a key, or add an issuer with `synod issuer set`.',

@@ -118,7 +118,7 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
       const { expiresAt, limits = {}, ...spec } = c.req.valid('json')
       const expiresAtMs = expiresAt === undefined ? undefined : parseTimestamp(expiresAt)
       const [created, ended] = await endingWork(c.env, undefined, () =>
-        c.env.ports.access.createKey({ ...spec, limits, expiresAtMs }, authorOf(c.env.principal)),
+        c.env.direct.access.createKey({ ...spec, limits, expiresAtMs }, authorOf(c.env.principal)),
       )
       c.env.changes?.set('keyId', created.value.id)
       c.header('ETag', etagOf(created.value))
@@ -146,7 +146,7 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
       const after = pageToken === undefined ? undefined : decodePageToken(pageToken, KEY_ID)
       const isNext = ({ id }: Key) =>
         after === undefined || (id !== ANONYMOUS && (after === ANONYMOUS || id > after))
-      const found = c.env.ports.access.keys().filter(isNext)
+      const found = c.env.direct.access.keys().filter(isNext)
       const nextPageToken = pageTokenAfter(found, limit, ({ id }) => id)
       return c.json({ items: found.slice(0, limit).map(keyJson), nextPageToken }, 200)
     },
@@ -167,13 +167,13 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
     },
     handle: async (c) => {
       const { key: id } = c.req.valid('param')
-      const key = c.env.ports.access.key(id)
+      const key = c.env.direct.access.key(id)
       if (key === undefined)
         throw new SynodError('not-found', `There is no key ${id}.`, {
           hint: 'List the keys with GET /v1/keys.',
         })
       c.header('ETag', etagOf(key))
-      const usedAtMs = await c.env.ports.access.lastUsedAtMs(id)
+      const usedAtMs = await c.env.direct.access.lastUsedAtMs(id)
       return c.json(
         { ...keyJson(key), lastUsedAt: usedAtMs === undefined ? undefined : timeText(usedAtMs) },
         200,
@@ -211,7 +211,7 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
       const owner = id === ANONYMOUS ? id : `key:${id}`
       const changesRights = change.grants !== undefined || typeof expiresAtMs === 'number'
       const [altered, ended] = await endingWork(c.env, changesRights ? owner : undefined, () =>
-        c.env.ports.access.alterKey(id, { ...change, expiresAtMs }, ifRevision, by),
+        c.env.direct.access.alterKey(id, { ...change, expiresAtMs }, ifRevision, by),
       )
       c.header('ETag', etagOf(altered.value))
       return c.json({ ...changedKeyJson(altered), ended: ended && ownedWorkJson(ended) }, 200)
@@ -235,7 +235,7 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
       const { key: id } = c.req.valid('param')
       const ifRevision = requiredRevision('key', id, c.req.header('if-match'))
       const [revoked, ended] = await endingWork(c.env, `key:${id}`, () =>
-        c.env.ports.access.revokeKey(id, ifRevision, authorOf(c.env.principal)),
+        c.env.direct.access.revokeKey(id, ifRevision, authorOf(c.env.principal)),
       )
       c.env.changes?.set('name', revoked.value.name).set('brokersBehind', revoked.brokersBehind)
       return c.json({ ...changedKeyJson(revoked), ended: ended && ownedWorkJson(ended) }, 200)

@@ -1,14 +1,13 @@
 import { z } from '@hono/zod-openapi'
 
-import { hasCode, SynodError } from '../../../../base/errors.ts'
 import { PARTITIONS_PER_TOPIC_MAX } from '../../../../base/topic.ts'
-import { authorize } from '../../../../services/access/requirements.ts'
 import type { GroupCopy } from '../../../../services/groups/port/groups.ts'
 import { GROUP_NAME } from '../../../../services/groups/port/name.ts'
 import { parseSelection } from '../../../../services/log/port/selection.ts'
 import { checkRecordable } from '../../../service/audit.ts'
+import { restoreGroup } from '../../../service/groups/changes.ts'
 import { findGroupRef } from '../../../service/groups/lookup.ts'
-import { authorizeOutflow, deadLetterOwnerOf } from '../../../service/groups/outflow.ts'
+import { readGroupCopies } from '../../../service/groups/reports.ts'
 import { whileWriting } from '../../../service/produce/write.ts'
 import { findTopic } from '../../../service/topics.ts'
 import { endpoint, type Endpoint } from '../../api/endpoint.ts'
@@ -23,18 +22,9 @@ import {
 import { decodePageToken, pageQuery, pageTokenAfter } from '../../api/paging.ts'
 import { topicParams } from '../../api/parameters.ts'
 import { INVALID_BODY, json, jsonResponse } from '../../api/responses.ts'
-import { bounded, listSchema, selectionSchema } from '../../api/schemas.ts'
+import { bounded, configChange, listSchema, selectionSchema } from '../../api/schemas.ts'
 import { reserveUntilSent } from '../../server/response.ts'
-import {
-  allowedGroupConfig,
-  groupConfigChangeSchema,
-  groupInfoJson,
-  groupInfoSchema,
-} from '../groups/admin.ts'
-
-/** A page ends with the group that reaches either limit. */
-const PAGE = { groups: 100, bytes: 1024 * 1024 }
-const POSITION_BYTES = 40
+import { groupConfigChangeSchema, groupInfoJson, groupInfoSchema } from '../groups/admin.ts'
 
 const groupCopySchema = z
   .strictObject({
@@ -87,29 +77,13 @@ export const GROUP_COPY_ENDPOINTS: readonly Endpoint[] = [
       problems: [...GROUP_CODES, 'invalid-cursor', 'upgrade-unfinished'],
     },
     handle: async (c) => {
-      const { ports, principal, meter } = c.env
       const { pageToken } = c.req.valid('query')
       const topic = await findTopic(c.env, c.req.valid('param').topic)
-      const after =
-        pageToken === undefined
-          ? undefined
-          : { topic: topic.name, name: decodePageToken(pageToken, GROUP_NAME) }
-      const query = { grants: principal.grants, topic, prefix: '', after, limit: PAGE.groups + 1 }
-      const { groups, isIncomplete } = await ports.groups.list(query)
-      if (isIncomplete)
-        throw new SynodError('no-leader', 'Some groups have no coordinator, so the list would be incomplete.')
-      const items: z.infer<typeof groupCopySchema>[] = []
-      let [count, byteCount] = [0, 0]
-      for (const { name } of groups.slice(0, PAGE.groups)) {
-        if (byteCount >= PAGE.bytes) break
-        count++
-        const copy = await ports.groups.copyOf({ topic, name, holder: meter.holder }).catch(unlessDeleted)
-        if (copy === undefined) continue
-        byteCount += (copy.progress?.length ?? 0) + copy.positions.length * POSITION_BYTES
-        items.push(groupCopyJson(name, copy))
-      }
+      const after = pageToken === undefined ? undefined : decodePageToken(pageToken, GROUP_NAME)
+      const { copies, groups, count, byteCount } = await readGroupCopies(c.env, topic, after)
       reserveUntilSent(c.env, byteCount)
-      meter.pay('readBytesPerSecond', byteCount)
+      c.env.meter.pay('readBytesPerSecond', byteCount)
+      const items = [...copies].map(([name, copy]) => groupCopyJson(name, copy))
       return c.json({ items, nextPageToken: pageTokenAfter(groups, count, ({ name }) => name) }, 200)
     },
   }),
@@ -142,25 +116,24 @@ export const GROUP_COPY_ENDPOINTS: readonly Endpoint[] = [
         const { progress, positions, ...settings } = c.req.valid('json')
         checkRecordable(settings)
         for (const [name, value] of Object.entries(settings)) c.env.changes?.set(name, value)
-        const { mode, paused = false, createdByKafka = false } = settings
+        const { mode, paused = false, createdByKafka = false, deadLettersStopped } = settings
         const selection = parseSelection(settings.selection ?? {}, 'invalid-field')
         const ref = await findGroupRef(c.env, c.req.valid('param'))
-        // The position and the lag of the group would show which records match.
-        if (selection !== undefined) authorize(c.env.principal, 'read', { topic: ref.topic.name })
-        await authorizeOutflow(c.env, ref)
-        const config = allowedGroupConfig(c.env, ref.topic, settings.config)
-        c.env.meter.payPartitions(positions.length)
-        const deadLetterOwner =
-          settings.deadLettersStopped === true ? undefined : deadLetterOwnerOf(c.env, config)
-        const copy = { mode, selection, config, deadLetterOwner, paused, positions, createdByKafka, progress }
-        return c.json(groupInfoJson(ref.topic, await c.env.ports.groups.restore(ref, copy)), 200)
+        const config = configChange(settings.config)
+        const copy = {
+          mode,
+          selection,
+          config,
+          deadLettersStopped,
+          paused,
+          positions,
+          createdByKafka,
+          progress,
+        }
+        return c.json(groupInfoJson(ref.topic, await restoreGroup(c.env, ref, copy)), 200)
       }),
   }),
 ]
-
-function unlessDeleted(error: unknown): undefined {
-  if (!hasCode(error, 'group-not-found')) throw error
-}
 
 function groupCopyJson(
   name: string,

@@ -83,7 +83,7 @@ export const KEY_COPY_ENDPOINTS: readonly Endpoint[] = [
     handle: async (c) => {
       const { pageToken } = c.req.valid('query')
       const after = pageToken === undefined ? '' : decodePageToken(pageToken, KEY_ID)
-      const found = (await c.env.ports.access.currentKeys())
+      const found = (await c.env.direct.access.currentKeys())
         .filter(({ id, revision }) => id > after && revision > 0)
         .sort((one, other) => (one.id < other.id ? -1 : 1))
       c.env.authorizeAgain(c.env.need)
@@ -125,7 +125,7 @@ export const KEY_COPY_ENDPOINTS: readonly Endpoint[] = [
       const shown = items.map(({ id, name, grants }) => ({ id, name, grants }))
       checkRecordable(shown)
       const [result, ended] = await endingWork(c.env, undefined, () =>
-        c.env.ports.access.restoreKeys(items.map(keyOf), authorOf(c.env.principal)),
+        c.env.direct.access.restoreKeys(items.map(keyOf), authorOf(c.env.principal)),
       )
       const restored = [...result.value]
       c.env.changes?.set(

@@ -83,7 +83,7 @@ export const RECORD_COPY_ENDPOINTS: readonly Endpoint[] = [
     },
     handle: async (c) => {
       const place = await placeOf(c.env, c.req.valid('param'))
-      return c.json(await c.env.ports.copies.bounds(place, c.req.valid('query').history), 200)
+      return c.json(await c.env.direct.copies.bounds(place, c.req.valid('query').history), 200)
     },
   }),
   endpoint({
@@ -122,7 +122,7 @@ export const RECORD_COPY_ENDPOINTS: readonly Endpoint[] = [
       problems: [...COPY_CODES, 'offset-trimmed', 'offset-out-of-range', 'replica-behind'],
     },
     handle: async ({ env, req }) => {
-      const { copies } = env.ports
+      const { copies } = env.direct
       const place = await placeOf(env, req.valid('param'))
       const { from = (await copies.bounds(place)).logStart, until, transactions = false } = req.valid('query')
       const page = await copies.read(
@@ -193,7 +193,7 @@ export const RECORD_COPY_ENDPOINTS: readonly Endpoint[] = [
           start,
           beforeMs: before === undefined ? undefined : parseTimestamp(before),
         }
-        const receipt = await c.env.ports.copies.append(await placeOf(c.env, c.req.valid('param')), input)
+        const receipt = await c.env.direct.copies.append(await placeOf(c.env, c.req.valid('param')), input)
         c.env.changes?.set('nextOffset', receipt.nextOffset)
         return c.json(receipt, 200)
       }),

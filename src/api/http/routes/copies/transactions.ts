@@ -1,5 +1,6 @@
 import { z } from '@hono/zod-openapi'
 
+import { readTransactionCut } from '../../../service/transactions/open-transactions.ts'
 import { endpoint } from '../../api/endpoint.ts'
 import { jsonResponse, UNREACHABLE } from '../../api/responses.ts'
 import { count } from '../../api/schemas.ts'
@@ -37,9 +38,5 @@ export const TRANSACTION_CUT_ENDPOINT = endpoint({
     responses: { 200: jsonResponse('The state of each shard of transactions.', cutSchema) },
     problems: UNREACHABLE,
   },
-  handle: async (c) => {
-    const shards = await c.env.ports.transactions.cut(c.env.meter.holder)
-    c.env.meter.payScan(shards.reduce((sum, { uncommitted }) => sum + uncommitted.length, 0))
-    return c.json({ shards }, 200)
-  },
+  handle: async (c) => c.json({ shards: await readTransactionCut(c.env) }, 200),
 })

@@ -1,23 +1,13 @@
 import { z } from '@hono/zod-openapi'
 
-import { configError, rejectInternalTopic, SynodError } from '../../../../base/errors.ts'
-import type { ChangeOf } from '../../../../base/settings.ts'
-import { isCompacted } from '../../../../base/topic-settings.ts'
+import { SynodError } from '../../../../base/errors.ts'
 import type { Topic } from '../../../../base/topic.ts'
-import { authorize } from '../../../../services/access/requirements.ts'
 import type { GroupRef } from '../../../../services/groups/port/groups.ts'
-import { groupSettings, type GroupConfig } from '../../../../services/groups/port/settings.ts'
-import type { GroupInfo, GroupPosition } from '../../../../services/groups/port/status.ts'
+import { groupSettings } from '../../../../services/groups/port/settings.ts'
+import type { GroupInfo } from '../../../../services/groups/port/status.ts'
 import { parseSelection } from '../../../../services/log/port/selection.ts'
-import type { Caller } from '../../../service/caller.ts'
-import {
-  findGroupRef,
-  fullGroupId,
-  resolvePositions,
-  type GroupAddress,
-} from '../../../service/groups/lookup.ts'
-import { authorizeOutflow, deadLetterOwnerOf } from '../../../service/groups/outflow.ts'
-import { findPartition, topicNotFound } from '../../../service/topics.ts'
+import { alterGroup, createGroup, seekGroup } from '../../../service/groups/changes.ts'
+import { findGroupRef, fullGroupId, type GroupAddress } from '../../../service/groups/lookup.ts'
 import { endpoint, type Endpoint } from '../../api/endpoint.ts'
 import { conditionalHeaders, etagOf, requiredRevision } from '../../api/etag.ts'
 import {
@@ -138,26 +128,11 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
       problems: [...GROUP_CODES, ...INVALID_BODY, ...CREATE_CODES, 'invalid-config'],
     },
     handle: async (c) => {
-      const { groups } = c.env.ports
       const { mode, from, config, selection: asked = {} } = c.req.valid('json')
       const selection = parseSelection(asked, 'invalid-field')
       const ref = await findGroupRef(c.env, c.req.valid('param'))
-      // The position and the lag of the group would show which records match.
-      if (selection !== undefined) authorize(c.env.principal, 'read', { topic: ref.topic.name })
-      // An existing group ignores `from`, whose records may have been trimmed by now.
-      const existing = await groups.find(ref)
-      if (existing !== undefined) c.env.changes?.delete('from')
-      else await authorizeOutflow(c.env, ref)
-      const starts = existing?.positions ?? (await resolvePositions(c.env, ref.topic, from))
-      const checked = await checkedGroupConfig(c.env, ref.topic, config)
-      const spec = {
-        mode,
-        selection,
-        starts,
-        config: checked,
-        deadLetterOwner: deadLetterOwnerOf(c.env, checked),
-      }
-      const { group, created } = await groups.create(ref, spec)
+      const spec = { mode, from, selection, config: configChange(config) }
+      const { group, created } = await createGroup(c.env, ref, spec)
       c.header('ETag', groupEtag(ref, group))
       const body = groupInfoJson(ref.topic, group)
       return created ? c.json(body, 201) : c.json(body, 200)
@@ -187,11 +162,7 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
     handle: async (c) => {
       const { config, paused } = c.req.valid('json')
       const { ref, ifRevision } = await groupToChange(c.env, c.req.valid('param'), c.req.header('if-match'))
-      const isConfigured = Object.keys(config ?? {}).length > 0 && config?.['deadLetterTopic'] !== null
-      if (isConfigured || paused === false) await authorizeOutflow(c.env, ref)
-      const checked = await checkedGroupConfig(c.env, ref.topic, config)
-      const change = { paused, config: checked, deadLetterOwner: deadLetterOwnerOf(c.env, checked) }
-      const { group } = await c.env.ports.groups.alter(ref, change, ifRevision)
+      const { group } = await alterGroup(c.env, ref, { paused, config: configChange(config) }, ifRevision)
       c.header('ETag', groupEtag(ref, group))
       return c.json(groupInfoJson(ref.topic, group), 200)
     },
@@ -213,7 +184,7 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
     },
     handle: async (c) => {
       const { ref, ifRevision } = await groupToChange(c.env, c.req.valid('param'), c.req.header('if-match'))
-      await c.env.ports.groups.delete(ref, ifRevision)
+      await c.env.direct.groups.delete(ref, ifRevision)
       return c.body(null, 204)
     },
   }),
@@ -231,7 +202,7 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
       problems: [...GROUP_CODES, 'not-found'],
     },
     handle: async (c) => {
-      await c.env.ports.groups.removeMember(
+      await c.env.direct.groups.removeMember(
         await findGroupRef(c.env, c.req.valid('param')),
         c.req.valid('param').member,
       )
@@ -258,17 +229,13 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
       problems: [...GROUP_CODES, ...INVALID_BODY, ...POSITION_CODES, 'partition-not-found', 'etag-mismatch'],
     },
     handle: async (c) => {
-      const { groups } = c.env.ports
       const body = c.req.valid('json')
       const { ref, group, ifRevision } = await groupToChange(
         c.env,
         c.req.valid('param'),
         c.req.header('if-match'),
       )
-      await authorizeOutflow(c.env, ref)
-      const seek = await targetsOf(c.env, ref.topic, body)
-      const altered =
-        body.dryRun === true ? { group, withinMs: 0 } : await groups.alter(ref, { seek }, ifRevision)
+      const { seek, altered = { group, withinMs: 0 } } = await seekGroup(c.env, ref, body, ifRevision)
       const positions = seek.map(({ partition, nextOffset: after }) => {
         // A partition that was just added starts at 0.
         const { nextOffset: before = 0, heldByKey = 0 } = group.positions[partition] ?? {}
@@ -294,67 +261,13 @@ async function groupToChange(
   ifMatchHeader: string | undefined,
 ): Promise<{ ref: GroupRef; group: GroupInfo; ifRevision: number | undefined }> {
   const ref = await findGroupRef(context, name)
-  const group = await context.ports.groups.find(ref)
+  const group = await context.direct.groups.find(ref)
   if (group === undefined)
     throw new SynodError('group-not-found', `Topic '${ref.topic.name}' has no group '${ref.name}'.`)
   const ifRevision = requiredRevision('group', fullGroupId(ref, group.id), ifMatchHeader)
   if (ifRevision !== undefined && ifRevision !== group.revision)
     throw new SynodError('etag-mismatch', `The group '${ref.name}' has changed.`)
   return { ref: { ...ref, id: group.id }, group, ifRevision }
-}
-
-/** A shard knows nothing about other topics, so the gateway checks that `deadLetterTopic` exists and is not compacted. Errors: 'invalid-config'. */
-export async function checkedGroupConfig(
-  context: RequestContext,
-  topic: Topic,
-  config: ChangeOf<GroupConfig> = {},
-): Promise<Partial<GroupConfig>> {
-  const field = 'deadLetterTopic'
-  const change = allowedGroupConfig(context, topic, config)
-  const name = change[field]
-  if (typeof name === 'string') {
-    const target = await context.ports.topics.find(name)
-    if (target === undefined) {
-      const { hint = '' } = topicNotFound(context, name)
-      throw configError({ field, detail: `${field} is '${name}', but there is no such topic.`, hint })
-    }
-    if (isCompacted(target.config))
-      throw configError({
-        field,
-        detail: `${field} is '${name}', which is compacted. One dead letter would replace another of its key.`,
-        hint: 'Choose a topic whose cleanup is delete.',
-      })
-  }
-  return change
-}
-
-/** Like `checkedGroupConfig`, but the dead-letter topic may be missing or compacted, as it can become for any existing group. */
-export function allowedGroupConfig(
-  { principal }: RequestContext,
-  topic: Topic,
-  config: ChangeOf<GroupConfig> = {},
-): Partial<GroupConfig> {
-  const name = config.deadLetterTopic
-  if (typeof name === 'string') {
-    rejectInternalTopic(name)
-    // The brokers copy the records on the caller's behalf, so the caller must be allowed to copy them itself.
-    authorize(principal, 'read', { topic: topic.name })
-    authorize(principal, 'produce', { topic: name })
-  }
-  return configChange(config)
-}
-
-async function targetsOf(
-  context: Caller,
-  topic: Topic,
-  { to, partitions }: z.infer<typeof seekSchema>,
-): Promise<GroupPosition[]> {
-  const chosen = partitions?.map((partition) => findPartition(topic, partition))
-  const positions = await resolvePositions(context, topic, to, chosen)
-  if (!to.includes('@')) return positions
-  // A read starts the other partitions at their earliest record. Here that would repeat all their work.
-  const named = new Set(to.split(',').map((position) => Number.parseInt(position, 10)))
-  return positions.filter(({ partition }) => named.has(partition))
 }
 
 export function groupInfoJson(topic: Topic, group: GroupInfo): z.infer<typeof groupInfoSchema> {

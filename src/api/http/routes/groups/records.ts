@@ -1,8 +1,6 @@
 import { z } from '@hono/zod-openapi'
 
 import { SynodError } from '../../../../base/errors.ts'
-import type { Topic } from '../../../../base/topic.ts'
-import { permits } from '../../../../services/access/requirements.ts'
 import type { RecordSelection } from '../../../../services/groups/port/groups.ts'
 import {
   RECORD_ACTIONS,
@@ -12,12 +10,11 @@ import {
   type RecordState,
   type UnfinishedRecord,
 } from '../../../../services/groups/port/status.ts'
-import type { Log } from '../../../../services/log/port/log.ts'
 import type { StoredRecord } from '../../../../services/log/port/record.ts'
+import { actOnRecords } from '../../../service/groups/changes.ts'
 import { checkDistinct, recordIdText } from '../../../service/groups/deliveries.ts'
 import { findGroupRef, type GroupAddress } from '../../../service/groups/lookup.ts'
-import { authorizeOutflow } from '../../../service/groups/outflow.ts'
-import { ONE_BATCH, trimmedTo } from '../../../service/log-reads.ts'
+import { groupErrors, unfinishedRecords } from '../../../service/groups/reports.ts'
 import { PAGE_BYTES, PageItems } from '../../../service/read/page.ts'
 import { encodingTurn } from '../../../service/read/scheduler.ts'
 import { ALREADY_SENT, endpoint, type Endpoint } from '../../api/endpoint.ts'
@@ -190,9 +187,7 @@ export const GROUP_RECORD_ENDPOINTS: readonly Endpoint[] = [
     },
     handle: async (c) => {
       const ref = await findGroupRef(c.env, c.req.valid('param'))
-      const { errors, total, open } = await c.env.ports.groups.errors(ref, c.req.valid('query').state)
-      c.env.meter.payPartitions(ref.topic.partitions.length)
-      c.env.meter.payScan(open)
+      const { errors, total } = await groupErrors(c.env, ref, c.req.valid('query').state)
       return c.json({ items: [...errors], total }, 200)
     },
   }),
@@ -218,10 +213,7 @@ export const GROUP_RECORD_ENDPOINTS: readonly Endpoint[] = [
       const body = c.req.valid('json')
       const selection = selectionOf(body)
       const ref = await findGroupRef(c.env, c.req.valid('param'))
-      if (body.action === 'park') await authorizeOutflow(c.env, ref)
-      const changed = await c.env.ports.groups.act(ref, body.action, selection)
-      c.env.meter.payScan(changed)
-      return c.json({ changed }, 200)
+      return c.json({ changed: await actOnRecords(c.env, ref, body.action, selection) }, 200)
     },
   }),
   endpoint({
@@ -245,8 +237,8 @@ export const GROUP_RECORD_ENDPOINTS: readonly Endpoint[] = [
       const lists = listsOf(body)
       const ref = await findGroupRef(c.env, c.req.valid('param'))
       const act = async (action: 'replay' | 'dismiss') => {
-        if (body.all === action) return c.env.ports.groups.act(ref, action, { state: 'parked' })
-        return lists[action].length === 0 ? 0 : c.env.ports.groups.act(ref, action, lists[action])
+        if (body.all === action) return actOnRecords(c.env, ref, action, { state: 'parked' })
+        return lists[action].length === 0 ? 0 : actOnRecords(c.env, ref, action, lists[action])
       }
       return c.json({ replayed: await act('replay'), dismissed: await act('dismiss') }, 200)
     },
@@ -254,22 +246,15 @@ export const GROUP_RECORD_ENDPOINTS: readonly Endpoint[] = [
 ]
 
 async function list(context: Exchange, name: GroupAddress, query: z.infer<typeof recordListQuery>) {
-  const { meter, ports, principal, outgoing: response } = context
+  const { meter, outgoing: response } = context
   const { state, error, limit = LIST_LIMIT.default, pageToken } = query
   const key = pageToken === undefined ? undefined : decodePageToken(pageToken, PAGE_KEY).split(':')
   const after = key && { delivery: Number(key[0]), ...parseRecordId(key[1]!) }
   const ref = await findGroupRef(context, name)
-  const mayRead = permits(principal.grants, 'read', { topic: ref.topic.name })
-  if (mayRead) meter.check('readBytesPerSecond')
-  const {
-    records: found,
-    total,
-    open,
-  } = await ports.groups.records(ref, { state, error, after, limit: limit + 1 })
-  meter.payPartitions(ref.topic.partitions.length)
-  meter.payScan(open)
+  const wanted = { state, error, after, limit: limit + 1 }
+  const { records: found, total, read } = await unfinishedRecords(context, ref, wanted)
+  const mayRead = read !== undefined
   const page = new PageItems<string>({ recordsMax: limit, bytesMax: PAGE_BYTES.default })
-  const read = recordReader(context.log, ref.topic)
   for (const each of found) {
     if (page.isFull || response.destroyed) break
     const record = mayRead ? await read(each) : undefined
@@ -287,34 +272,6 @@ async function list(context: Exchange, name: GroupAddress, query: z.infer<typeof
   if (mayRead) meter.pay('readBytesPerSecond', Buffer.byteLength(body))
   sendJson(response, 200, body)
   return ALREADY_SENT
-}
-
-/** Reads single records, or undefined for those that are gone. Neighbours often fail together, so it keeps the last batch. */
-function recordReader(log: Log, topic: Topic): (id: RecordId) => Promise<StoredRecord | undefined> {
-  let last = { partition: -1, records: [] as readonly StoredRecord[] }
-  return async ({ partition, offset }) => {
-    const find = () => last.records.find((record) => record.offset === offset)
-    if (last.partition === partition && find() !== undefined) return find()
-    const freshness = { consistency: 'local', afterOffset: offset } as const
-    try {
-      const { batches, nextOffset } = await log.read({
-        topic,
-        partition,
-        freshness,
-        fromOffset: offset,
-        ...ONE_BATCH,
-      })
-      last = { partition, records: batches[0]?.records ?? [] }
-      const record = find()
-      if (nextOffset > offset) return record
-      // Reporting the record as trimmed would invite a dismissal.
-      const detail = `Record ${partition}@${offset} cannot be read at the moment.`
-      throw new SynodError('replica-behind', detail, { retryAfterMs: 1_000 })
-    } catch (error) {
-      if (trimmedTo(error) === undefined) throw error
-      return undefined
-    }
-  }
 }
 
 function itemJson(

@@ -10,6 +10,7 @@ import {
 } from '../../../../services/groups/port/status.ts'
 import { recordIdText } from '../../../service/groups/deliveries.ts'
 import { findGroupRef } from '../../../service/groups/lookup.ts'
+import { readGroupStatus, visibleGroups } from '../../../service/groups/reports.ts'
 import { findTopic } from '../../../service/topics.ts'
 import { endpoint, type Endpoint } from '../../api/endpoint.ts'
 import {
@@ -234,8 +235,7 @@ export const GROUP_STATUS_ENDPOINTS: readonly Endpoint[] = [
     },
     handle: async (c) => {
       const ref = await findGroupRef(c.env, c.req.valid('param'))
-      c.env.meter.payPartitions(ref.topic.partitions.length)
-      const status = await c.env.ports.groups.describe(ref)
+      const status = await readGroupStatus(c.env, ref)
       c.header('ETag', groupEtag(ref, status))
       return c.json(groupStatusJson(status), 200)
     },
@@ -256,7 +256,7 @@ export const GROUP_STATUS_ENDPOINTS: readonly Endpoint[] = [
       problems: GROUP_CODES,
     },
     handle: async (c) => {
-      const found = await c.env.ports.groups.lagSamples(await findGroupRef(c.env, c.req.valid('param')))
+      const found = await c.env.direct.groups.lagSamples(await findGroupRef(c.env, c.req.valid('param')))
       const samples = found.map(({ atMs, lag, members }) => ({ at: timeText(atMs), lag, members }))
       return c.json({ intervalMs: LAG_HISTORY.intervalMs, samples }, 200)
     },
@@ -264,7 +264,7 @@ export const GROUP_STATUS_ENDPOINTS: readonly Endpoint[] = [
 ]
 
 async function list(
-  { ports, principal, meter }: RequestContext,
+  context: RequestContext,
   topic: Topic | undefined,
   query: z.infer<typeof groupListQuery>,
 ) {
@@ -276,19 +276,8 @@ async function list(
     name: place.name!,
     state: place.state as GroupState | undefined,
   }
-  const {
-    groups: found,
-    isIncomplete,
-    totals,
-  } = await ports.groups.list({
-    topic,
-    prefix,
-    sort,
-    after,
-    limit: limit + 1,
-    grants: principal.grants,
-  })
-  meter.payScan(totals?.groups ?? 0)
+  const wanted = { topic, prefix, sort, after, limit: limit + 1 }
+  const { groups: found, isIncomplete, totals } = await visibleGroups(context, wanted)
   const nextPageToken = pageTokenAfter(
     found,
     limit,

@@ -1,6 +1,5 @@
 import { z } from '@hono/zod-openapi'
 
-import { authorOf } from '../../../../services/access/principal.ts'
 import { webhookGroup } from '../../../../services/groups/port/name.ts'
 import { parseSelection } from '../../../../services/log/port/selection.ts'
 import {
@@ -15,6 +14,7 @@ import {
   deleteWebhook,
   findWebhookRef,
   putWebhook,
+  rotateWebhookSecret,
   visibleWebhooks,
   webhookStatus,
 } from '../../../service/groups/webhooks.ts'
@@ -27,6 +27,7 @@ import { integerParameter, topicParams } from '../../api/parameters.ts'
 import { INVALID_BODY, json, jsonResponse, TOPIC_MISSING, UNREACHABLE } from '../../api/responses.ts'
 import {
   bounded,
+  configChange,
   count,
   listSchema,
   ownerSchema,
@@ -36,7 +37,7 @@ import {
 } from '../../api/schemas.ts'
 import { timeText } from '../../records/timestamp.ts'
 import type { RequestContext } from '../../server/context.ts'
-import { checkedGroupConfig, groupConfigChangeSchema, definitionJson, definitionShape } from './admin.ts'
+import { groupConfigChangeSchema, definitionJson, definitionShape } from './admin.ts'
 import { progressShape } from './status.ts'
 
 const PATH = '/v1/topics/{topic}/webhooks/{webhook}'
@@ -188,16 +189,10 @@ export const WEBHOOK_ENDPOINTS: readonly Endpoint[] = [
       for (const [name, value] of Object.entries(audited)) c.env.changes?.set(name, value)
       const selection = parseSelection(fields.selection ?? {}, 'invalid-field')
       const ref = await findWebhookRef(c.env, c.req.valid('param'))
-      const config = await checkedGroupConfig(c.env, ref.topic, fields.config)
-      const secret = await putWebhook(c.env, ref, {
-        url,
-        headers,
-        secret: given,
-        from: fields.from,
-        selection,
-        config,
-      })
-      const body = { ...(await webhookJson(c.env, c.env.ports.webhooks.get(ref))), secret }
+      const config = configChange(fields.config)
+      const change = { url, headers, secret: given, from: fields.from, selection, config }
+      const secret = await putWebhook(c.env, ref, change)
+      const body = { ...(await webhookJson(c.env, c.env.direct.webhooks.get(ref))), secret }
       return secret === undefined ? c.json(body, 200) : c.json(body, 201)
     },
   }),
@@ -217,7 +212,7 @@ export const WEBHOOK_ENDPOINTS: readonly Endpoint[] = [
     },
     handle: async (c) => {
       const ref = await findWebhookRef(c.env, c.req.valid('param'))
-      return c.json(await webhookJson(c.env, c.env.ports.webhooks.get(ref)), 200)
+      return c.json(await webhookJson(c.env, c.env.direct.webhooks.get(ref)), 200)
     },
   }),
   endpoint({
@@ -234,7 +229,7 @@ export const WEBHOOK_ENDPOINTS: readonly Endpoint[] = [
       problems: LIST_CODES,
     },
     handle: async (c) => {
-      await c.env.ports.topics.catchUp()
+      await c.env.direct.topics.catchUp()
       return c.json(await list(c.env, undefined, c.req.valid('query')), 200)
     },
   }),
@@ -272,7 +267,7 @@ export const WEBHOOK_ENDPOINTS: readonly Endpoint[] = [
     },
     handle: async (c) => {
       const ref = await findWebhookRef(c.env, c.req.valid('param'))
-      const { status, failure: reason, durationMs } = await c.env.ports.webhooks.test(ref)
+      const { status, failure: reason, durationMs } = await c.env.direct.webhooks.test(ref)
       return c.json({ delivered: reason === undefined, status, reason, durationMs }, 200)
     },
   }),
@@ -292,13 +287,11 @@ export const WEBHOOK_ENDPOINTS: readonly Endpoint[] = [
     },
     hidesBody: true,
     handle: async (c) => {
-      const { ports, principal, changes } = c.env
       const rotation = c.req.valid('json')
-      changes?.set('graceMs', rotation.graceMs ?? SECRET_GRACE_MS)
+      c.env.changes?.set('graceMs', rotation.graceMs ?? SECRET_GRACE_MS)
       const ref = await findWebhookRef(c.env, c.req.valid('param'))
-      const secret = await ports.webhooks.rotate(ref, rotation, authorOf(principal))
-      await ports.topics.propagate()
-      return c.json({ ...(await webhookJson(c.env, ports.webhooks.get(ref))), secret }, 200)
+      const secret = await rotateWebhookSecret(c.env, ref, rotation)
+      return c.json({ ...(await webhookJson(c.env, c.env.direct.webhooks.get(ref))), secret }, 200)
     },
   }),
   endpoint({
@@ -333,14 +326,9 @@ async function list(
   topic: string | undefined,
   { limit = PAGE_LIMIT.default, pageToken }: z.infer<typeof query>,
 ) {
-  const found = visibleWebhooks(
-    context,
-    topic,
-    pageToken === undefined ? '' : decodePageToken(pageToken, PAGE_KEY),
-  )
-  const page = found.slice(0, limit)
-  context.meter.payPartitions(page.length)
-  const items = await Promise.all(page.map((webhook) => webhookJson(context, webhook)))
+  const after = pageToken === undefined ? '' : decodePageToken(pageToken, PAGE_KEY)
+  const found = visibleWebhooks(context, topic, after, limit)
+  const items = await Promise.all(found.slice(0, limit).map((webhook) => webhookJson(context, webhook)))
   return { items, nextPageToken: pageTokenAfter(found, limit, webhookKey) }
 }
 

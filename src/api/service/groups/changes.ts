@@ -1,0 +1,121 @@
+// Changes of a consumer group. The caller has passed its route's `access`; each function checks the further rights that it needs.
+import { configError, rejectInternalTopic } from '../../../base/errors.ts'
+import { isCompacted } from '../../../base/topic-settings.ts'
+import type { Topic } from '../../../base/topic.ts'
+import { authorize } from '../../../services/access/requirements.ts'
+import type { GroupCopy, GroupRef, RecordSelection } from '../../../services/groups/port/groups.ts'
+import type { GroupConfig } from '../../../services/groups/port/settings.ts'
+import type { RecordAction, RecordId } from '../../../services/groups/port/status.ts'
+import type { Caller } from '../caller.ts'
+import { findPartition, topicNotFound } from '../topics.ts'
+import { resolvePositions, type FirstUse } from './lookup.ts'
+import { authorizeOutflow, deadLetterOwnerOf } from './outflow.ts'
+
+type Settings = Pick<GroupCopy, 'config'>
+
+export async function createGroup(caller: Caller, ref: GroupRef, spec: FirstUse & Settings) {
+  const { groups } = caller.ports
+  const { mode, from, selection, config } = spec
+  authorizeSelection(caller, ref, spec)
+  // An existing group ignores `from`, whose records may have been trimmed by now.
+  const existing = await groups.find(ref)
+  if (existing !== undefined) caller.changes?.delete('from')
+  else await authorizeOutflow(caller, ref)
+  const starts = existing?.positions ?? (await resolvePositions(caller, ref.topic, from))
+  await checkDeadLetterTopic(caller, ref.topic, config)
+  const deadLetterOwner = deadLetterOwnerOf(caller, config)
+  return groups.create(ref, { mode, selection, starts, config, deadLetterOwner })
+}
+
+/** The dead-letter topic of a restored group may be missing or compacted, as it can become for any existing group. */
+export async function restoreGroup(
+  caller: Caller,
+  ref: GroupRef,
+  { deadLettersStopped, ...copy }: GroupCopy,
+) {
+  authorizeSelection(caller, ref, copy)
+  await authorizeOutflow(caller, ref)
+  authorizeDeadLetters(caller, ref.topic, copy.config)
+  caller.meter.payPartitions(copy.positions.length)
+  const deadLetterOwner = deadLettersStopped === true ? undefined : deadLetterOwnerOf(caller, copy.config)
+  return caller.ports.groups.restore(ref, { ...copy, deadLetterOwner })
+}
+
+export async function alterGroup(
+  caller: Caller,
+  ref: GroupRef,
+  { paused, config }: Settings & { readonly paused: boolean | undefined },
+  ifRevision: number | undefined,
+) {
+  const isConfigured = Object.keys(config).length > 0 && config.deadLetterTopic !== null
+  if (isConfigured || paused === false) await authorizeOutflow(caller, ref)
+  await checkDeadLetterTopic(caller, ref.topic, config)
+  const deadLetterOwner = deadLetterOwnerOf(caller, config)
+  return caller.ports.groups.alter(ref, { paused, config, deadLetterOwner }, ifRevision)
+}
+
+/** Resolves with the new positions, and unless it is a dry run, with the altered group. */
+export async function seekGroup(
+  caller: Caller,
+  ref: GroupRef,
+  { to, partitions, dryRun }: { to: string; partitions?: number[] | undefined; dryRun?: boolean | undefined },
+  ifRevision: number | undefined,
+) {
+  await authorizeOutflow(caller, ref)
+  const chosen = partitions?.map((partition) => findPartition(ref.topic, partition))
+  const positions = await resolvePositions(caller, ref.topic, to, chosen)
+  // A read of `0@17` starts the other partitions at their earliest record. Here that would repeat all their work.
+  const named = new Set(to.split(',').map((position) => Number.parseInt(position, 10)))
+  const seek = to.includes('@') ? positions.filter(({ partition }) => named.has(partition)) : positions
+  const altered = dryRun === true ? undefined : await caller.ports.groups.alter(ref, { seek }, ifRevision)
+  return { seek, altered }
+}
+
+/** Resolves with the number of records that the action applied to. */
+export async function actOnRecords(
+  caller: Caller,
+  ref: GroupRef,
+  action: RecordAction,
+  records: readonly RecordId[] | RecordSelection,
+): Promise<number> {
+  if (action === 'park') await authorizeOutflow(caller, ref)
+  const changed = await caller.ports.groups.act(ref, action, records)
+  caller.meter.payScan(changed)
+  return changed
+}
+
+/** A shard knows nothing about other topics, so this checks that `deadLetterTopic` exists and is not compacted. Errors: 'invalid-config'. */
+export async function checkDeadLetterTopic(
+  caller: Caller,
+  topic: Topic,
+  config: Partial<GroupConfig>,
+): Promise<void> {
+  const field = 'deadLetterTopic'
+  authorizeDeadLetters(caller, topic, config)
+  const name = config[field]
+  if (typeof name !== 'string') return
+  const target = await caller.ports.topics.find(name)
+  if (target === undefined) {
+    const { hint = '' } = topicNotFound(caller, name)
+    throw configError({ field, detail: `${field} is '${name}', but there is no such topic.`, hint })
+  }
+  if (isCompacted(target.config))
+    throw configError({
+      field,
+      detail: `${field} is '${name}', which is compacted. One dead letter would replace another of its key.`,
+      hint: 'Choose a topic whose cleanup is delete.',
+    })
+}
+
+/** The brokers copy dead letters on the caller's behalf, so the caller must be allowed to copy them itself. */
+function authorizeDeadLetters({ principal }: Caller, topic: Topic, config: Partial<GroupConfig>): void {
+  if (typeof config.deadLetterTopic !== 'string') return
+  rejectInternalTopic(config.deadLetterTopic)
+  authorize(principal, 'read', { topic: topic.name })
+  authorize(principal, 'produce', { topic: config.deadLetterTopic })
+}
+
+/** The position and the lag of a group show which records match its selection. */
+function authorizeSelection({ principal }: Caller, { topic }: GroupRef, { selection }: FirstUse): void {
+  if (selection !== undefined) authorize(principal, 'read', { topic: topic.name })
+}

@@ -1,0 +1,31 @@
+// The long-running operations that have rules of their own.
+import { afterChange } from '../../base/errors.ts'
+import { authorOf } from '../../services/access/principal.ts'
+import { authorize, permits } from '../../services/access/requirements.ts'
+import { requireWhole } from '../../services/log/port/copy.ts'
+import type { Caller } from './caller.ts'
+import { checkName, findTopic } from './topics.ts'
+
+/** For a caller that has been authorized. Without keys, the topic may already be deleted. */
+export async function startErasure(caller: Caller, name: string, keys: readonly (string | Buffer)[]) {
+  const { topics, schedules, operations } = caller.ports
+  checkName('topic', name)
+  if (keys.length > 0) requireWhole(await findTopic(caller, name))
+  caller.meter.payPartitions(topics.known(name)?.partitions.length ?? 0)
+  // The schedules go first, so that the erasure also covers a record that one of them appends meanwhile.
+  return afterChange('Schedules with these keys may have been cancelled', async () => {
+    const scheduleLogs = await schedules.erase(topics.known(name), keys, caller.meter.holder)
+    return operations.erase(name, keys, authorOf(caller.principal), scheduleLogs)
+  })
+}
+
+/** The caller needs the grant `observe`, or for an erasure `manage` on its topic. */
+export async function findOperation({ principal, ports }: Caller, id: string) {
+  // Only a caller who may start an erasure gets as far as the lookup without `observe`.
+  if (!principal.grants.some((grant) => grant.startsWith('manage'))) authorize(principal, 'observe')
+  const operation = await ports.operations.find(id)
+  const subject = operation?.subject
+  if (subject?.kind !== 'erase' || !permits(principal.grants, 'manage', subject))
+    authorize(principal, 'observe')
+  return operation
+}
