@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { SynodError } from '../../base/errors.ts'
+import type { FairScheduler } from '../../base/pools/fair-scheduler.ts'
 import { Meter } from '../../services/access/limits/meter.ts'
 import { ANONYMOUS, isStranger, UNKNOWN_CALLER, type Principal } from '../../services/access/principal.ts'
 import {
@@ -238,6 +239,16 @@ export class Caller implements Arrival {
       unwatch()
       waits.delete(wait)
     }
+  }
+
+  /** Waits until the scheduler admits work of this cost for the caller. Error: ClientGone, so that the work is then skipped. */
+  async takeTurn(scheduler: FairScheduler, cost: number): Promise<void> {
+    await scheduler.enter(cost, this.account.turn)
+    this.checkConnected()
+  }
+
+  checkConnected(): void {
+    if (this.account.isEnded) throw new ClientGone('The client went away while its request waited.')
   }
 
   #resolve(): void {

@@ -83,7 +83,7 @@ function enter(
     return strangersTurn(service, caller)
   if (need.rule === 'produce-keys') return undefined
   return service.requestTurns.enter(1, account.turn)?.then(() => {
-    if (account.isEnded) throw new ClientGone('The client went away while its request waited.')
+    caller.checkConnected()
     if (!isFree) caller.authorizeAgain(need)
   })
 }

@@ -1,7 +1,6 @@
 import { SynodError } from '../../../base/errors.ts'
 import { isInternalTopic, type Topic } from '../../../base/topic.ts'
 import { permits } from '../../../services/access/requirements.ts'
-import { checkConnected } from '../../service/read/page.ts'
 import { findTopics, visibleTopics } from '../../service/topics.ts'
 import { KAFKA_TOPIC } from '../admin/topic-config.ts'
 import { KafkaNodes } from '../brokers.ts'
@@ -96,8 +95,7 @@ const metadata = kafkaApi('Metadata', {
     const count = asked.reduce((sum, { partitions }) => sum + 1 + (partitions?.length ?? 0), 0)
     caller.meter.payScan(count)
     if (count > ELEMENTS_PER_TURN) {
-      await caller.service.requestTurns.enter(count / ELEMENTS_PER_TURN, caller.account.turn)
-      checkConnected(caller.account)
+      await caller.takeTurn(caller.service.requestTurns, count / ELEMENTS_PER_TURN)
     }
     const nodes = new KafkaNodes(call)
     const topics = asked.map((topic) =>

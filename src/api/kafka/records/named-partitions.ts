@@ -1,6 +1,5 @@
 import { AUDIT_TOPIC, isInternalTopic, type Topic } from '../../../base/topic.ts'
 import type { Requirement } from '../../../services/access/requirements.ts'
-import { checkConnected } from '../../service/read/page.ts'
 import { PARTITION_BYTES, READER_SCHEDULER } from '../../service/read/scheduler.ts'
 import type { KafkaCall } from '../handler.ts'
 import { topicOfKafkaId } from '../topic-ids.ts'
@@ -112,7 +111,7 @@ export async function askPartitions<Entry, Result extends object>(
   const work = async (): Promise<void> => {
     for (let named = waiting.pop(); named !== undefined; named = waiting.pop()) {
       await partitionTurn(call)
-      checkConnected(call.caller.account)
+      call.caller.checkConnected()
       results.set(named, await ask(named.topic, named.partition, named.entry).catch(call.failure))
     }
   }

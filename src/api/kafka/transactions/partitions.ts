@@ -1,7 +1,6 @@
 import { hasCode } from '../../../base/errors.ts'
 import type { GroupId } from '../../../base/ids.ts'
 import type { TransactionRef } from '../../../services/log/port/transaction.ts'
-import { checkConnected } from '../../service/read/page.ts'
 import { ProducerSession } from '../../service/transactions/producer-session.ts'
 import { partitionParticipant } from '../../service/transactions/transactional-ids.ts'
 import { kafkaApi, type KafkaCall } from '../handler.ts'
@@ -98,8 +97,7 @@ export const addPartitionsToTxn = kafkaApi('AddPartitionsToTxn', {
     for (const addition of additionsOf(request, call)) {
       if (resultsByTransaction.length > 0) {
         caller.meter.pay('requestsPerSecond', 1)
-        await caller.service.requestTurns.enter(1, caller.account.turn)
-        checkConnected(caller.account)
+        await caller.takeTurn(caller.service.requestTurns, 1)
       }
       const codeOf = await addAll(call, addition).catch((error: unknown) => {
         const { errorCode } = coordinatorFailure(call, error)

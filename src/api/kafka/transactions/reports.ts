@@ -4,7 +4,6 @@ import type {
   TransactionStatus,
   TransactionSummary,
 } from '../../../services/transactions/port/transactions.ts'
-import { checkConnected } from '../../service/read/page.ts'
 import { describeTransaction, maySeeTransaction } from '../../service/transactions/transactional-ids.ts'
 import { KafkaNodes } from '../brokers.ts'
 import { kafkaApi, type KafkaCall } from '../handler.ts'
@@ -33,8 +32,7 @@ export const describeTransactions = kafkaApi('DescribeTransactions', {
     const transactionStates = []
     caller.meter.payPartitions(transactionalIds.length)
     for (const transactionalId of new Set(transactionalIds)) {
-      await caller.service.requestTurns.enter(1, caller.account.turn)
-      checkConnected(caller.account)
+      await caller.takeTurn(caller.service.requestTurns, 1)
       const fields = await describeTransaction(caller, transactionalId).then(statusFields, call.failure)
       transactionStates.push({ transactionalId, ...fields })
     }
@@ -76,8 +74,7 @@ export const listTransactions = kafkaApi('ListTransactions', {
     )
     for await (const part of parts) {
       caller.meter.payScan(part.length)
-      await caller.service.requestTurns.enter(part.length / 64, caller.account.turn)
-      checkConnected(caller.account)
+      await caller.takeTurn(caller.service.requestTurns, part.length / 64)
       for (const { id, producerId, state } of select(part))
         transactionStates.push({ transactionalId: id, producerId, transactionState: STATE_NAMES[state] })
       if (transactionStates.length > LISTED_MAX)

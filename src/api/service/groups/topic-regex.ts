@@ -1,7 +1,7 @@
 import { compileNameRegex, RegexMistake } from '../../../base/filter/name-regex.ts'
 import { FilterSteps, TooManySteps } from '../../../base/filter/steps.ts'
 import { permits } from '../../../services/access/requirements.ts'
-import { ClientGone, type Caller } from '../caller.ts'
+import type { Caller } from '../caller.ts'
 import { READER_SCHEDULER } from '../read/scheduler.ts'
 import { visibleTopics } from '../topics.ts'
 
@@ -38,7 +38,7 @@ export async function topicsMatching(caller: Caller, regex: string): Promise<rea
       stepCount += TOPIC_STEPS + steps.count
       const turn = READER_SCHEDULER.enter((TOPIC_STEPS + steps.count) * STEP_BYTES, account.turn)
       if (turn !== undefined) await turn
-      if (account.isEnded) throw new ClientGone()
+      caller.checkConnected()
     }
   } catch (error) {
     throw error instanceof TooManySteps ? new RegexMistake('it takes too long to match') : error

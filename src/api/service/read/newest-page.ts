@@ -8,7 +8,6 @@ import { cursorAt, requireSameTerm } from './history.ts'
 import { readNeed } from './key-readers.ts'
 import { PageScan } from './page-scan.ts'
 import {
-  checkConnected,
   CONCURRENT_READS_MAX,
   PageItems,
   untilOffsetOf,
@@ -94,7 +93,7 @@ export async function readNewestPage<Item extends Encoded>(
     const freshness = request.freshnessOf(partition)
     const read = { topic, partition, fromOffset, ...bounds, ...how, freshness, waitMs: 0, signal: undefined }
     const result = scan.add(await caller.log.read(read))
-    checkConnected(account)
+    caller.checkConnected()
     const byteCount = result.batches.reduce((sum, batch) => sum + batch.byteLength, 0)
     await encodingTurn(account, byteCount + PARTITION_BYTES)
     if (byteCount > 0) claims.push(account.take('responses', byteCount))

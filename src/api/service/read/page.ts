@@ -5,9 +5,8 @@ import type { Topic } from '../../../base/topic.ts'
 import { readableEnd, type ReadResult, type StartPosition } from '../../../services/log/port/log.ts'
 import type { CommittedBatch, StoredRecord } from '../../../services/log/port/record.ts'
 import { matcherOf } from '../../../services/log/port/selection.ts'
-import { ClientGone, type Caller, type Need } from '../caller.ts'
+import type { Caller, Need } from '../caller.ts'
 import { ONE_BATCH, readerPlaces } from '../log-reads.ts'
-import type { ConnectionAccount } from '../resources/connection-account.ts'
 import { cursorAt, requireSameTerm } from './history.ts'
 import { isKeyReader, readNeed } from './key-readers.ts'
 import { PositionSearch } from './position-search.ts'
@@ -184,7 +183,7 @@ export async function readPartitionPage<Item extends Encoded>(
     read(request.waitMs, signal).catch((error: unknown) => {
       if (!signal.aborted || (error instanceof SynodError && error !== signal.reason)) throw error
       // The wait was interrupted, so return the records that are available now.
-      checkConnected(caller.account)
+      caller.checkConnected()
       return read(0)
     })
   const waits = request.waitMs > 0 && fromOffset < untilOffset
@@ -240,16 +239,16 @@ export interface PartitionRead {
 
 /** Adds the records that fit, in the caller's turn, and returns the next offset. `extraBytes` makes that turn longer. */
 export async function fillFrom<Item extends Encoded>(
-  { account }: Caller,
+  caller: Caller,
   page: PageItems<Item>,
   { encode }: PageRequest<Item>,
   { partition, fromOffset, untilOffset, result }: PartitionRead,
   extraBytes = 0,
 ): Promise<number> {
   const { batches } = result
-  checkConnected(account)
+  caller.checkConnected()
   await encodingTurn(
-    account,
+    caller.account,
     batches.reduce((sum, batch) => sum + batch.byteLength, extraBytes),
   )
   const upTo = (offset: number) => Math.max(fromOffset, Math.min(offset, untilOffset))
@@ -271,12 +270,8 @@ export async function whileWaiting<Result>(
 ): Promise<Result> {
   const { signal, release } = caller.interrupt(need, left)
   const result = await wait(signal).finally(release)
-  checkConnected(caller.account)
+  caller.checkConnected()
   return result
-}
-
-export function checkConnected(account: ConnectionAccount): void {
-  if (account.isEnded) throw new ClientGone('The client disconnected before its page was read.')
 }
 
 function onlyPosition(plan: StartPlan): [number, StartPosition] {

@@ -6,7 +6,7 @@ import type { CommittedBatch } from '../../../services/log/port/record.ts'
 import type { Caller } from '../caller.ts'
 import { ONE_BATCH } from '../log-reads.ts'
 import { readNeed } from './key-readers.ts'
-import { checkConnected, CONCURRENT_READS_MAX, PAGE_BYTES, WAIT_MS_MAX } from './page.ts'
+import { CONCURRENT_READS_MAX, PAGE_BYTES, WAIT_MS_MAX } from './page.ts'
 import { PARTITION_BYTES, READER_SCHEDULER } from './scheduler.ts'
 
 /** Of one response, whatever the caller allows. */
@@ -171,8 +171,7 @@ export class PollReader {
     this.#forgetOldPositions()
     for (let at = 0; at < due.length; at += CONCURRENT_READS_MAX) {
       const some = due.slice(at, at + CONCURRENT_READS_MAX).filter((result) => !this.#isKnown(poll, result))
-      await READER_SCHEDULER.enter(some.length * PARTITION_BYTES, caller.account.turn)
-      checkConnected(caller.account)
+      await caller.takeTurn(READER_SCHEDULER, some.length * PARTITION_BYTES)
       const shareBytes = poll.isFull ? 1 : Math.ceil((poll.bytesMax - poll.byteCount) / some.length)
       const reads = await Promise.allSettled(some.map((result) => this.#read(poll, result, shareBytes)))
       for (const [index, read] of reads.entries()) {
@@ -253,7 +252,7 @@ export class PollReader {
   }
 
   #watch({ caller, isUncommitted }: Poll, { wanted, nextOffset }: PollResult, position: Position): void {
-    checkConnected(caller.account)
+    caller.checkConnected()
     const { topic, partition } = wanted
     const { signal } = (position.watch = new AbortController())
     const wait = { ...ONE_BATCH, waitMs: WATCH_MS, signal, isFollowing: true, isUncommitted }
@@ -329,8 +328,7 @@ async function addBatches(
 ): Promise<boolean> {
   for (let at = 0; at < batches.length; at += BATCHES_PER_TURN) {
     const some = batches.slice(at, at + BATCHES_PER_TURN)
-    await READER_SCHEDULER.enter(weightOf(some), poll.caller.account.turn)
-    checkConnected(poll.caller.account)
+    await poll.caller.takeTurn(READER_SCHEDULER, weightOf(some))
     if (!some.every((batch) => addBatch(poll, result, batch))) return false
   }
   return true
