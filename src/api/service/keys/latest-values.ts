@@ -12,7 +12,7 @@ import {
   type AppendPlan,
   type PlacedDraft,
 } from '../produce/plan.ts'
-import { requireSameTerm } from '../read/history.ts'
+import { confirmRead } from '../read/history.ts'
 import type { FreshnessOf } from '../read/start.ts'
 import { checkName, findTopic, topicNotFound } from '../topics.ts'
 
@@ -75,8 +75,7 @@ export async function readLatestValue(
     freshness: freshnessOf(partition),
     holder,
   })
-  caller.authorizeAgain(need)
-  requireSameTerm(caller, topic)
+  confirmRead(caller, need, topic)
   if (batch !== undefined) return { topic, partition, record: batch.records[0]! }
   const name = typeof key === 'string' ? key : Buffer.from(key).toString('base64url')
   throw new SynodError(

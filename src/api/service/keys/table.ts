@@ -3,7 +3,7 @@ import type { Topic } from '../../../base/topic.ts'
 import { SCAN_LIMITS, type Selection } from '../../../services/log/port/selection.ts'
 import type { Caller } from '../caller.ts'
 import { decodeCursor } from '../read/cursor.ts'
-import { cursorAt, requireHistory, requireSameTerm } from '../read/history.ts'
+import { confirmRead, cursorAt, requireHistory } from '../read/history.ts'
 import { allowedSelection, readNeed } from '../read/key-readers.ts'
 import { PageItems, type PageRequest } from '../read/page.ts'
 import { encodingTurn, PARTITION_BYTES } from '../read/scheduler.ts'
@@ -78,8 +78,7 @@ export async function readTablePage<Item extends string | Uint8Array>(
     offset =
       part.batch?.records.find((record) => !page.add(encode(partition, record)))?.offset ?? part.nextOffset
   }
-  caller.authorizeAgain(readNeed(topicName, selection))
-  requireSameTerm(caller, topic)
+  confirmRead(caller, readNeed(topicName, selection), topic)
   const cursor = cursorAt(topic, { isWholeTopic: true, positions: ends, firstPartition: 0 })
   const nextPageToken = partition < ends.size ? `${partition}.${offset}.${cursor}` : undefined
   return { items: page.items, nextPageToken, cursor }

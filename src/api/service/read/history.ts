@@ -2,7 +2,7 @@
 import { SynodError } from '../../../base/errors.ts'
 import { latestTerm, survivingEnd, termBefore, type History } from '../../../base/terms.ts'
 import type { Topic } from '../../../base/topic.ts'
-import type { Caller } from '../caller.ts'
+import type { Caller, Need } from '../caller.ts'
 import { encodeCursor, type Cursor } from './cursor.ts'
 
 type Place = Omit<Cursor, 'term'>
@@ -18,8 +18,12 @@ export function withLatestTerms({ ports }: Pick<Caller, 'ports'>, topic: Topic):
   return known?.id === topic.id ? known : topic
 }
 
-/** Call it after a read, before its records get their names. Error: 'replica-behind' if they may be from either of two terms. */
-export function requireSameTerm(caller: Pick<Caller, 'ports'>, topic: Topic): void {
+/**
+ * Call it after every read, before its records are returned: the caller may have lost its right meanwhile, or the topic may have
+ * begun a new term, so that the records could be from either. The error for a new term is 'replica-behind'.
+ */
+export function confirmRead(caller: Caller, need: Need, topic: Topic): void {
+  caller.authorizeAgain(need)
   if (latestTerm(withLatestTerms(caller, topic)) === latestTerm(topic)) return
   throw new SynodError('replica-behind', `Topic '${topic.name}' began a new term during the request.`, {
     hint: 'Send the same request again.',

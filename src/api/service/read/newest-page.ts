@@ -4,7 +4,7 @@ import type { ReadResult } from '../../../services/log/port/log.ts'
 import type { StoredRecord } from '../../../services/log/port/record.ts'
 import type { Caller } from '../caller.ts'
 import { readerPlaces } from '../log-reads.ts'
-import { cursorAt, requireSameTerm } from './history.ts'
+import { confirmRead, cursorAt } from './history.ts'
 import { readNeed } from './key-readers.ts'
 import { PageScan } from './page-scan.ts'
 import {
@@ -119,8 +119,7 @@ export async function readNewestPage<Item extends Encoded>(
   } finally {
     for (const claim of claims) claim.release()
   }
-  caller.authorizeAgain(need)
-  requireSameTerm(caller, topic)
+  confirmRead(caller, need, topic)
   const positions = new Map(lanes.map((lane) => [lane.partition, lane.position]))
   const unread = lanes.find((lane) => lane.latest === undefined)
   const firstPartition = isWholeTopic ? (unread?.partition ?? 0) : 0

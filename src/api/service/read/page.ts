@@ -7,7 +7,7 @@ import type { CommittedBatch, StoredRecord } from '../../../services/log/port/re
 import { matcherOf } from '../../../services/log/port/selection.ts'
 import type { Caller, Need } from '../caller.ts'
 import { ONE_BATCH, readerPlaces } from '../log-reads.ts'
-import { cursorAt, requireSameTerm } from './history.ts'
+import { confirmRead, cursorAt } from './history.ts'
 import { isKeyReader, readNeed } from './key-readers.ts'
 import { PositionSearch } from './position-search.ts'
 import { encodingTurn } from './scheduler.ts'
@@ -122,8 +122,7 @@ export async function readRecord(
       waitMs: TRANSACTION_WAIT_MS,
       freshness: { consistency: 'leader' },
     })
-  caller.authorizeAgain(need)
-  requireSameTerm(caller, topic)
+  confirmRead(caller, need, topic)
   const [batch] = result.batches
   const record = batch?.records[batch.indexAt(offset)]
   const isSelected =
@@ -197,8 +196,7 @@ export async function readPartitionPage<Item extends Encoded>(
 
   const page = new PageItems<Item>(request)
   const nextOffset = await fillFrom(caller, page, request, { partition, fromOffset, untilOffset, result })
-  caller.authorizeAgain(need)
-  requireSameTerm(caller, topic)
+  confirmRead(caller, need, topic)
   const isComplete = page.room.recordsMax === 0 || (nextOffset === untilOffset && nextOffset > fromOffset)
   const isFixed = start.kind === 'offset' && end?.isFixed === true
   const isImmutable = isComplete && isFixed && selection === undefined && !isCompacted(topic.config)

@@ -5,7 +5,7 @@ import type { ReadResult } from '../../../services/log/port/log.ts'
 import type { Selection } from '../../../services/log/port/selection.ts'
 import type { Caller } from '../caller.ts'
 import { ONE_BATCH, readerPlaces } from '../log-reads.ts'
-import { cursorAt, requireSameTerm } from './history.ts'
+import { confirmRead, cursorAt } from './history.ts'
 import { readNeed } from './key-readers.ts'
 import { PageScan } from './page-scan.ts'
 import {
@@ -45,8 +45,7 @@ export async function readTopicPage<Item extends Encoded>(
       scan.resume()
       round = await readRounds(caller, round, request, page)
     }
-    caller.authorizeAgain(need)
-    requireSameTerm(caller, topic)
+    confirmRead(caller, need, topic)
   } finally {
     places.release()
   }
