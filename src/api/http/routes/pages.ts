@@ -1,5 +1,6 @@
 /** Serves the documentation, which the build has rendered (console/docs/DESIGN.md). */
 import { etag } from 'hono/etag'
+import { parseAccept, type Accept } from 'hono/utils/accept'
 
 import { suggestName } from '../../../base/did-you-mean.ts'
 import { SynodError } from '../../../base/errors.ts'
@@ -29,8 +30,8 @@ const ESCAPES: Readonly<Record<PageType, (text: string) => string>> = {
   'text/html': escapeHtml,
   'application/json': (text) => JSON.stringify(text).slice(1, -1),
 }
-/** Browsers send fewer than ten. Further ones are ignored. */
-const RANGES_MAX = 32
+/** A browser's Accept header has fewer than 200 characters. The rest of a longer one is not worth parsing. */
+const ACCEPT_LENGTH_MAX = 1_024
 /** What the pages below each path are about. */
 const NOUNS: ReadonlyMap<string, string> = new Map([
   ['/docs', 'page'],
@@ -115,7 +116,7 @@ export function preferredType<Type extends string>(
   accept: string | undefined,
   offered: readonly Type[],
 ): Type {
-  const ranges = (accept ?? '*/*').split(',', RANGES_MAX).map(rangeOf)
+  const ranges = parseAccept((accept ?? '*/*').slice(0, ACCEPT_LENGTH_MAX).toLowerCase())
   let best: Type | undefined
   let bestWeight = 0
   for (const type of offered) {
@@ -130,23 +131,15 @@ export function preferredType<Type extends string>(
   })
 }
 
-interface Range {
-  readonly type: string
-  readonly weight: number
-}
-
-function rangeOf(text: string): Range {
-  const [type = '', ...parameters] = text.split(';', RANGES_MAX).map((part) => part.trim().toLowerCase())
-  const weight = Number(parameters.find((parameter) => parameter.startsWith('q='))?.slice(2) ?? '1')
-  return { type, weight: weight >= 0 && weight <= 1 ? weight : 0 }
-}
-
 /** The weight of the most specific matching range, or 0. */
-function weightOf(type: string, ranges: readonly Range[]): number {
+function weightOf(type: string, ranges: readonly Accept[]): number {
   const group = `${type.split('/', 1)[0]}/*`
   for (const wanted of [type, group, '*/*']) {
     const range = ranges.find((each) => each.type === wanted)
-    if (range !== undefined) return range.weight
+    if (range === undefined) continue
+    // Hono's own `q` counts an invalid weight as 1.
+    const weight = Number(range.params['q'] ?? 1)
+    return weight <= 1 ? weight : 0
   }
   return 0
 }

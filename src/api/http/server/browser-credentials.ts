@@ -1,3 +1,5 @@
+import { parse as parseCookies } from 'hono/utils/cookie'
+
 import type { PresentedCredentials } from '../../../services/access/authenticator.ts'
 import { SynodError } from '../../../base/errors.ts'
 import { isLoopbackUrl } from '../../../base/loopback.ts'
@@ -27,8 +29,7 @@ export function ticketOf(request: RequestHead): PresentedCredentials['ticket'] {
 export function loginOf(request: RequestHead, clusterId: string): string | undefined {
   const { cookie } = request.headers
   if (cookie === undefined || !isOwnPage(request)) return undefined
-  const pairs = cookie.split(';').map((pair) => pair.trim())
-  const valueOf = (name: string) => pairs.find((pair) => pair.startsWith(`${name}=`))?.slice(name.length + 1)
+  const valueOf = (name: string) => parseCookies(cookie, name)[name]
   const secure = valueOf(SECURE_PREFIX + cookieName(clusterId))
   // An attacker on the network can forge a plain HTTP page of this host, so such a page gets no secure login.
   if (secure !== undefined && (request.headers.origin?.startsWith('http:') !== true || isPlainLocal(request)))
