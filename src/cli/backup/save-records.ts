@@ -1,6 +1,7 @@
 // Copies the records of one partition into blocks, as far as they belong to the cut (DESIGN.md).
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Schemas } from '../../../clients/typescript/src/api.ts'
+import { durationText } from '../../base/time/duration.ts'
 import { isCompacted } from '../../base/topic-settings.ts'
 import { segmentsOf, type Segment, type TransactionSpan } from '../../services/log/port/copy.ts'
 import { transactionName, type TransactionRef } from '../../services/log/port/transaction.ts'
@@ -8,7 +9,7 @@ import { latestAppendMs, segmentsWithout } from '../../services/log/records/segm
 import { dataOf } from '../client/cluster-client.ts'
 import { isProblemWith } from '../client/errors.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
-import { durationText, printable } from '../process/text.ts'
+import { printable } from '../process/text.ts'
 import type { RecordBlock, SavedPartition } from './format.ts'
 import type { SavingJob } from './job.ts'
 import { COPY, readBounds, type PartitionName } from './records.ts'

@@ -28,7 +28,7 @@ const COMMANDS: Readonly<
   group: { summary: 'inspect and manage consumer groups', load: async () => (await light()).addGroup },
   webhook: {
     summary: 'send the records of a topic to a URL',
-    load: async () => (await import('./group/webhook.ts')).addWebhook,
+    load: async () => (await light()).addWebhook,
   },
   backup: {
     summary: 'back up a running cluster to a folder or to S3, and restore it',

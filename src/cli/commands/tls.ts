@@ -4,9 +4,10 @@ import { join } from 'node:path'
 import type { Command } from 'commander'
 import { sh } from '../../base/codec/shell-word.ts'
 import { parseCertificates } from '../../base/listener/trust-anchors.ts'
+import { durationText } from '../../base/time/duration.ts'
 import { CommandError, EXIT, messageOf } from '../process/errors.ts'
 import { outColors, type Output } from '../process/output.ts'
-import { durationText, printable, table } from '../process/text.ts'
+import { printable, table } from '../process/text.ts'
 import { initFolder, type TlsFolder } from '../tls/init-folder.ts'
 
 export function addTls(program: Command, output: Output): void {

@@ -1,11 +1,11 @@
 import { sh } from '../../base/codec/shell-word.ts'
 import type { Schemas } from '../../../clients/typescript/src/api.ts'
 import { EXPIRY_WARNING_MS, loadCertificates, type TlsFiles } from '../../base/listener/certificates.ts'
+import { durationText } from '../../base/time/duration.ts'
 import { may } from '../../services/access/grants.ts'
 import { KEY_PREFIX, KEY_TEXT } from '../../services/access/keys.ts'
 import { ANONYMOUS, CLUSTER_SECRET } from '../../services/access/principal.ts'
 import { messageOf } from '../process/errors.ts'
-import { durationText } from '../process/text.ts'
 import { ok, problem, warning, type Finding } from './finding.ts'
 
 /** What one broker has loaded. */

@@ -1,5 +1,6 @@
 // Parsers of the values on a command line.
 import { InvalidArgumentError, Option } from 'commander'
+import { parseDuration } from '../../base/time/duration.ts'
 import { CommandError, EXIT } from './errors.ts'
 
 /** Where a consumer group can start. */
@@ -34,14 +35,6 @@ const UNITS_BYTES: Readonly<Record<string, number>> = {
 export function sizeOf(text: string): number | undefined {
   const [, count, unit = ''] = /^([1-9]\d{0,14})([KMGT]iB)?$/.exec(text) ?? []
   return count === undefined ? undefined : Number(count) * (UNITS_BYTES[unit] ?? 1)
-}
-
-const UNITS_MS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 }
-
-/** '15m' -> 900_000. A number without a unit counts seconds, as it does for sleep(1). */
-export function parseDuration(text: string): number | undefined {
-  const [, count, unit = 's'] = /^(\d{1,9})(ms|[smhd])?$/.exec(text) ?? []
-  return count === undefined ? undefined : Number(count) * UNITS_MS[unit]!
 }
 
 /** Parses `name=value`. Integers, sizes such as 20MiB, durations such as 7d, booleans and null are converted; any other value is a string. */

@@ -40,13 +40,6 @@ export function namesText(names: readonly string[]): string {
   return shown.length < 2 ? shown.join('') : `${shown.slice(0, -1).join(', ')} and ${shown.at(-1)}`
 }
 
-/** 90_000 -> '90 s'. Uses the largest unit that fits at least twice. */
-export function durationText(ms: number): string {
-  const units = { days: 86_400_000, h: 3_600_000, min: 60_000, s: 1_000 }
-  const [unit, unitMs] = Object.entries(units).find(([, size]) => ms >= 2 * size) ?? ['ms', 1]
-  return `${Math.round(ms / unitMs)} ${unit}`
-}
-
 /** Escapes the control characters of untrusted text, except tabs and line feeds: ESC becomes `\x1b`. */
 export function printable(text: string): string {
   return text.replaceAll(

@@ -10,6 +10,7 @@ import {
   type SynodClient,
   type WorkOptions,
 } from '../../../clients/typescript/src/client.ts'
+import { durationText } from '../../base/time/duration.ts'
 import { GROUP_NAME_HINT, isGroupName } from '../../services/groups/port/name.ts'
 import { GROUP_MODES } from '../../services/groups/port/settings.ts'
 import { getGroup, getTopic, readCluster, type NamedGroup } from '../client/calls.ts'
@@ -18,7 +19,7 @@ import { isDowngrade, type ClientCredentials } from '../client/credentials.ts'
 import { explainFailure, isProblemWith, isUnauthenticated, withHint } from '../client/errors.ts'
 import { POSITIONS } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
-import { countText, durationText } from '../process/text.ts'
+import { countText } from '../process/text.ts'
 import type { WorkerOutput } from './worker-output.ts'
 
 export interface GroupWorkerOptions extends Pick<

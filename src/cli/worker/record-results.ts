@@ -1,9 +1,9 @@
 import { stripVTControlCharacters } from 'node:util'
 import type { GroupBatch, GroupRecord, LeaseLost } from '../../../clients/typescript/src/client.ts'
 import { jsonLine } from '../../base/json-line.ts'
-import { parseDuration } from '../process/arguments.ts'
+import { durationText, parseDuration } from '../../base/time/duration.ts'
 import { EXIT } from '../process/errors.ts'
-import { durationText, printable } from '../process/text.ts'
+import { printable } from '../process/text.ts'
 import { recordId } from './command-input.ts'
 import type { CommandEnding } from './command-process.ts'
 

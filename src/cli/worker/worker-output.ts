@@ -1,8 +1,8 @@
 import { fstatSync, writeFileSync } from 'node:fs'
+import { durationText } from '../../base/time/duration.ts'
 import type { GroupConfig } from '../../services/groups/port/settings.ts'
 import { codeOf, CommandError, EXIT, messageOf } from '../process/errors.ts'
 import { STOP_SIGNALS, stopRequest } from '../process/signals.ts'
-import { durationText } from '../process/text.ts'
 
 /** The end of a worker: on a signal, or because it has trouble of its own, for which no record may be blamed. */
 export class WorkerStop {

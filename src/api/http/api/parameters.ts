@@ -1,5 +1,6 @@
 import { z } from '@hono/zod-openapi'
 
+import { DURATION_SYNTAX, parseDuration } from '../../../base/time/duration.ts'
 import type { Freshness } from '../../../services/log/port/log.ts'
 import { SELECTION_LIMITS, type Selection } from '../../../services/log/port/selection.ts'
 import type { FreshnessOf } from '../../service/read/start.ts'
@@ -66,8 +67,8 @@ export function durationParameter(description: string, example: string, maxMs: n
   const expected = `expected a duration of at most ${maxMs / 1000}s, such as 20s or 500ms`
   return z
     .string()
-    .regex(/^\d{1,9}(?:ms|s)?$/, expected)
-    .transform((text) => Number.parseInt(text) * (text.endsWith('ms') ? 1 : 1000))
+    .regex(DURATION_SYNTAX.parameter, expected)
+    .transform((text) => parseDuration(text, DURATION_SYNTAX.parameter)!)
     .refine((valueMs) => valueMs <= maxMs, expected)
     .optional()
     .openapi({ type: 'string', description, pattern: '^[0-9]+(ms|s)?$', example })

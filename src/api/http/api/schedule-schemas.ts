@@ -1,6 +1,7 @@
 import { z } from '@hono/zod-openapi'
 
 import { SynodError } from '../../../base/errors.ts'
+import { DURATION_SYNTAX, parseDuration } from '../../../base/time/duration.ts'
 import { SCHEDULE_NAME } from '../../../services/schedules/port/name.ts'
 import {
   SCHEDULE_YEARS_MAX,
@@ -11,9 +12,6 @@ import { parseTimestamp, timeText } from '../records/timestamp.ts'
 import type { ApiRequest } from '../server/context.ts'
 import { commonHeaders, type TextResponse } from '../server/response.ts'
 import { EXPECTED_TIME, time, topicNameSchema } from './schemas.ts'
-
-const UNIT_MS = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 }
-const DELAY = /^(?:\d{1,12}(?:ms|s|m|h|d)){1,5}$/
 
 export const scheduleNameSchema = z
   .string()
@@ -27,7 +25,7 @@ export const scheduleNameSchema = z
 export const dueShape = {
   delay: z
     .string()
-    .regex(DELAY, 'expected a duration with its unit, such as 500ms, 30s, 10m, 1h30m or 7d')
+    .regex(DURATION_SYNTAX.delay, 'expected a duration with its unit, such as 500ms, 30s, 10m, 1h30m or 7d')
     .optional()
     .describe('Append the record after this time, such as `30s`, `10m`, `1h30m` or `7d`.'),
   at: z
@@ -64,8 +62,7 @@ export function timingOf(
   if (delay === undefined) return { atMs: at === undefined ? undefined : dueMsOf(at) }
   if (at !== undefined)
     throw new SynodError(code, "The request has both 'delay' and 'at'.", { hint: 'Give one of the two.' })
-  const parts = [...delay.matchAll(/(\d+)(\D+)/g)]
-  return { delayMs: parts.reduce((sum, [, count, unit]) => sum + Number(count) * UNIT_MS[unit as 'ms'], 0) }
+  return { delayMs: parseDuration(delay, DURATION_SYNTAX.delay)! }
 }
 
 /** In a query, a '+' that was not percent-encoded arrives as a space. */

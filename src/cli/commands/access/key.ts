@@ -1,11 +1,12 @@
 // `synod key` and `synod token`.
 import { InvalidArgumentError, Option, type Command } from 'commander'
 import type { Schemas } from '../../../../clients/typescript/src/api.ts'
+import { DURATION_SYNTAX, parseDuration } from '../../../base/time/duration.ts'
 import { GRANT, GRANT_HINT, withEncodedKey } from '../../../services/access/grants.ts'
 import { KEY_ID, KEY_PREFIX } from '../../../services/access/keys.ts'
 import { ANONYMOUS, CLUSTER_SECRET, type Limits } from '../../../services/access/principal.ts'
 import { dataOf, given } from '../../client/cluster-client.ts'
-import { parseDuration, sizeOf } from '../../process/arguments.ts'
+import { sizeOf } from '../../process/arguments.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
 import { errorColors, outColors, type Output } from '../../process/output.ts'
 import { table } from '../../process/text.ts'
@@ -334,7 +335,7 @@ function limitOption(): Option {
 
 /** '15m' -> 900_000. */
 function durationMs(text: string): number {
-  const ms = /^[1-9]\d{0,4}[smhd]$/.test(text) ? parseDuration(text) : undefined
+  const ms = parseDuration(text, DURATION_SYNTAX.lifetime)
   if (ms === undefined) throw new InvalidArgumentError('Use a duration such as 30s, 15m, 12h or 90d.')
   return ms
 }

@@ -1,9 +1,10 @@
 // What the commands for keys, issuers and callers have in common.
 import { pages, type Schemas } from '../../../../clients/typescript/src/api.ts'
+import { durationText } from '../../../base/time/duration.ts'
 import { ANONYMOUS } from '../../../services/access/principal.ts'
 import { dataOf, type ClusterClient } from '../../client/cluster-client.ts'
 import { errorColors, outColors, type Output } from '../../process/output.ts'
-import { bytesText, durationText } from '../../process/text.ts'
+import { bytesText } from '../../process/text.ts'
 
 export type Field = readonly [label: string, value: string | undefined]
 

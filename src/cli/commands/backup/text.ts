@@ -1,4 +1,5 @@
 // Backups as people read them.
+import { durationText } from '../../../base/time/duration.ts'
 import { omissionText, type BackupSummary, type TopicContents } from '../../backup/catalog.ts'
 import type { CreatedBackup } from '../../backup/create.ts'
 import type { SavedAccess } from '../../backup/format.ts'
@@ -6,7 +7,7 @@ import type { LeftOut } from '../../backup/job.ts'
 import type { RestoredTopic } from '../../backup/restore.ts'
 import type { BackupVerdict } from '../../backup/verify.ts'
 import { outColors } from '../../process/output.ts'
-import { bytesText, countText, durationText, namesText, printable, table } from '../../process/text.ts'
+import { bytesText, countText, namesText, printable, table } from '../../process/text.ts'
 import { fieldsText, momentText, relativeText } from '../access/shared.ts'
 
 type Counts = Omit<TopicContents, 'bytes'>

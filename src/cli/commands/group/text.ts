@@ -1,9 +1,10 @@
 import { sh } from '../../../base/codec/shell-word.ts'
 import type { Schemas } from '../../../../clients/typescript/src/api.ts'
+import { durationText } from '../../../base/time/duration.ts'
 import { alsoSkipped, GROUP_STATE_NAMES } from '../../../services/groups/port/status.ts'
 import { groupStateText } from '../../client/calls.ts'
 import { outColors } from '../../process/output.ts'
-import { countText, durationText, printable, settingsText, table } from '../../process/text.ts'
+import { countText, printable, settingsText, table } from '../../process/text.ts'
 
 type GroupStatus = Schemas['GroupStatus']
 

@@ -1,12 +1,13 @@
 import { InvalidArgumentError, type Command } from 'commander'
 import { sh } from '../../../base/codec/shell-word.ts'
 import { pages, type Schemas } from '../../../../clients/typescript/src/api.ts'
+import { durationText } from '../../../base/time/duration.ts'
 import { TRANSACTION_NAME } from '../../../services/log/port/transaction.ts'
 import { dataOf, given, type ClusterClient } from '../../client/cluster-client.ts'
 import { withHint } from '../../client/errors.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
 import type { Output } from '../../process/output.ts'
-import { durationText, namesText, printable, table } from '../../process/text.ts'
+import { namesText, printable, table } from '../../process/text.ts'
 import { withAdminOptions, type ClientOptions } from '../options.ts'
 
 type Transaction = Schemas['OpenTransaction']

@@ -1,5 +1,6 @@
 // The one place that judges a group. The API, the commands and the console only show what it says.
 import { sh } from '../../../../base/codec/shell-word.ts'
+import { roughDurationText } from '../../../../base/time/duration.ts'
 import {
   HELD_BACK_HINT,
   heldBackText,
@@ -149,7 +150,7 @@ const RULES: readonly Rule[] = [
     ({ longestRunning, config }) =>
       config.timeoutMs === null && (longestRunning?.runningMs ?? 0) >= LONG_RUNNING_MS,
     ({ longestRunning: record }) =>
-      `Record ${record!.partition}@${record!.offset} has been running for ${duration(record!.runningMs)}. If it hangs, park it, or set timeoutMs.`,
+      `Record ${record!.partition}@${record!.offset} has been running for ${roughDurationText(record!.runningMs)}. If it hangs, park it, or set timeoutMs.`,
   ],
   ['parked', ({ parked }) => parked > 0, parkedText],
   [
@@ -175,7 +176,7 @@ const RULES: readonly Rule[] = [
     'catching-up',
     (facts) => isBehind(facts) && gainOf(facts) > 0,
     (facts) =>
-      `${behind(facts)} At this pace, it will be up to date in about ${duration(Math.ceil(facts.lag / gainOf(facts)) * 1_000)}.`,
+      `${behind(facts)} At this pace, it will be up to date in about ${roughDurationText(Math.ceil(facts.lag / gainOf(facts)) * 1_000)}.`,
   ],
   [
     'behind',
@@ -201,7 +202,7 @@ function* notes(facts: Facts, state: GroupState): Generator<string> {
     const next =
       nextDueInMs === undefined || paused
         ? ''
-        : `; the next is due ${nextDueInMs > 0 ? `in ${duration(nextDueInMs)}` : 'now'}`
+        : `; the next is due ${nextDueInMs > 0 ? `in ${roughDurationText(nextDueInMs)}` : 'now'}`
     yield `${count(retrying, 'record has failed and waits', 'records have failed and wait')} for a retry${next}.`
   }
   if (facts.deadLetterObstacle === 'gone')
@@ -336,7 +337,8 @@ function parkedText(facts: Facts): string {
 
 function workText({ lag, leased, delayed, retrying, longestRunning }: Facts): string {
   const longest =
-    longestRunning && `, ${leased > 1 ? 'the longest ' : ''}for ${duration(longestRunning.runningMs)}`
+    longestRunning &&
+    `, ${leased > 1 ? 'the longest ' : ''}for ${roughDurationText(longestRunning.runningMs)}`
   const sentences = [
     ...(leased > 0 ? [`${count(leased, 'record is', 'records are')} running${longest ?? ''}.`] : []),
     ...(delayed > retrying ? [`${count(delayed - retrying, 'record is', 'records are')} postponed.`] : []),
@@ -369,11 +371,4 @@ function count(amount: number, one: string, many = `${one}s`): string {
 
 function rate(perSecond: number): string {
   return String(perSecond >= 10 ? Math.round(perSecond) : Number(perSecond.toPrecision(2)))
-}
-
-/** In the largest unit that fits at least twice. */
-function duration(ms: number): string {
-  const units = Object.entries({ days: 86_400_000, h: 3_600_000, min: 60_000 })
-  const [unit, unitMs] = units.find(([, size]) => ms >= 2 * size) ?? ['s', 1_000]
-  return `${Math.max(1, Math.round(ms / unitMs))} ${unit}`
 }
