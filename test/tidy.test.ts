@@ -263,6 +263,7 @@ const PLANTED: readonly (readonly [path: string, rule: string, source: string])[
   ...Object.entries({
     unlisted: '../base/ids.ts',
     base: '../consensus/paxos/ballot.ts',
+    'base/display': 'node:fs',
     'consensus/paxos': 'node:fs',
     'replication/storage': '../../consensus/paxos/paxos.ts',
     'replication/transport': '../storage/log-store.ts',

@@ -1,7 +1,7 @@
+import { plural } from '../../src/base/display/words.ts'
 import { api, body } from '../api/client.ts'
 import { useQuery } from '../api/hooks.ts'
 import { docsLink } from '../ui/links.ts'
-import { plural } from '../ui/format.ts'
 
 /** Says what ends when this owner loses its rights. It is empty only if that is known to be nothing. */
 export function EndingWork({ owner }: { owner: string }) {

@@ -1,10 +1,10 @@
+import { listText, plural } from '../../src/base/display/words.ts'
 import { GRANT, may, partsOfGrant, type Grant } from '../../src/services/access/grants.ts'
 import {
   KEY_PATTERN_BYTES_MAX,
   patternOfKey,
   type KeyPattern,
 } from '../../src/services/access/key-patterns.ts'
-import { listText, plural } from '../ui/format.ts'
 
 /** What a key can be for, in the words of its user. `work` takes two grants, which are easy to get wrong. */
 export const PURPOSES = {

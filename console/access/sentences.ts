@@ -1,9 +1,10 @@
+import { plural } from '../../src/base/display/words.ts'
 import { patternsOf, type Grant } from '../../src/services/access/grants.ts'
 import { ANONYMOUS } from '../../src/services/access/principal.ts'
 import type { AuditEvent } from '../../src/services/access/audit/events.ts'
 import { curlOf } from '../snippets/curl.ts'
 import type { Schemas } from '../api/types.ts'
-import { brokersText, countText, plural, upperFirst } from '../ui/format.ts'
+import { brokersText, countText, upperFirst } from '../ui/format.ts'
 
 type Key = Schemas['Key']
 

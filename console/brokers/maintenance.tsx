@@ -1,10 +1,10 @@
 import { useState } from 'preact/hooks'
+import { plural } from '../../src/base/display/words.ts'
 import { api } from '../api/client.ts'
 import { curlFor } from '../api/curl.ts'
 import type { Schemas } from '../api/types.ts'
 import { Button } from '../ui/controls.tsx'
 import { Confirm } from '../ui/dialog.tsx'
-import { plural } from '../ui/format.ts'
 import { Section } from '../ui/layout.tsx'
 import type { Operation } from './operations.tsx'
 

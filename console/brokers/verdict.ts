@@ -1,5 +1,6 @@
+import { listText, plural } from '../../src/base/display/words.ts'
 import type { Schemas } from '../api/types.ts'
-import { brokersText, listText, plural, upperFirst } from '../ui/format.ts'
+import { brokersText, upperFirst } from '../ui/format.ts'
 
 type Broker = Pick<
   Schemas['Broker'],

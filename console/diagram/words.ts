@@ -1,5 +1,6 @@
+import { listText } from '../../src/base/display/words.ts'
 import type { ChosenTrace, MessageTrace, SyncTrace } from '../../src/consensus/trace/event.ts'
-import { durationText, listText } from '../ui/format.ts'
+import { durationText } from '../ui/format.ts'
 import type { Annotated } from './events.ts'
 
 type Slots = Annotated<Pick<ChosenTrace, 'firstSlot' | 'lastSlot'>>

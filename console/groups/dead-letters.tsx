@@ -1,12 +1,13 @@
 import { sh } from '../../src/base/codec/shell-word.ts'
-import { progressName, redriveCommand, unredrivenText } from '../../src/services/groups/port/status.ts'
+import { unredrivenText } from '../../src/base/display/group-progress.ts'
+import { progressName, redriveCommand } from '../../src/services/groups/port/status.ts'
 import { api, body } from '../api/client.ts'
 import { problemIn } from '../api/problem.ts'
 import { currentBroker } from '../api/connection.ts'
 import { useQuery } from '../api/hooks.ts'
 import { CodeLine } from '../ui/controls.tsx'
 import { topicLink } from '../ui/links.ts'
-import { lossIn } from '../../src/base/record-loss.ts'
+import { lossIn } from '../../src/base/display/record-loss.ts'
 import type { LoadedGroup } from './use-group.ts'
 
 const REFRESH_MS = 5_000

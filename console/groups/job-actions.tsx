@@ -1,3 +1,4 @@
+import { plural } from '../../src/base/display/words.ts'
 import { RECORD_ACTIONS, type RecordAction, type RecordState } from '../../src/services/groups/port/status.ts'
 import { api, body } from '../api/client.ts'
 import { curlFor } from '../api/curl.ts'
@@ -5,7 +6,7 @@ import type { Schemas } from '../api/types.ts'
 import { Button } from '../ui/controls.tsx'
 import { Confirm } from '../ui/dialog.tsx'
 import { ExactText } from '../ui/exact/exact-text.tsx'
-import { countText, plural } from '../ui/format.ts'
+import { countText } from '../ui/format.ts'
 import { TABS } from './job-text.ts'
 import { addressOf, type LoadedGroup } from './use-group.ts'
 

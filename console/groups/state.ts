@@ -1,6 +1,7 @@
-import { alsoSkipped } from '../../src/services/groups/port/status.ts'
+import { alsoSkipped } from '../../src/base/display/group-progress.ts'
+import { listText, plural } from '../../src/base/display/words.ts'
 import type { Schemas } from '../api/types.ts'
-import { countText, listText, plural } from '../ui/format.ts'
+import { countText } from '../ui/format.ts'
 
 type Group = Pick<Schemas['GroupStatus'], 'mode'> & {
   readonly partitions?: readonly Schemas['GroupPartition'][]

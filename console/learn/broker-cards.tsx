@@ -1,6 +1,6 @@
+import { listText } from '../../src/base/display/words.ts'
 import { BrokerMark } from '../ui/brokers.tsx'
 import { Button } from '../ui/controls.tsx'
-import { listText } from '../ui/format.ts'
 import { chosenIn, conflictIn, isUp, type BrokerState } from './lab/snapshot.ts'
 import type { Lab } from './use-lab.ts'
 

@@ -1,5 +1,5 @@
+import { listText } from '../../src/base/display/words.ts'
 import { majority } from '../../src/base/majority.ts'
-import { listText } from '../ui/format.ts'
 import { chosenIn, conflictIn, holdersOf, leadersIn, upCount, type Snapshot } from './lab/snapshot.ts'
 import type { Lesson } from './lesson.ts'
 

@@ -1,6 +1,7 @@
+import { plural } from '../../src/base/display/words.ts'
 import type { ClusterEvent } from '../api/cluster-state.ts'
 import type { Schemas } from '../api/types.ts'
-import { brokersText, durationText, plural, upperFirst } from '../ui/format.ts'
+import { brokersText, durationText, upperFirst } from '../ui/format.ts'
 import { partitionLink, topicLink } from '../ui/links.ts'
 import { operationText } from '../ui/operation-text.ts'
 

@@ -1,8 +1,9 @@
 import { sh } from '../../src/base/codec/shell-word.ts'
+import { plural } from '../../src/base/display/words.ts'
 import { majority } from '../../src/base/majority.ts'
 import type { Cluster } from '../api/cluster-state.ts'
 import type { Schemas } from '../api/types.ts'
-import { brokersText, countText, durationText, plural, upperFirst } from '../ui/format.ts'
+import { brokersText, countText, durationText, upperFirst } from '../ui/format.ts'
 import { operationText } from '../ui/operation-text.ts'
 import { countWord, failoverOf } from './words.ts'
 

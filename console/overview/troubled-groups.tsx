@@ -1,5 +1,5 @@
+import { plural } from '../../src/base/display/words.ts'
 import type { Schemas } from '../api/types.ts'
-import { plural } from '../ui/format.ts'
 import { groupLink, ROOT } from '../ui/links.ts'
 import { StateName } from '../ui/verdict.tsx'
 

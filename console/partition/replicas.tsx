@@ -1,6 +1,7 @@
 import { useRef } from 'preact/hooks'
+import { plural } from '../../src/base/display/words.ts'
 import { BrokerMark, hueOf } from '../ui/brokers.tsx'
-import { countText, durationText, plural, UNKNOWN } from '../ui/format.ts'
+import { countText, durationText, UNKNOWN } from '../ui/format.ts'
 import { Section } from '../ui/layout.tsx'
 import { brokerLink } from '../ui/links.ts'
 import { leaderOf, type Paxos } from './story.ts'

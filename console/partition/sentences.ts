@@ -1,6 +1,7 @@
+import { plural } from '../../src/base/display/words.ts'
 import { isMessage } from '../../src/consensus/trace/event.ts'
 import { majority } from '../../src/base/majority.ts'
-import { brokersText, countText, decimalText, durationText, plural, upperFirst } from '../ui/format.ts'
+import { brokersText, countText, decimalText, durationText, upperFirst } from '../ui/format.ts'
 import { leaderOf, slotFacts, type Leadership, type Paxos, type Story } from './story.ts'
 
 export function quorumText({ voters }: Paxos): string {

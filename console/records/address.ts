@@ -1,6 +1,6 @@
 import { isCompacted } from '../../src/base/topic-settings.ts'
 import type { Schemas } from '../api/types.ts'
-import { hasGapsIn } from '../../src/base/record-loss.ts'
+import { hasGapsIn } from '../../src/base/display/record-loss.ts'
 import type { TailQuery, TailView } from './tail/messages.ts'
 import type { RecordPosition } from './tail/record-stream.ts'
 import { parseFilter } from '../../src/base/filter/parse.ts'

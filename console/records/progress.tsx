@@ -1,5 +1,6 @@
+import { plural } from '../../src/base/display/words.ts'
 import { Button } from '../ui/controls.tsx'
-import { countText, plural } from '../ui/format.ts'
+import { countText } from '../ui/format.ts'
 import { setView } from '../ui/router.ts'
 import { searchedText } from './range.ts'
 import { isSearch, type Snapshot, type TailQuery } from './tail/messages.ts'

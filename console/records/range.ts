@@ -1,4 +1,5 @@
-import { countText, plural } from '../ui/format.ts'
+import { plural } from '../../src/base/display/words.ts'
+import { countText } from '../ui/format.ts'
 import { dayText, inputTime, parseInputTime, zoneName } from '../ui/time.ts'
 import { isOffset } from './address.ts'
 import { timeIn, type TailQuery } from './tail/messages.ts'

@@ -3,7 +3,7 @@ import type { Schemas } from '../api/types.ts'
 import { BrokerMark, hueOf } from '../ui/brokers.tsx'
 import { boundText, bytesText, countText, UNKNOWN } from '../ui/format.ts'
 import { partitionLink } from '../ui/links.ts'
-import { recordsIn } from '../../src/base/record-loss.ts'
+import { recordsIn } from '../../src/base/display/record-loss.ts'
 import { PAGE_SIZE, Pager } from '../ui/pager.tsx'
 
 export function Partitions({ topic: { name, partitions } }: { topic: Schemas['Topic'] }) {

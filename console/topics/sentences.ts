@@ -1,8 +1,9 @@
+import { listText, plural } from '../../src/base/display/words.ts'
 import { inSyncNeeded } from '../../src/base/majority.ts'
 import { cleanupOf, hasKeyIndex, isCompacted, type TopicConfig } from '../../src/base/topic-settings.ts'
 import type { Schemas } from '../api/types.ts'
-import { bytesText, countText, listText, plural } from '../ui/format.ts'
-import { hasGapsIn, limitsOf, loweredLimits, recordsIn } from '../../src/base/record-loss.ts'
+import { bytesText, countText } from '../ui/format.ts'
+import { hasGapsIn, limitsOf, loweredLimits, recordsIn } from '../../src/base/display/record-loss.ts'
 import { amountText } from '../ui/settings/units.ts'
 
 /** forever, 7 days or 1 GB, latest per key, or latest per key, 7 days */

@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks'
+import { plural } from '../../src/base/display/words.ts'
 import { HELD_BACK_MS } from '../../src/base/topic.ts'
 import { api, body } from '../api/client.ts'
 import { curlFor } from '../api/curl.ts'
@@ -6,7 +7,7 @@ import { useQuery } from '../api/hooks.ts'
 import { clusterNowMs } from '../ui/clock.ts'
 import { Button } from '../ui/controls.tsx'
 import { Confirm } from '../ui/dialog.tsx'
-import { durationText, plural } from '../ui/format.ts'
+import { durationText } from '../ui/format.ts'
 import type { LoadedTopic } from './use-topic.ts'
 
 const REFRESH_MS = 2_000

@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks'
+import { plural } from '../../src/base/display/words.ts'
 import { ageTicks, labelWidth, placeLabels, valueTicks } from './chart-scale.ts'
-import { countText, decimalText, plural } from './format.ts'
+import { countText, decimalText } from './format.ts'
 import { shortTimeText } from './time.ts'
 import { useWidth } from './use-width.ts'
 

@@ -1,8 +1,8 @@
+import { listText, withCommas } from '../../src/base/display/words.ts'
+
 /** Shown for a value that was not measured. */
 export const UNKNOWN = '–'
 
-const WHOLE = new Intl.NumberFormat('en', { maximumFractionDigits: 0 })
-const LIST = new Intl.ListFormat('en-GB')
 const BYTE_UNITS = ['B', 'kB', 'MB', 'GB', 'TB', 'PB']
 const TIME_UNITS = [
   [2 * 86_400_000, 86_400_000, 'days'],
@@ -12,7 +12,7 @@ const TIME_UNITS = [
 
 /** 30,780 */
 export function countText(count: number | undefined): string {
-  return count === undefined ? UNKNOWN : WHOLE.format(count)
+  return count === undefined ? UNKNOWN : withCommas(count)
 }
 
 /** A number of offsets as one of records: 18, or with gaps, up to 18 */
@@ -24,11 +24,6 @@ export function boundText(count: number | undefined, hasGaps: boolean | undefine
 export function decimalText(value: number | undefined): string {
   if (value === undefined || value === 0 || value >= 9.95) return countText(value)
   return value < 0.05 ? '<0.1' : value.toFixed(1)
-}
-
-/** 1 record, 1,200 records */
-export function plural(count: number, noun: string, nouns = `${noun}s`): string {
-  return `${countText(count)} ${count === 1 ? noun : nouns}`
 }
 
 /** 88 B, 2.7 MB, with a space at which no line breaks. */
@@ -45,11 +40,6 @@ export function durationText(ms: number | undefined): string {
   for (const [from, size, unit] of TIME_UNITS) if (ms >= from) return `${countText(ms / size)} ${unit}`
   const [value, unit] = ms >= 999.5 ? [ms / 1_000, 's'] : [ms, 'ms']
   return `${decimalText(value).replace(/\.0$/, '')} ${unit}`
-}
-
-/** a, b and c */
-export function listText(items: readonly string[]): string {
-  return LIST.format(items)
 }
 
 export const upperFirst = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1)

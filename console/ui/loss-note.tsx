@@ -1,6 +1,12 @@
 import type { ComponentChildren } from 'preact'
 import { useRef } from 'preact/hooks'
-import { countLoss, isHarmless, lossText, type Deletion, type Loss } from '../../src/base/record-loss.ts'
+import {
+  countLoss,
+  isHarmless,
+  lossText,
+  type Deletion,
+  type Loss,
+} from '../../src/base/display/record-loss.ts'
 import { api, body } from '../api/client.ts'
 import { useQuery } from '../api/hooks.ts'
 import type { Problem } from '../api/types.ts'

@@ -1,5 +1,5 @@
+import { plural } from '../../src/base/display/words.ts'
 import type { Schemas } from '../api/types.ts'
-import { plural } from './format.ts'
 
 export function operationText({ kind, broker, topic, partition, keyCount }: Schemas['Operation']): string {
   return {

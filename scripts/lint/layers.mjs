@@ -76,7 +76,23 @@ const PORTS = [
 const SERVED = 'src/api/http/docs/served.ts'
 const CLIENT = 'clients/typescript/src'
 
-/** These parts see less: besides src/base and themselves, only what is listed. The longest matching name applies. */
+/** The console calls brokers only through the public API, but it bundles these pure modules instead of repeating them. */
+const IN_BROWSER = [
+  // Wording and figures that it shares with the command.
+  ...inside('src/base', 'display did-you-mean.ts json-line.ts codec/json-syntax.ts codec/shell-word.ts'),
+  // Names, settings, filters and grants, which it checks as a broker would.
+  ...inside(
+    'src/base',
+    'filter errors.ts ids.ts invariant.ts majority.ts settings.ts topic-settings.ts topic.ts',
+  ),
+  ...inside('src/services/access', 'audit/events.ts grants.ts key-patterns.ts principal.ts requirements.ts'),
+  ...inside('src/services/groups/port', 'name.ts settings.ts status.ts'),
+  ...inside('src/services', 'metadata/port/webhook.ts schedules/port/name.ts webhooks/port/webhooks.ts'),
+  // The lessons run the real protocol.
+  'src/consensus',
+]
+
+/** These parts see only themselves and what is listed, and those in src also src/base. The longest matching name applies. */
 export const ONLY = {
   'src/replication/storage': WIRE,
   'src/replication/transport': [...WIRE, 'src/consensus/detector/heartbeat.ts'],
@@ -93,15 +109,16 @@ export const ONLY = {
     'src/services/log/records/segments.ts',
     CLIENT,
   ],
-  console: [...PORTS, 'src/consensus', SERVED, CLIENT],
+  console: [...IN_BROWSER, SERVED, CLIENT],
   // It runs in the build, and shows each error as a broker would send it.
-  'console/docs/render': ['console', SERVED, 'src/api/http/problem.ts'],
+  'console/docs/render': ['console', 'src/base', SERVED, 'src/api/http/problem.ts'],
 }
 
 /** The packages that a part must not import. */
 export const BANNED_PACKAGES = {
   // They also run in a browser.
   'src/consensus': /./,
+  'src/base/display': /./,
   'src/base/filter': /./,
   // It serves every protocol.
   'src/api/service': /^(?:node:https?|hono|@hono|ws|zod)\b/,

@@ -32,7 +32,8 @@ function objection(file, name) {
       return `In ${folder}, ${to.part} is not below ${from.part}`
   }
   const part = nearest(ONLY, file)
-  const allowed = part === undefined ? ['src'] : ['src/base', part, ...ONLY[part]]
+  const base = contains('src', file) ? ['src/base'] : []
+  const allowed = part === undefined ? ['src'] : [...base, part, ...ONLY[part]]
   return allowed.some((each) => contains(each, target))
     ? undefined
     : `${part ?? 'src'} may import only ${allowed.join(', ')}`

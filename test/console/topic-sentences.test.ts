@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
 import { stoppedText, summaryOf, warningOf, whyUnused } from '../../console/topics/sentences.ts'
-import { countLoss, isHarmless, lossAtLimits, lossIn, lossText } from '../../src/base/record-loss.ts'
+import { countLoss, isHarmless, lossAtLimits, lossIn, lossText } from '../../src/base/display/record-loss.ts'
 import { mistakeIn, valueText } from '../../console/ui/settings/values.ts'
 import { DEFAULT_TOPIC_CONFIG, topicSettings, type TopicConfig } from '../../src/base/topic-settings.ts'
 

@@ -1,5 +1,5 @@
+import { listText } from '../../../src/base/display/words.ts'
 import type { Note } from '../../diagram/events.ts'
-import { listText } from '../../ui/format.ts'
 import type { Action } from './actions.ts'
 import { leadersIn, type Snapshot } from './snapshot.ts'
 

@@ -1,7 +1,8 @@
+import { listText } from '../../../src/base/display/words.ts'
 import { Field } from '../../ui/controls.tsx'
 import { ExactText } from '../../ui/exact/exact-text.tsx'
 import { revealed } from '../../ui/exact/signs.ts'
-import { bytesText, listText } from '../../ui/format.ts'
+import { bytesText } from '../../ui/format.ts'
 import { jsonTokens } from '../values/json.ts'
 import {
   afterEdit,

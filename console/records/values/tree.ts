@@ -1,4 +1,4 @@
-import { plural } from '../../ui/format.ts'
+import { plural } from '../../../src/base/display/words.ts'
 import { jsonTokens, type Field, type Token } from './json.ts'
 import { unquoted } from '../../../src/base/filter/fields.ts'
 

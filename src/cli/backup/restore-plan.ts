@@ -1,6 +1,7 @@
 // Decides what a restore does, and finds every foreseeable problem before anything is written.
 import { sh } from '../../base/codec/shell-word.ts'
 import type { Schemas } from '../../../clients/typescript/src/api.ts'
+import { plural } from '../../base/display/words.ts'
 import { majority } from '../../base/majority.ts'
 import { durationText } from '../../base/time/duration.ts'
 import { isCompacted } from '../../base/topic-settings.ts'
@@ -9,7 +10,7 @@ import { checkedSegment, listTopics } from '../client/calls.ts'
 import { dataOf } from '../client/cluster-client.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import { sideBySide } from '../process/side-by-side.ts'
-import { countText, namesText } from '../process/text.ts'
+import { namesText } from '../process/text.ts'
 import { contentsOf, isTopicChosen } from './catalog.ts'
 import { readList, topicProblem } from './checks.ts'
 import {
@@ -87,7 +88,7 @@ export async function planRestore(
   const planned = new Set(saved.filter((_, index) => states[index] !== 'taken').map(({ name }) => name))
   const { brokerCount } = await dataOf(job.cluster.api.GET('/v1/cluster'))
   if ((wishes.replicationFactor ?? 0) > brokerCount)
-    throw new CommandError(EXIT.usage, `The cluster has only ${countText(brokerCount, 'broker')}.`, {
+    throw new CommandError(EXIT.usage, `The cluster has only ${plural(brokerCount, 'broker')}.`, {
       hint: 'Lower --replication-factor, or leave it out.',
     })
   const isStored = await storedBlocks(job.store)

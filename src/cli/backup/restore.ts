@@ -1,9 +1,9 @@
+import { plural } from '../../base/display/words.ts'
 import { durationText } from '../../base/time/duration.ts'
 import { resolveOffset } from '../client/calls.ts'
 import { isWorthRetrying } from '../client/errors.ts'
 import { CommandError } from '../process/errors.ts'
 import { sideBySide } from '../process/side-by-side.ts'
-import { countText } from '../process/text.ts'
 import { contentsOf, type TopicContents } from './catalog.ts'
 import { totalOf } from './format.ts'
 import { BLOCKS_AT_ONCE, type BackupJob, type RestoringJob } from './job.ts'
@@ -175,6 +175,6 @@ async function warnOfExpiry(
   }
   if (count > 0)
     reporter.warn(
-      `Retention now deletes up to ${countText(count, 'record')} of ${name}, older than ${durationText(retentionMs)}. A restore with --retention off keeps them.`,
+      `Retention now deletes up to ${plural(count, 'record')} of ${name}, older than ${durationText(retentionMs)}. A restore with --retention off keeps them.`,
     )
 }

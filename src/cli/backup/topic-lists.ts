@@ -1,11 +1,12 @@
 // Restores what belongs to a topic besides its records: its groups, schedules and webhooks.
 import { randomUUID } from 'node:crypto'
 import { sh } from '../../base/codec/shell-word.ts'
+import { plural } from '../../base/display/words.ts'
 import { isWebhookGroup, webhookGroup } from '../../services/groups/port/name.ts'
 import { dataOf, given } from '../client/cluster-client.ts'
 import { withHint } from '../client/errors.ts'
 import { sideBySide } from '../process/side-by-side.ts'
-import { countText, namesText } from '../process/text.ts'
+import { namesText } from '../process/text.ts'
 import { readList, type ListItems } from './checks.ts'
 import type { ListName } from './format.ts'
 import { unlessRefused, type RestoringJob } from './job.ts'
@@ -70,7 +71,7 @@ async function restoreSchedules(job: RestoringJob, planned: PlannedTopic): Promi
   }
   if (dueCount > 0)
     job.reporter.warn(
-      `${countText(dueCount, 'schedule')} of ${planned.name} came due since the backup, and will fire now.`,
+      `${plural(dueCount, 'schedule')} of ${planned.name} came due since the backup, and will fire now.`,
     )
   if (formerOwners.size > 0) formerOwners.delete((await dataOf(job.cluster.api.GET('/v1/whoami'))).principal)
   if (formerOwners.size > 0)

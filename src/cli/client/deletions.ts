@@ -11,14 +11,14 @@ import {
   lossText,
   recordsIn,
   type Deletion,
-} from '../../base/record-loss.ts'
+} from '../../base/display/record-loss.ts'
+import { listText, plural } from '../../base/display/words.ts'
 import { compactsMore, topicSettings, type TopicConfig } from '../../base/topic-settings.ts'
 import { isWebhookGroup } from '../../services/groups/port/name.ts'
 import { getGroup, getTopic, whichCluster, type NamedGroup } from './calls.ts'
 import { dataOf, type ClusterClient } from './cluster-client.ts'
 import { isProblemWith } from './errors.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
-import { countText } from '../process/text.ts'
 
 /** A new age limit also takes the records that reach it before the user can react. */
 const REACTION_MS = 60_000
@@ -119,16 +119,12 @@ export async function unconfirmedErasure(
     from = `cursor:${page.cursor}`
     isComplete = page.upToDate
   }
-  const records = countText(count, 'record') + (isComplete ? '' : ', and any that could not be counted')
+  const records = plural(count, 'record') + (isComplete ? '' : ', and any that could not be counted')
   const earlier = hasGapsIn(partitions) || partitions.some(({ logStart }) => logStart !== 0)
-  return confirmationNeeded(
-    cluster,
-    `erase ${countText(Object.values(keys)[0]!.length, 'key')} from ${name}`,
-    [
-      `This deletes ${records}${earlier ? ', and what remains of removed ones' : ''}.${heldText(heldCountIn(partitions))}`,
-      'It also cancels the schedules of records with these keys.',
-    ],
-  )
+  return confirmationNeeded(cluster, `erase ${plural(Object.values(keys)[0]!.length, 'key')} from ${name}`, [
+    `This deletes ${records}${earlier ? ', and what remains of removed ones' : ''}.${heldText(heldCountIn(partitions))}`,
+    'It also cancels the schedules of records with these keys.',
+  ])
 }
 
 export async function unconfirmedTopicDeletion(cluster: ClusterClient, name: string): Promise<CommandError> {
@@ -152,12 +148,12 @@ export async function unconfirmedTopicDeletion(cluster: ClusterClient, name: str
     schedules === undefined
       ? 'any schedules'
       : schedules.total > 0
-        ? countText(schedules.total, 'schedule')
+        ? plural(schedules.total, 'schedule')
         : [],
   ].flat()
   return confirmationNeeded(cluster, `delete ${name}`, [
     records ?? 'It has no records.',
-    ...(others.length === 0 ? [] : [`It also deletes ${new Intl.ListFormat('en-GB').format(others)}.`]),
+    ...(others.length === 0 ? [] : [`It also deletes ${listText(others)}.`]),
   ])
 }
 
@@ -171,7 +167,7 @@ function listedText(
   const isWhole = page !== undefined && page.nextPageToken === undefined && page.incomplete !== true
   const count = page?.items.length ?? 0
   if (count === 0) return isWhole ? [] : [`any ${noun}s`]
-  return [`${isWhole ? '' : 'at least '}${countText(count, noun)}`]
+  return [`${isWhole ? '' : 'at least '}${plural(count, noun)}`]
 }
 
 /** A sentence about the work that a group, or the group of a webhook, has not finished. */
@@ -182,5 +178,5 @@ export async function unfinishedText(cluster: ClusterClient, group: NamedGroup):
   if (status === undefined || status.unknownPartitions > 0)
     return 'Its unfinished records cannot be counted now.'
   if (status.lag + status.parked === 0) return 'It has no unfinished records.'
-  return `It forgets ${countText(status.lag, 'unfinished record')} and ${countText(status.parked, 'parked record')}.`
+  return `It forgets ${plural(status.lag, 'unfinished record')} and ${plural(status.parked, 'parked record')}.`
 }

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import type { Command } from 'commander'
+import { plural } from '../../base/display/words.ts'
 import { PROCESS_ID_STEP } from '../../base/ids.ts'
 import { loadConfig, type BrokerConfig } from '../../broker/config/config.ts'
 import { internalNetwork, listenersOf } from '../../broker/config/network-rules.ts'
@@ -18,7 +19,6 @@ import { checkCaller, checkCertificateFiles, checkSecrets, checkStrayKeys } from
 import { checkSpread } from '../doctor/spread.ts'
 import { CommandError, EXIT, messageOf } from '../process/errors.ts'
 import { outColors, type Output } from '../process/output.ts'
-import { countText } from '../process/text.ts'
 import { adminClusterOf, withClientOptions, type ClientOptions } from './options.ts'
 import { addConfigFlags, type ConfigFlags } from './serve.ts'
 
@@ -66,11 +66,11 @@ async function examine(command: Command, flags: ConfigFlags, output: Output): Pr
   if (problems.length > 0)
     throw new CommandError(
       EXIT.refused,
-      `${countText(problems.length, 'problem')} and ${countText(warnings.length, 'warning')} found.`,
+      `${plural(problems.length, 'problem')} and ${plural(warnings.length, 'warning')} found.`,
     )
   if (options.json !== true)
     output.line(
-      warnings.length === 0 ? 'All checks passed.' : `No problems, ${countText(warnings.length, 'warning')}.`,
+      warnings.length === 0 ? 'All checks passed.' : `No problems, ${plural(warnings.length, 'warning')}.`,
     )
 }
 

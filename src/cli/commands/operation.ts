@@ -2,13 +2,14 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { InvalidArgumentError, type Command } from 'commander'
 import { sh } from '../../base/codec/shell-word.ts'
 import type { Schemas } from '../../../clients/typescript/src/api.ts'
+import { plural } from '../../base/display/words.ts'
 import { dataOf, type ClusterClient } from '../client/cluster-client.ts'
 import { isDowngrade } from '../client/credentials.ts'
 import { isWorthRetrying } from '../client/errors.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import type { Output } from '../process/output.ts'
 import { progressBar } from '../process/progress-bar.ts'
-import { countText, table } from '../process/text.ts'
+import { table } from '../process/text.ts'
 import { withAdminOptions, type ClientOptions } from './options.ts'
 
 type Operation = Schemas['Operation']
@@ -82,7 +83,7 @@ function show(operation: Operation, options: ClientOptions, output: Output): voi
 
 function subjectText({ topic, partition, replicas, broker, keyCount }: Operation): string {
   if (keyCount === 0) return `trimmed and deleted records of ${topic}`
-  if (keyCount !== undefined) return `${countText(keyCount, 'key')} of ${topic}`
+  if (keyCount !== undefined) return `${plural(keyCount, 'key')} of ${topic}`
   if (broker !== undefined) return `broker ${broker}`
   if (topic === undefined) return 'all brokers'
   return `partition ${partition} of ${topic} to ${replicas?.join(', ')}`
@@ -98,7 +99,7 @@ function operationText(operation: Operation): string {
 function erasedText({ state, keyCount = 0, recordCount }: Operation): string {
   if (state !== 'done' || keyCount === 0 || recordCount === undefined) return ''
   return recordCount > 0
-    ? `\nIt erased at least ${countText(recordCount, 'record')}.`
+    ? `\nIt erased at least ${plural(recordCount, 'record')}.`
     : `\nIt counted no erased record. Check the spelling of the ${keyCount === 1 ? 'key' : 'keys'}. A change of leader can also lose the count.`
 }
 

@@ -4,6 +4,7 @@ import { isatty } from 'node:tty'
 import { Option, type Command } from 'commander'
 import type { Schemas } from '../../../clients/typescript/src/api.ts'
 import { hasJsonSyntax, JsonFault, memberSources } from '../../base/codec/json-syntax.ts'
+import { plural } from '../../base/display/words.ts'
 import { GENERATED_NAME_PREFIX } from '../../services/schedules/port/name.ts'
 import { postBatch } from '../client/calls.ts'
 import { isOutcomeUnknown } from '../client/errors.ts'
@@ -14,7 +15,6 @@ import { CommandError, EXIT } from '../process/errors.ts'
 import { BATCH_LIMITS, LineSource } from '../process/line-source.ts'
 import type { Output } from '../process/output.ts'
 import { recordProgressBar } from '../process/progress-bar.ts'
-import { countText } from '../process/text.ts'
 import { withClientOptions, type ClientOptions } from './options.ts'
 
 export interface ProduceOptions extends ClientOptions, DueOptions {
@@ -193,6 +193,6 @@ function report(topic: string, stored: Stored, options: ProduceOptions, output: 
   }
   const places = ranges.map(([partition, { first, last }]) => `partition ${partition}: ${first} to ${last}`)
   output.line(
-    `Stored ${countText(stored.recordCount, 'record')} in ${topic}${places.length > 0 ? ` (${places.join('; ')})` : ''}.`,
+    `Stored ${plural(stored.recordCount, 'record')} in ${topic}${places.length > 0 ? ` (${places.join('; ')})` : ''}.`,
   )
 }

@@ -1,5 +1,6 @@
 import { InvalidArgumentError, Option, type Command } from 'commander'
 import { sh } from '../../base/codec/shell-word.ts'
+import { plural } from '../../base/display/words.ts'
 import { durationText } from '../../base/time/duration.ts'
 import { DEFAULT_TOPIC_CONFIG, hasKeyIndex, type TopicConfig } from '../../base/topic-settings.ts'
 import { checkedSegment, getTopic, listTopicNames } from '../client/calls.ts'
@@ -8,7 +9,7 @@ import { withSelectionOptions } from '../client/selection.ts'
 import { collectValues, parseWhole, retrySecondsOption, setting } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import type { Output } from '../process/output.ts'
-import { bytesText, countText, settingsText, table } from '../process/text.ts'
+import { bytesText, settingsText, table } from '../process/text.ts'
 import { exportTopic, type ExportOptions } from '../transfer/export.ts'
 import { importTopic, type ImportOptions } from '../transfer/import.ts'
 import { retentionOption, takeBackup } from './backup/backup.ts'
@@ -127,7 +128,7 @@ async function create(name: string, options: CreateOptions, output: Output): Pro
   if (options.json === true) output.line(JSON.stringify(topic))
   else {
     const what = response.status === 201 ? `Created ${topic.name}` : `${topic.name} already exists`
-    output.line(`${what} with ${countText(topic.partitions.length, 'partition')}.`)
+    output.line(`${what} with ${plural(topic.partitions.length, 'partition')}.`)
   }
 }
 
@@ -157,7 +158,7 @@ async function show(name: string, options: ClientOptions, output: Output): Promi
   )
   for (const { partition, transaction, since, count } of held)
     output.line(
-      `Transaction ${transaction} has held back the last ${countText(count, 'record')} of partition ${partition} for ${durationText(Math.max(0, Date.now() - Date.parse(since)))}.`,
+      `Transaction ${transaction} has held back the last ${plural(count, 'record')} of partition ${partition} for ${durationText(Math.max(0, Date.now() - Date.parse(since)))}.`,
     )
   if (held.length > 0)
     output.line(

@@ -1,9 +1,9 @@
 import { InvalidArgumentError, type Command } from 'commander'
 import { sh } from '../../base/codec/shell-word.ts'
+import { plural, withCommas } from '../../base/display/words.ts'
 import { durationText, parseDuration } from '../../base/time/duration.ts'
 import { POSITIONS, parseWhole } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
-import { countText } from '../process/text.ts'
 import { memberOption, modeOption, runWorker, type GroupWorkerOptions } from '../worker/group-worker.ts'
 import { RecordCommand } from '../worker/record-command.ts'
 import { resultLine, type Report } from '../worker/record-results.ts'
@@ -123,7 +123,7 @@ async function work(topic: string, words: string[], options: WorkOptions): Promi
     if (command.runningCount === 0) return
     const limit = stopTimeout === undefined ? '' : ` up to ${durationText(stopTimeout)}`
     output.note(
-      `Waiting${limit} for ${countText(command.runningCount, 'command')} to finish. Press Ctrl-C again to stop at once.`,
+      `Waiting${limit} for ${plural(command.runningCount, 'command')} to finish. Press Ctrl-C again to stop at once.`,
     )
   })
   const report: Report = (results) => {
@@ -141,7 +141,7 @@ async function work(topic: string, words: string[], options: WorkOptions): Promi
   )
   const summary = Object.entries(counts)
     .filter(([outcome, number]) => number > 0 || outcome === 'done')
-    .map(([outcome, number]) => `${number.toLocaleString('en')} ${outcome}`)
+    .map(([outcome, number]) => `${withCommas(number)} ${outcome}`)
     .join(', ')
   if (!isInterrupted) output.note(`Stopped: ${summary}.`)
   if (counts.failed + counts.parked > 0)

@@ -2,6 +2,7 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { sh } from '../../base/codec/shell-word.ts'
+import { plural } from '../../base/display/words.ts'
 import { isLoopback } from '../../base/loopback.ts'
 import { isWellFormedKey } from '../../services/access/keys.ts'
 import { clusterSecretToken } from '../../services/access/tokens.ts'
@@ -9,7 +10,6 @@ import { ClusterClient, dataOf } from '../client/cluster-client.ts'
 import { NO_CREDENTIALS, type ClientCredentials } from '../client/credentials.ts'
 import { isUnauthenticated } from '../client/errors.ts'
 import { outColors } from '../process/output.ts'
-import { countText } from '../process/text.ts'
 import type { RunningProcess } from '../supervisor/supervisor.ts'
 
 /** What a user of the dev cluster needs: nothing, the key in `admin.key`, or a key of their own. */
@@ -85,7 +85,7 @@ export function welcomeText(running: readonly RunningProcess[], folder: string, 
   return [
     outColors.bold(`Synod is ready. Open the console: ${outColors.cyan(`${first.url}/console/`)}`),
     '',
-    `${countText(running.length, 'broker')}, data in ${folder}:`,
+    `${plural(running.length, 'broker')}, data in ${folder}:`,
     ...brokers,
     '',
     ...keyLines(access, folder),

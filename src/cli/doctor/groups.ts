@@ -1,9 +1,9 @@
 import { sh } from '../../base/codec/shell-word.ts'
 import type { Schemas } from '../../../clients/typescript/src/api.ts'
+import { plural } from '../../base/display/words.ts'
 import { groupStateText } from '../client/calls.ts'
 import { dataOf, type ClusterClient } from '../client/cluster-client.ts'
 import { CommandError } from '../process/errors.ts'
-import { countText } from '../process/text.ts'
 import { ok, warning, type Finding } from './finding.ts'
 
 const NAMED_MAX = 10
@@ -37,7 +37,7 @@ export async function checkGroups(cluster: ClusterClient): Promise<readonly Find
     findings.push(
       warning(
         'groups',
-        `${countText(more, 'other group needs', 'other groups need')} attention.`,
+        `${plural(more, 'other group needs', 'other groups need')} attention.`,
         'See: synod group list',
       ),
     )
@@ -49,6 +49,6 @@ export async function checkGroups(cluster: ClusterClient): Promise<readonly Find
     )
   if (findings.length > 0 || totals.groups === 0) return findings
   return [
-    ok('groups', `${countText(totals.groups, 'consumer group needs', 'consumer groups need')} no attention.`),
+    ok('groups', `${plural(totals.groups, 'consumer group needs', 'consumer groups need')} no attention.`),
   ]
 }

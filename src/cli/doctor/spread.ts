@@ -1,5 +1,5 @@
+import { plural } from '../../base/display/words.ts'
 import { machineOf } from '../../base/topic.ts'
-import { countText } from '../process/text.ts'
 import { BROKERS_WANTED } from './cluster.ts'
 import { warning, type Finding } from './finding.ts'
 import { examples } from './partitions.ts'
@@ -20,7 +20,7 @@ export function checkSpread(
   const count = new Set(machines.values()).size
   if (count === brokers.length) return []
   if (count < BROKERS_WANTED) {
-    const sentence = `The ${brokers.length} brokers run on ${countText(count, 'machine')}, so the cluster does not tolerate the loss of a machine.`
+    const sentence = `The ${brokers.length} brokers run on ${plural(count, 'machine')}, so the cluster does not tolerate the loss of a machine.`
     return [warning('cluster', sentence, 'Run at least three machines. Until then, take backups.')]
   }
   const crowded = partitions.filter(

@@ -1,6 +1,7 @@
 // Numbers, tables and records as people read them.
 import type { SynodRecord } from '../../../clients/typescript/src/client.ts'
 import { memberSources } from '../../base/codec/json-syntax.ts'
+import { listText } from '../../base/display/words.ts'
 import { outColors } from './output.ts'
 
 const LINE_LENGTH = 80
@@ -30,14 +31,9 @@ export function bytesText(bytes: number): string {
   return `${unit === 0 ? value : value.toFixed(1)} ${units[unit]}`
 }
 
-export function countText(count: number, singular: string, plural = `${singular}s`): string {
-  return `${count.toLocaleString('en')} ${count === 1 ? singular : plural}`
-}
-
 /** 'a, b and c', or 'a, b, c and 7 more'. */
 export function namesText(names: readonly string[]): string {
-  const shown = names.length > 4 ? [...names.slice(0, 3), `${names.length - 3} more`] : names
-  return shown.length < 2 ? shown.join('') : `${shown.slice(0, -1).join(', ')} and ${shown.at(-1)}`
+  return listText(names.length > 4 ? [...names.slice(0, 3), `${names.length - 3} more`] : names)
 }
 
 /** Escapes the control characters of untrusted text, except tabs and line feeds: ESC becomes `\x1b`. */

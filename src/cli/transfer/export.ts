@@ -2,6 +2,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { open, rm, type FileHandle } from 'node:fs/promises'
 import type { Schemas } from '../../../clients/typescript/src/api.ts'
 import type { RecordLine } from '../../../clients/typescript/src/client.ts'
+import { plural } from '../../base/display/words.ts'
 import { checkSameHistory, getTopic, historyOf, fetchPartitionPage, resolveOffset } from '../client/calls.ts'
 import type { ClusterClient } from '../client/cluster-client.ts'
 import { keepTrying } from '../client/patience.ts'
@@ -11,7 +12,6 @@ import { CommandError, EXIT } from '../process/errors.ts'
 import type { Output } from '../process/output.ts'
 import { PRIVATE_FILE_MODE, replacePrivateFile } from '../process/private-file.ts'
 import { recordProgressBar } from '../process/progress-bar.ts'
-import { countText } from '../process/text.ts'
 
 export interface ExportOptions extends SelectionOptions {
   readonly cluster: ClusterClient
@@ -73,7 +73,7 @@ export async function exportTopic(name: string, options: ExportOptions, output: 
     output.line(
       options.json === true
         ? JSON.stringify({ topic: name, file: path, recordCount })
-        : `Wrote ${countText(recordCount, 'record')} of ${name} into ${path}.`,
+        : `Wrote ${plural(recordCount, 'record')} of ${name} into ${path}.`,
     )
   } finally {
     await file?.close()

@@ -5,6 +5,7 @@
 import { createHash, randomUUID } from 'node:crypto'
 import { createReadStream, statSync } from 'node:fs'
 import { sh } from '../../base/codec/shell-word.ts'
+import { plural } from '../../base/display/words.ts'
 import { getTopic } from '../client/calls.ts'
 import type { ClusterClient } from '../client/cluster-client.ts'
 import { isProblemWith, withHint } from '../client/errors.ts'
@@ -13,7 +14,6 @@ import { BATCH_LIMITS, LineSource } from '../process/line-source.ts'
 import type { Output } from '../process/output.ts'
 import { recordProgressBar } from '../process/progress-bar.ts'
 import { sideBySide } from '../process/side-by-side.ts'
-import { countText } from '../process/text.ts'
 import { postRecords, recordOfLine, type ImportedRecord, type ImportPlacement } from './record-line.ts'
 
 export interface ImportOptions {
@@ -193,8 +193,8 @@ function report(
     output.line(JSON.stringify({ topic, id, storedCount, knownCount }))
     return
   }
-  const known = knownCount === 0 ? '' : `; skipped ${countText(knownCount, 'record')} that it already had`
-  output.line(`Stored ${countText(storedCount, 'record')} in ${topic}${known}.`)
+  const known = knownCount === 0 ? '' : `; skipped ${plural(knownCount, 'record')} that it already had`
+  output.line(`Stored ${plural(storedCount, 'record')} in ${topic}${known}.`)
 }
 
 /**

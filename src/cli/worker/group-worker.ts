@@ -10,6 +10,7 @@ import {
   type SynodClient,
   type WorkOptions,
 } from '../../../clients/typescript/src/client.ts'
+import { plural } from '../../base/display/words.ts'
 import { durationText } from '../../base/time/duration.ts'
 import { GROUP_NAME_HINT, isGroupName } from '../../services/groups/port/name.ts'
 import { GROUP_MODES } from '../../services/groups/port/settings.ts'
@@ -19,7 +20,6 @@ import { isDowngrade, type ClientCredentials } from '../client/credentials.ts'
 import { explainFailure, isProblemWith, isUnauthenticated, withHint } from '../client/errors.ts'
 import { POSITIONS } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
-import { countText } from '../process/text.ts'
 import type { WorkerOutput } from './worker-output.ts'
 
 export interface GroupWorkerOptions extends Pick<
@@ -92,7 +92,7 @@ export async function runWorker(
       void notes.watch(memberId, signal)
       if (mode === 'ordered' && concurrency > partitions.length)
         output.note(
-          `An ordered group handles one record per partition at a time, and ${topic} has ${countText(partitions.length, 'partition')}. ` +
+          `An ordered group handles one record per partition at a time, and ${topic} has ${plural(partitions.length, 'partition')}. ` +
             `To run ${concurrency} at once, use a new group with --mode queue.`,
         )
     }
@@ -193,7 +193,7 @@ class GroupNotes {
     const { topic, name } = this.#group
     const status = await this.#status()
     const isKnown = status?.partitions.every(({ lag }) => lag !== undefined) === true
-    const backlog = isKnown ? `: ${countText(status.lag, 'record')} to process` : ''
+    const backlog = isKnown ? `: ${plural(status.lag, 'record')} to process` : ''
     this.#output.note(
       `Created group ${name} of ${topic} (${mode}), starting at ${from}${backlog}. Ctrl-C stops.`,
     )

@@ -1,5 +1,6 @@
 import { z } from '@hono/zod-openapi'
 
+import { withCommas } from '../../../base/display/words.ts'
 import { SynodError } from '../../../base/errors.ts'
 import { idempotencyHeaders, plainOptionsOf } from '../api/append-options.ts'
 import { directEndpoint, type Endpoint } from '../api/endpoint.ts'
@@ -37,7 +38,7 @@ export const LINES_ENDPOINT: Endpoint = directEndpoint({
     description:
       'Each line that is not blank becomes the value of a record, byte for byte. With `application/json`, so does each value, ' +
       'or each element of an array. `text/plain` and `Content-Encoding: gzip` are accepted too. A body has at most 10 MiB and ' +
-      `${LINES_MAX.toLocaleString('en')} lines after decompression. Invalid JSON is stored as text, and a line that is too long in pieces. ` +
+      `${withCommas(LINES_MAX)} lines after decompression. Invalid JSON is stored as text, and a line that is too long in pieces. ` +
       'The broker responds once all records are stored. Every error that may pass has status 503 or 429, also `topic-full` ' +
       'and `topic-closed`. Some lines may be stored by then, and a retry without an Idempotency-Key stores them again.',
     request: {

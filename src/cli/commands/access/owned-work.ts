@@ -1,9 +1,10 @@
 // What the commands for keys and issuers say about the work that these own.
 import { sh } from '../../../base/codec/shell-word.ts'
 import type { Schemas } from '../../../../clients/typescript/src/api.ts'
+import { plural } from '../../../base/display/words.ts'
 import { dataOf, type ClusterClient } from '../../client/cluster-client.ts'
 import type { Output } from '../../process/output.ts'
-import { countText, namesText, printable } from '../../process/text.ts'
+import { namesText, printable } from '../../process/text.ts'
 import { warningText } from './shared.ts'
 
 type OwnedWork = Schemas['OwnedWork']
@@ -16,11 +17,11 @@ export function ownedWorkOf({ api }: ClusterClient, owner: string): Promise<Owne
 export function ownedText({ transactions, schedules, webhooks, deadLetters, incomplete }: OwnedWork): string {
   const scheduleCount = schedules.reduce((sum, { count }) => sum + count, 0)
   const parts = [
-    transactions > 0 && countText(transactions, 'open transaction'),
+    transactions > 0 && plural(transactions, 'open transaction'),
     scheduleCount > 0 &&
-      `${countText(scheduleCount, 'schedule')} (of ${namesText(schedules.map(({ topic }) => topic))})`,
+      `${plural(scheduleCount, 'schedule')} (of ${namesText(schedules.map(({ topic }) => topic))})`,
     webhooks.length > 0 &&
-      `${countText(webhooks.length, 'webhook')} (${namesText(webhooks.map(({ topic, name }) => `${topic}/${name}`))})`,
+      `${plural(webhooks.length, 'webhook')} (${namesText(webhooks.map(({ topic, name }) => `${topic}/${name}`))})`,
     deadLetters.length > 0 &&
       `the copying of dead letters (of ${printable(namesText(deadLetters.map(({ topic, group }) => `${topic}/${group}`)))})`,
     incomplete === true && 'perhaps work that could not be counted',
@@ -32,7 +33,7 @@ export function ownedText({ transactions, schedules, webhooks, deadLetters, inco
 export function warnOfEndedWork(ended: OwnedWork | undefined, owner: string, output: Output): void {
   if (ended === undefined) return
   if (ended.transactions > 0)
-    output.note(warningText(`This has aborted ${countText(ended.transactions, 'open transaction')}.`))
+    output.note(warningText(`This has aborted ${plural(ended.transactions, 'open transaction')}.`))
   const stopped = ownedText({ ...ended, transactions: 0 })
   if (stopped === '') return
   output.note(warningText(`This has stopped ${stopped}.`))

@@ -1,4 +1,5 @@
 import { InvalidArgumentError, Option, type Command } from 'commander'
+import { plural } from '../../../base/display/words.ts'
 import { parseDuration } from '../../../base/time/duration.ts'
 import { REPLICATION_FACTOR_MAX } from '../../../base/topic.ts'
 import { chooseBackup, noBackupError, omissionText, readCatalog } from '../../backup/catalog.ts'
@@ -8,7 +9,6 @@ import { verifyBackups } from '../../backup/verify.ts'
 import { parseWhole, retrySecondsOption } from '../../process/arguments.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
 import type { Output } from '../../process/output.ts'
-import { countText } from '../../process/text.ts'
 import { withAdminOptions } from '../options.ts'
 import { restoreBackup, type RestoreOptions } from './restore.ts'
 import { BackupRun, type ClusterRunOptions, type RunOptions } from './run.ts'
@@ -168,7 +168,7 @@ async function verify(target: string, options: VerifyOptions, output: Output): P
   if (damaged.length > 0)
     throw new CommandError(
       EXIT.dataFolder,
-      `${countText(damaged.length, 'backup is', 'backups are')} damaged.`,
+      `${plural(damaged.length, 'backup is', 'backups are')} damaged.`,
       {
         hint: 'Later backups would share the damaged blocks, so take the next one with --full. Other topics can still be restored with --topics.',
       },
@@ -177,7 +177,7 @@ async function verify(target: string, options: VerifyOptions, output: Output): P
   if (incomplete.length > 0)
     throw new CommandError(
       EXIT.refused,
-      `${countText(incomplete.length, 'backup is', 'backups are')} incomplete.`,
+      `${plural(incomplete.length, 'backup is', 'backups are')} incomplete.`,
       {
         hint: 'The saved topics are intact, and can be restored.',
       },

@@ -1,4 +1,5 @@
 import type { SingleBar } from 'cli-progress'
+import { withCommas } from '../../../base/display/words.ts'
 import type { BackupJob, BackupReporter, LeftOut } from '../../backup/job.ts'
 import { storeAt } from '../../backup/stores/open-store.ts'
 import type { BackupStore } from '../../backup/stores/store.ts'
@@ -62,7 +63,7 @@ export class BackupRun implements BackupReporter {
 
   advance(amount: number, recordCount: number): void {
     this.#recordCount += recordCount
-    this.#bar?.increment(amount, { recordCount: this.#recordCount.toLocaleString('en') })
+    this.#bar?.increment(amount, { recordCount: withCommas(this.#recordCount) })
   }
 
   warn(sentence: string): void {

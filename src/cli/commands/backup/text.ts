@@ -1,4 +1,5 @@
 // Backups as people read them.
+import { plural, withCommas } from '../../../base/display/words.ts'
 import { durationText } from '../../../base/time/duration.ts'
 import { omissionText, type BackupSummary, type TopicContents } from '../../backup/catalog.ts'
 import type { CreatedBackup } from '../../backup/create.ts'
@@ -7,7 +8,7 @@ import type { LeftOut } from '../../backup/job.ts'
 import type { RestoredTopic } from '../../backup/restore.ts'
 import type { BackupVerdict } from '../../backup/verify.ts'
 import { outColors } from '../../process/output.ts'
-import { bytesText, countText, namesText, printable, table } from '../../process/text.ts'
+import { bytesText, namesText, printable, table } from '../../process/text.ts'
 import { fieldsText, momentText, relativeText } from '../access/shared.ts'
 
 type Counts = Omit<TopicContents, 'bytes'>
@@ -15,8 +16,6 @@ type Counts = Omit<TopicContents, 'bytes'>
 const PROBLEMS_SHOWN = 10
 /** The lists of a topic, by the singular of their name. */
 const LISTS = { group: 'groupCount', schedule: 'scheduleCount', webhook: 'webhookCount' } as const
-
-const numberText = (count: number): string => count.toLocaleString('en')
 
 const elapsedText = (ms: number): string => (ms < 10_000 ? `${(ms / 1_000).toFixed(1)} s` : durationText(ms))
 
@@ -32,9 +31,9 @@ function contentsText(topics: readonly Counts[], keyCount: number, issuerCount: 
     [issuerCount, 'issuer'] as const,
   ]
   return [
-    countText(topics.length, 'topic'),
-    countText(sumOf(topics, 'recordCount'), 'record'),
-    ...others.filter(([count]) => count > 0).map(([count, word]) => countText(count, word)),
+    plural(topics.length, 'topic'),
+    plural(sumOf(topics, 'recordCount'), 'record'),
+    ...others.filter(([count]) => count > 0).map(([count, word]) => plural(count, word)),
   ].join(', ')
 }
 
@@ -49,10 +48,10 @@ function topicsTable<Topic extends Counts>(
     ['topic', 'partitions', title, 'records', ...lists.map(([word]) => `${word}s`)],
     topics.map((topic) => [
       printable(topic.name),
-      numberText(topic.partitionCount),
+      withCommas(topic.partitionCount),
       cellOf(topic),
-      numberText(topic.recordCount),
-      ...lists.map(([, field]) => numberText(topic[field])),
+      withCommas(topic.recordCount),
+      ...lists.map(([, field]) => withCommas(topic[field])),
     ]),
   )
 }
@@ -69,7 +68,7 @@ export function createdText(created: CreatedBackup, target: string, elapsedMs: n
   const { id, topics, keys, issuers, writtenBytes, deletedBackups, freedBytes } = created
   const bytes = sumOf(topics, 'bytes')
   const isShared = writtenBytes < bytes
-  const pruned = `${countText(deletedBackups.length, 'older backup')}, which freed ${bytesText(freedBytes)}`
+  const pruned = `${plural(deletedBackups.length, 'older backup')}, which freed ${bytesText(freedBytes)}`
   return `Created the backup ${outColors.bold(id)} in ${elapsedText(elapsedMs)}.\n${fieldsText([
     ['target', target],
     ['contents', contentsText(topics, keys.length, issuers.length)],
@@ -87,9 +86,9 @@ export function backupsText(backups: readonly BackupSummary[]): string {
       id + (omitted === undefined ? '' : ' (incomplete)'),
       relativeText(createdAt),
       printable(cluster.name + (areSeveral ? ` (${cluster.id.slice(0, 8)})` : '')),
-      numberText(topics.length) + (selection === undefined ? '' : printable(` (${selection.join()})`)),
-      numberText(sumOf(topics, 'recordCount')),
-      selection === undefined ? numberText(keys.length) : '-',
+      withCommas(topics.length) + (selection === undefined ? '' : printable(` (${selection.join()})`)),
+      withCommas(sumOf(topics, 'recordCount')),
+      selection === undefined ? withCommas(keys.length) : '-',
       bytesText(sumOf(topics, 'bytes')),
     ]),
   )
@@ -116,13 +115,13 @@ export function integrityText(verdict: BackupVerdict): string {
 
 function damageText({ id, blockCount, bytes, damage }: BackupVerdict): string {
   if (damage.length === 0)
-    return `${id} is ${outColors.green('intact')}: ${countText(blockCount, 'block')}, ${bytesText(bytes)}.`
+    return `${id} is ${outColors.green('intact')}: ${plural(blockCount, 'block')}, ${bytesText(bytes)}.`
   const topics = [...new Set(damage.flatMap(({ topic }) => topic ?? []))]
   const more = damage.length - PROBLEMS_SHOWN
   return [
     `${id} is ${outColors.red('damaged')}${topics.length === 0 ? '' : printable(` in ${namesText(topics)}`)}:`,
     ...damage.slice(0, PROBLEMS_SHOWN).map(({ problem }) => `  ${printable(problem)}`),
-    ...(more > 0 ? [`  … and ${countText(more, 'more block')}, which --json lists.`] : []),
+    ...(more > 0 ? [`  … and ${plural(more, 'more block')}, which --json lists.`] : []),
   ].join('\n')
 }
 
@@ -180,9 +179,9 @@ export function restoredText(
     each.name === each.formerName ? each : { ...each, name: `${each.name} (was ${each.formerName})` },
   )
   const lacking = [
-    ...(failed.length === 0 ? [] : [countText(failed.length, 'topic')]),
+    ...(failed.length === 0 ? [] : [plural(failed.length, 'topic')]),
     ...[...new Set(leftOut.map(({ kind }) => kind))].map((kind) =>
-      countText(leftOut.filter((each) => each.kind === kind).length, kind),
+      plural(leftOut.filter((each) => each.kind === kind).length, kind),
     ),
   ]
   const sentences = [

@@ -13,7 +13,7 @@ import { withClientOptions, type ClientOptions } from '../options.ts'
 import { addRecordCommands } from './records.ts'
 import { deadLetterText, redrive, REDRIVE_HELP } from './redrive.ts'
 import { GROUP_ROUTE, print, subcommands, title, type GroupRun } from './subcommands.ts'
-import { configText, listText, seekText, selectionLine, statusText } from './text.ts'
+import { configText, groupListText, seekText, selectionLine, statusText } from './text.ts'
 
 export function addGroup(program: Command, output: Output): void {
   const group = program.command('group').description('inspect and manage consumer groups')
@@ -91,7 +91,7 @@ async function list(
     isIncomplete ||= incomplete
   }
   if (json === true) output.line(JSON.stringify({ groups }))
-  else if (groups.length > 0) output.line(listText(groups))
+  else if (groups.length > 0) output.line(groupListText(groups))
   else if (!isIncomplete)
     output.note(sh`No groups found. To create one: synod group create ${topic ?? 'TOPIC'} NAME`)
   if (isIncomplete)

@@ -3,13 +3,14 @@ import { Option } from 'commander'
 import { sh } from '../../../base/codec/shell-word.ts'
 import { pages, type Schemas } from '../../../../clients/typescript/src/api.ts'
 import { itemSources, memberSources } from '../../../base/codec/json-syntax.ts'
+import { listText, plural } from '../../../base/display/words.ts'
 import { durationText } from '../../../base/time/duration.ts'
 import { RECORD_ACTIONS, type RecordAction, type RecordState } from '../../../services/groups/port/status.ts'
 import { groupPath } from '../../client/calls.ts'
 import { dataOf, given } from '../../client/cluster-client.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
 import { outColors } from '../../process/output.ts'
-import { countText, recordText, table } from '../../process/text.ts'
+import { recordText, table } from '../../process/text.ts'
 import { confirmationNeeded } from '../../client/deletions.ts'
 import { GROUP_ROUTE, print, title, type AddSubcommand, type GroupRun } from './subcommands.ts'
 import { numberText, reasonText } from './text.ts'
@@ -70,9 +71,9 @@ async function list(run: GroupRun<Selection>): Promise<void> {
       output.line(json === true ? `{"state":"${state}",${item.slice(1)}` : itemText(item, state))
       await output.drained()
     }
-    counts.push(countText(count, `${WORDS[state]} record`))
+    counts.push(plural(count, `${WORDS[state]} record`))
   }
-  const all = new Intl.ListFormat('en-GB').format(counts)
+  const all = listText(counts)
   if (json !== true) output.note(`The ${title(run)} has ${all}${error ? ' with this error' : ''}.`)
 }
 
@@ -100,7 +101,7 @@ function progressText(
   { attempts, holder, leasedAt, nextAttemptAt, parkedAt }: Schemas['UnfinishedRecord'],
   state: RecordState,
 ): string {
-  const after = attempts === 0 ? '' : ` after ${countText(attempts, 'attempt')}`
+  const after = attempts === 0 ? '' : ` after ${plural(attempts, 'attempt')}`
   if (state === 'parked') return `parked ${parkedAt}${after}`
   if (state === 'leased') {
     const time =
@@ -167,9 +168,9 @@ async function act(run: GroupRun<Selection>, action: RecordAction, records: stri
         : `no ${WORDS[state]} record has this error`
     throw new CommandError(EXIT.refused, `Nothing was changed: ${why}.`, { hint })
   }
-  print(run, result, `${ACTIONS[action].done} ${countText(result.changed, 'record')}.`)
+  print(run, result, `${ACTIONS[action].done} ${plural(result.changed, 'record')}.`)
   const missed = new Set(records).size - result.changed
-  if (missed > 0) run.output.note(`${countText(missed, 'record was', 'records were')} not ${states}.`)
+  if (missed > 0) run.output.note(`${plural(missed, 'record was', 'records were')} not ${states}.`)
 }
 
 /** Errors: `usage` if it takes a record that the user has named neither by its id nor by its exact error. */
@@ -185,10 +186,10 @@ async function checkDismissal(run: GroupRun<Selection>): Promise<void> {
     .sort((a, b) => b[1] - a[1])
     .slice(0, REASONS_SHOWN)
     .map(([reason = '(no reason)', count]) => `${numberText(count)} with: ${reasonText(reason)}`)
-  if (counts.size > REASONS_SHOWN) lines.push(`and ${countText(counts.size - REASONS_SHOWN, 'other error')}`)
+  if (counts.size > REASONS_SHOWN) lines.push(`and ${plural(counts.size - REASONS_SHOWN, 'other error')}`)
   throw await confirmationNeeded(
     run.cluster,
-    `dismiss ${countText(total, 'parked record')} of ${title(run)}`,
+    `dismiss ${plural(total, 'parked record')} of ${title(run)}`,
     lines,
   )
 }

@@ -2,13 +2,14 @@
 import { sh } from '../../../base/codec/shell-word.ts'
 import type { Schemas } from '../../../../clients/typescript/src/api.ts'
 import { itemSources, memberSources } from '../../../base/codec/json-syntax.ts'
+import { unredrivenText } from '../../../base/display/group-progress.ts'
+import { plural } from '../../../base/display/words.ts'
 import { hasKeyIndex } from '../../../base/topic-settings.ts'
-import { progressName, redriveCommand, unredrivenText } from '../../../services/groups/port/status.ts'
+import { progressName, redriveCommand } from '../../../services/groups/port/status.ts'
 import { getGroup, getTopic, groupPath, recordCount, type NamedGroup } from '../../client/calls.ts'
 import { dataOf, type ClusterClient } from '../../client/cluster-client.ts'
 import { isProblemWith } from '../../client/errors.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
-import { countText } from '../../process/text.ts'
 import { batchRecordJson, postRecords } from '../../transfer/record-line.ts'
 import { GROUP_ROUTE, print, title, type GroupRun } from './subcommands.ts'
 
@@ -111,13 +112,13 @@ async function copyAll(run: Redrive, progress: NamedGroup): Promise<void> {
     }
     await settle(cluster)
   }
-  if (skipped > 0) output.note(`Skipped ${countText(skipped, 'dead letter')} whose key has changed since.`)
+  if (skipped > 0) output.note(`Skipped ${plural(skipped, 'dead letter')} whose key has changed since.`)
   print(
     run,
     { redriven },
     redriven + skipped === 0
       ? `${from} has no new dead letters of ${title(run)}.`
-      : `Copied ${countText(redriven, 'dead letter')} from ${from} back to ${topic}. Every group of ${topic} gets them.`,
+      : `Copied ${plural(redriven, 'dead letter')} from ${from} back to ${topic}. Every group of ${topic} gets them.`,
   )
 }
 

@@ -1,17 +1,19 @@
 import { sh } from '../../../base/codec/shell-word.ts'
 import type { Schemas } from '../../../../clients/typescript/src/api.ts'
+import { alsoSkipped } from '../../../base/display/group-progress.ts'
+import { plural, withCommas } from '../../../base/display/words.ts'
 import { durationText } from '../../../base/time/duration.ts'
-import { alsoSkipped, GROUP_STATE_NAMES } from '../../../services/groups/port/status.ts'
+import { GROUP_STATE_NAMES } from '../../../services/groups/port/status.ts'
 import { groupStateText } from '../../client/calls.ts'
 import { outColors } from '../../process/output.ts'
-import { countText, printable, settingsText, table } from '../../process/text.ts'
+import { printable, settingsText, table } from '../../process/text.ts'
 
 type GroupStatus = Schemas['GroupStatus']
 
 const COLORS = { ok: (text: string) => text, warning: outColors.yellow, problem: outColors.red }
 
 /** Sorts by state here, because a group could move between the pages of a list that the broker sorts so. */
-export function listText(groups: readonly Schemas['GroupSummary'][]): string {
+export function groupListText(groups: readonly Schemas['GroupSummary'][]): string {
   const rank = ({ verdict }: Schemas['GroupSummary']) => GROUP_STATE_NAMES.indexOf(verdict.state)
   const rows = groups
     .toSorted((a, b) => rank(a) - rank(b))
@@ -83,7 +85,7 @@ export function selectionLine({ selection }: Pick<GroupStatus, 'selection'>): st
 
 function lagText({ lag, lagMs, partitions }: GroupStatus): string {
   if (partitions.some((each) => each.lag === undefined)) return 'lag unknown: some partitions do not respond'
-  return lag === 0 ? 'no lag' : `${countText(lag, 'record')} and ${durationText(lagMs)} behind`
+  return lag === 0 ? 'no lag' : `${plural(lag, 'record')} and ${durationText(lagMs)} behind`
 }
 
 function partitionTable({ mode, partitions }: GroupStatus): string {
@@ -116,7 +118,7 @@ function* stateLines(group: GroupStatus): Generator<string> {
   for (const { partition, nextOffset, stuck } of partitions) {
     if (stuck === undefined) continue
     const why = stuck.reason === undefined ? '' : `: ${reasonText(stuck.reason)}`
-    yield `Partition ${partition} is stuck at offset ${nextOffset} after ${countText(stuck.attempts, 'attempt')}${why}`
+    yield `Partition ${partition} is stuck at offset ${nextOffset} after ${plural(stuck.attempts, 'attempt')}${why}`
     yield sh`  To set the record aside: synod group park ${topic} ${name} ${partition}@${nextOffset}`
   }
   if (waiting + parked > 0)
@@ -151,10 +153,10 @@ export function seekText(
 
 function seekEffect(records: number, waiting = 0): string {
   if (records === 0) return 'same position'
-  if (records < 0) return `repeats ${countText(-records, 'record')}`
-  return `skips ${countText(records, 'record')}${waiting === 0 ? '' : ` and ${countText(waiting, 'waiting record')}`}`
+  if (records < 0) return `repeats ${plural(-records, 'record')}`
+  return `skips ${plural(records, 'record')}${waiting === 0 ? '' : ` and ${plural(waiting, 'waiting record')}`}`
 }
 
 export function numberText(count: number | undefined): string {
-  return count?.toLocaleString('en') ?? '?'
+  return count === undefined ? '?' : withCommas(count)
 }

@@ -1,6 +1,7 @@
 import { InvalidArgumentError, type Command } from 'commander'
 import { sh } from '../../../base/codec/shell-word.ts'
 import { pages, type Schemas } from '../../../../clients/typescript/src/api.ts'
+import { plural } from '../../../base/display/words.ts'
 import { durationText, parseDuration } from '../../../base/time/duration.ts'
 import { webhookGroup } from '../../../services/groups/port/name.ts'
 import { WEBHOOK_NAME, WEBHOOK_NAME_HINT } from '../../../services/metadata/port/webhook.ts'
@@ -12,7 +13,7 @@ import { chosenSelection, withSelectionOptions, type SelectionOptions } from '..
 import { POSITIONS, setting } from '../../process/arguments.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
 import { outColors, type Output } from '../../process/output.ts'
-import { countText, settingsText, table } from '../../process/text.ts'
+import { settingsText, table } from '../../process/text.ts'
 import { confirmationNeeded, unfinishedText } from '../../client/deletions.ts'
 import { withClientOptions, type ClientOptions } from '../options.ts'
 import { checkSettings } from './group.ts'
@@ -216,7 +217,7 @@ async function replay(run: GroupRun): Promise<void> {
     return (await dataOf(run.cluster.api.POST(`${GROUP_ROUTE}/records`, request))).changed
   }
   const [retried, replayed] = [await act('retry', 'waiting'), await act('replay', 'parked')]
-  const text = `Sending ${countText(replayed, 'parked record')} and ${countText(retried, 'waiting record')} again.`
+  const text = `Sending ${plural(replayed, 'parked record')} and ${plural(retried, 'waiting record')} again.`
   print(run, { replayed, retried }, text)
 }
 

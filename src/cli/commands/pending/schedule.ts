@@ -3,6 +3,7 @@ import type { Command } from 'commander'
 import { sh } from '../../../base/codec/shell-word.ts'
 import type { Schemas } from '../../../../clients/typescript/src/api.ts'
 import { itemSources, memberSources } from '../../../base/codec/json-syntax.ts'
+import { plural } from '../../../base/display/words.ts'
 import { checkedSegment } from '../../client/calls.ts'
 import { dataOf, given } from '../../client/cluster-client.ts'
 import { withHint } from '../../client/errors.ts'
@@ -17,7 +18,7 @@ import {
 import { parseWhole, retrySecondsOption } from '../../process/arguments.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
 import type { Output } from '../../process/output.ts'
-import { countText, printable, table } from '../../process/text.ts'
+import { printable, table } from '../../process/text.ts'
 import { withClientOptions, type ClientOptions } from '../options.ts'
 import { inputRecordJson, withDueOptions, type ProduceOptions } from '../produce.ts'
 
@@ -103,7 +104,7 @@ async function list(
   else output.line(table(['NAME', 'DUE', '', 'REPEATS', 'OWNER', 'KEY', 'VALUE'], sources.map(rowOf)))
   if (page.nextPageToken !== undefined)
     output.note(
-      `These are the first ${sources.length} of ${countText(page.total, 'schedule')}. --limit shows more.`,
+      `These are the first ${sources.length} of ${plural(page.total, 'schedule')}. --limit shows more.`,
     )
   if (page.problem !== undefined)
     output.note(`Due schedules are waiting. ${printable(page.problem.replace(/^[a-z-]+: /, ''))}`)

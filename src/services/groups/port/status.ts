@@ -248,26 +248,3 @@ export function progressCommand(group: GroupName & { readonly mode: string }): s
   if (topic === undefined || name === undefined || group.mode !== 'ordered') return undefined
   return redriveCommand({ topic, name }) + sh` --from ${group.topic}`
 }
-
-/** `count` is the lag of the progress group, or without one the number of records in the dead-letter topic. */
-export function unredrivenText(count: number): string {
-  if (count === 0) return 'No dead letter awaits a redrive.'
-  const records = count === 1 ? '1 record there has' : `${count.toLocaleString('en')} records there have`
-  return `${records} not been redriven, counting those of any other group that shares the topic.`
-}
-
-/**
- * The waiting records that a forward seek skips besides its `records`. Those already include the records that wait for their
- * key. The partition's status is from before the seek.
- */
-export function alsoSkipped(
-  { before, after, records }: Readonly<Record<'before' | 'after' | 'records', number>>,
-  partition: Pick<GroupPartitionStatus, 'nextOffset' | 'leased' | 'waiting'> &
-    Partial<Pick<GroupPartitionStatus, 'lag' | 'highWatermark'>>,
-): number {
-  const { nextOffset, leased, waiting, lag = 0, highWatermark = nextOffset } = partition
-  const heldByKey = records - (after - before)
-  if (heldByKey === 0) return waiting
-  const unread = highWatermark - nextOffset
-  return Math.max(0, Math.min(waiting, lag - unread - leased - heldByKey))
-}

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { alsoSkipped } from '../../../../src/services/groups/port/status.ts'
+import { alsoSkipped } from '../../../../src/base/display/group-progress.ts'
 import { groupInfo, parkedRecords, partitionView } from '../../../../src/services/groups/machine/queries.ts'
 import { upTo } from '../../../support/lists.ts'
 import { ALL_DONE, ALL_FAILED, EPOCH_MS, errorOf, LEASE_MS, TestGroup, text } from './test-shard.ts'

@@ -1,5 +1,6 @@
 // The one place that judges a group. The API, the commands and the console only show what it says.
 import { sh } from '../../../../base/codec/shell-word.ts'
+import { plural } from '../../../../base/display/words.ts'
 import { roughDurationText } from '../../../../base/time/duration.ts'
 import {
   HELD_BACK_HINT,
@@ -86,7 +87,7 @@ const RULES: readonly Rule[] = [
     'unknown',
     ({ unknownPartitions }) => unknownPartitions > 0,
     ({ unknownPartitions, topic }) =>
-      `No replica responds for ${count(unknownPartitions, 'partition')} of ${topic}. Start the missing brokers.`,
+      `No replica responds for ${plural(unknownPartitions, 'partition')} of ${topic}. Start the missing brokers.`,
   ],
   [
     'paused',
@@ -105,7 +106,7 @@ const RULES: readonly Rule[] = [
     'failing',
     isFailing,
     (facts) =>
-      `The last ${count(facts.failedInARow, 'attempt')} have all failed.${facts.lag === 0 ? ' The next record will show whether that is over.' : ''}`,
+      `The last ${plural(facts.failedInARow, 'attempt')} have all failed.${facts.lag === 0 ? ' The next record will show whether that is over.' : ''}`,
   ],
   [
     'held-back',
@@ -117,7 +118,7 @@ const RULES: readonly Rule[] = [
     'parked',
     (facts) => facts.lag > 0 && progressCommand(facts) !== undefined,
     (facts) =>
-      `${count(facts.lag, 'dead letter awaits', 'dead letters await')} a look in ${facts.topic}, from any group that shares that topic. ` +
+      `${plural(facts.lag, 'dead letter awaits', 'dead letters await')} a look in ${facts.topic}, from any group that shares that topic. ` +
       `This group only remembers the progress of: ${progressCommand(facts)}`,
   ],
   [
@@ -197,13 +198,13 @@ export function verdictOf(facts: Facts): GroupVerdict {
 /** What is worth knowing in every state. */
 function* notes(facts: Facts, state: GroupState): Generator<string> {
   const { parked, retrying, stuck, nextDueInMs, lost, paused, config } = facts
-  if (parked > 0 && state !== 'parked') yield `${count(parked, 'record is', 'records are')} parked.`
+  if (parked > 0 && state !== 'parked') yield `${plural(parked, 'record is', 'records are')} parked.`
   if (retrying > stuck.length) {
     const next =
       nextDueInMs === undefined || paused
         ? ''
         : `; the next is due ${nextDueInMs > 0 ? `in ${roughDurationText(nextDueInMs)}` : 'now'}`
-    yield `${count(retrying, 'record has failed and waits', 'records have failed and wait')} for a retry${next}.`
+    yield `${plural(retrying, 'record has failed and waits', 'records have failed and wait')} for a retry${next}.`
   }
   if (facts.deadLetterObstacle === 'gone')
     yield `Its dead-letter topic ${config.deadLetterTopic} does not exist, so failed records stay parked. Create that topic again, or change deadLetterTopic.`
@@ -220,9 +221,9 @@ function* notes(facts: Facts, state: GroupState): Generator<string> {
   )
     yield 'No worker is asking for records at the moment.'
   if (facts.undecidedPartitions)
-    yield `The lag omits ${count(facts.undecidedPartitions, 'partition')} in which no offset has been committed.`
+    yield `The lag omits ${plural(facts.undecidedPartitions, 'partition')} in which no offset has been committed.`
   if (lost > 0)
-    yield `${facts.isRewritten ? 'Retention, an erasure or the expiry of tombstones' : 'Retention'} deleted ${count(lost, 'record')} before the group got to them.${facts.hasSelection ? ' Not all of them need have matched its selection.' : ''}`
+    yield `${facts.isRewritten ? 'Retention, an erasure or the expiry of tombstones' : 'Retention'} deleted ${plural(lost, 'record')} before the group got to them.${facts.hasSelection ? ' Not all of them need have matched its selection.' : ''}`
   yield* transactionNotes(facts)
 }
 
@@ -240,8 +241,8 @@ function* transactionNotes(facts: Facts): Generator<string> {
     yield `Its position moves on when transaction ${transactionName(transaction)} commits.`
   if (first === undefined) return
   const total = heldBack.reduce((sum, each) => sum + each.count, 0)
-  const others = heldBack.length > 1 ? ` and ${count(heldBack.length - 1, 'other partition')}` : ''
-  yield `It cannot read the last ${count(total, 'record')} of ${topic}/${first.partition}${others} yet. ${heldBackText(first)} ${HELD_BACK_HINT}`
+  const others = heldBack.length > 1 ? ` and ${plural(heldBack.length - 1, 'other partition')}` : ''
+  yield `It cannot read the last ${plural(total, 'record')} of ${topic}/${first.partition}${others} yet. ${heldBackText(first)} ${HELD_BACK_HINT}`
 }
 
 /**
@@ -286,7 +287,7 @@ function limitText({
 }: Facts): string | undefined {
   const { concurrencyMax, ratePerSecond } = config
   if (leased >= (concurrencyMax ?? Infinity))
-    return `concurrencyMax lets only ${count(concurrencyMax!, 'record')} run at once.`
+    return `concurrencyMax lets only ${plural(concurrencyMax!, 'record')} run at once.`
   if (blockedBy === 'leased') return 'Its workers hold as many records as openMax allows.'
   if (
     ratePerSecond !== null &&
@@ -294,7 +295,7 @@ function limitText({
   )
     return `ratePerSecond lets only ${rate(ratePerSecond)} start per second.`
   return heldByKey > 0 && backlogMs < FRESH_MS
-    ? `${count(heldByKey, 'record waits', 'records wait')} for an earlier one with the same key.`
+    ? `${plural(heldByKey, 'record waits', 'records wait')} for an earlier one with the same key.`
     : undefined
 }
 
@@ -320,10 +321,10 @@ function absence({ name }: Facts): string {
 function stuckText({ stuck }: Facts): string {
   const { partition, offset, state, attempts } = stuck[0]!
   const failures = state === 'leased' ? attempts - 1 : attempts
-  const first = `Partition ${partition} waits for record ${partition}@${offset}, which has failed ${failures === 1 ? 'once' : count(failures, 'time')}.`
+  const first = `Partition ${partition} waits for record ${partition}@${offset}, which has failed ${failures === 1 ? 'once' : plural(failures, 'time')}.`
   return stuck.length === 1
     ? first
-    : `${first} Failing records also hold up ${count(stuck.length - 1, 'other partition')}.`
+    : `${first} Failing records also hold up ${plural(stuck.length - 1, 'other partition')}.`
 }
 
 function parkedText(facts: Facts): string {
@@ -332,7 +333,7 @@ function parkedText(facts: Facts): string {
     config.deadLetterTopic === null || facts.deadLetterObstacle !== undefined
       ? `for an operator to ${mode === 'queue' ? 'replay or ' : ''}dismiss ${parked === 1 ? 'it' : 'them'}`
       : `to be copied to ${config.deadLetterTopic}`
-  return `${count(parked, 'record waits', 'records wait')} ${fate}.${isBehind(facts) ? ` ${behind(facts)}` : ''}`
+  return `${plural(parked, 'record waits', 'records wait')} ${fate}.${isBehind(facts) ? ` ${behind(facts)}` : ''}`
 }
 
 function workText({ lag, leased, delayed, retrying, longestRunning }: Facts): string {
@@ -340,10 +341,10 @@ function workText({ lag, leased, delayed, retrying, longestRunning }: Facts): st
     longestRunning &&
     `, ${leased > 1 ? 'the longest ' : ''}for ${roughDurationText(longestRunning.runningMs)}`
   const sentences = [
-    ...(leased > 0 ? [`${count(leased, 'record is', 'records are')} running${longest ?? ''}.`] : []),
-    ...(delayed > retrying ? [`${count(delayed - retrying, 'record is', 'records are')} postponed.`] : []),
+    ...(leased > 0 ? [`${plural(leased, 'record is', 'records are')} running${longest ?? ''}.`] : []),
+    ...(delayed > retrying ? [`${plural(delayed - retrying, 'record is', 'records are')} postponed.`] : []),
   ]
-  return sentences.join(' ') || (retrying > 0 ? '' : `${count(lag, 'record is', 'records are')} unfinished.`)
+  return sentences.join(' ') || (retrying > 0 ? '' : `${plural(lag, 'record is', 'records are')} unfinished.`)
 }
 
 function upToDateText(facts: Facts): string {
@@ -351,22 +352,18 @@ function upToDateText(facts: Facts): string {
   if (progressCommand(facts) !== undefined)
     return `No new dead letter is in ${topic}. This group only remembers the progress of synod group redrive.`
   if (facts.kafka !== undefined && lag > 0)
-    return `${count(lag, 'recent record is', 'recent records are')} not committed yet. Kafka’s consumers commit only from time to time.`
+    return `${plural(lag, 'recent record is', 'recent records are')} not committed yet. Kafka’s consumers commit only from time to time.`
   // The rate includes the records that a selection leaves out.
   if (rates?.done && !facts.hasSelection)
     return `It finishes ${rate(rates.done)} records per second, within seconds of their arrival.`
-  const text = lag === 0 ? behind(facts) : `${count(lag, 'record has', 'records have')} only just arrived.`
+  const text = lag === 0 ? behind(facts) : `${plural(lag, 'record has', 'records have')} only just arrived.`
   return `${text}${hasWorkers(facts) || isWebhookGroup(facts.name) ? '' : ' No worker is asking for records.'}`
 }
 
 /** Includes the records that a transaction holds back, as the lag beside the verdict does. */
 function behind({ lag: readable, heldBack = [], topic }: Facts): string {
   const lag = heldBack.reduce((sum, each) => sum + each.count, readable)
-  return lag === 0 ? `No record of ${topic} is waiting.` : `${count(lag, 'record')} behind in ${topic}.`
-}
-
-function count(amount: number, one: string, many = `${one}s`): string {
-  return `${String(amount).replaceAll(/\B(?=(?:\d{3})+$)/g, ',')} ${amount === 1 ? one : many}`
+  return lag === 0 ? `No record of ${topic} is waiting.` : `${plural(lag, 'record')} behind in ${topic}.`
 }
 
 function rate(perSecond: number): string {

@@ -1,5 +1,6 @@
 // Counts the records that a change of a topic deletes. The console and the command ask with the same figures and words.
-import { cleanupOf, type TopicConfig } from './topic-settings.ts'
+import { cleanupOf, type TopicConfig } from '../topic-settings.ts'
+import { plural, withCommas } from './words.ts'
 
 /** As the API describes it. Its figures are missing if no replica has responded. */
 interface Partition {
@@ -123,9 +124,6 @@ export async function countLoss(
   }
 }
 
-const plural = (count: number, noun: string) =>
-  `${count.toLocaleString('en')} ${noun}${count === 1 ? '' : 's'}`
-
 export const isHarmless = (loss: Loss | undefined): boolean =>
   loss?.count === 0 && loss.unknownCount === 0 && !loss.heldCount
 
@@ -145,5 +143,5 @@ function readableLossText({ count, total, precision, unknownCount, hasGaps }: Lo
   if (hasGaps === true) return `This deletes up to ${plural(count, 'record')}.`
   if (count === total)
     return `This deletes ${count === 1 ? 'the only record' : `all ${plural(count, 'record')}`}.`
-  return `This deletes ${precision === undefined ? '' : `${precision} `}${count.toLocaleString('en')} of ${plural(total, 'record')}.`
+  return `This deletes ${precision === undefined ? '' : `${precision} `}${withCommas(count)} of ${plural(total, 'record')}.`
 }
