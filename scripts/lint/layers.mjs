@@ -98,7 +98,7 @@ export const ONLY = {
   'src/replication/transport': [...WIRE, 'src/consensus/detector/heartbeat.ts'],
   'src/services/groups/machine': [
     ...PORTS,
-    ...inside('src/replication/replica', 'state-machine.ts row-machine.ts deadline-heap.ts'),
+    ...inside('src/replication/replica', 'state-machine.ts row-machine.ts'),
     'src/replication/shards/command-entries.ts',
   ],
   'src/api': PORTS,

@@ -50,6 +50,11 @@ export function ignoreExpected(error: unknown): undefined {
   if (!(error instanceof SynodError)) throw error
 }
 
+/** A queue is full. The caller may retry in a second. */
+export function overloaded(detail: string): SynodError {
+  return new SynodError('overloaded', detail, { retryAfterMs: 1_000 })
+}
+
 export function configError({ field, detail, hint }: ConfigProblem): SynodError {
   return new SynodError('invalid-config', detail, { hint, facts: { field } })
 }

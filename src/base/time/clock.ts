@@ -47,3 +47,8 @@ function laterInSteps(run: () => void, delayMs: number): Timer {
 export function sleep(clock: Timers, delayMs: number): Promise<void> {
   return new Promise((resolve) => void clock.later(resolve, delayMs))
 }
+
+/** Resolves in the next turn of the event loop. Long work calls this, so that timers and sockets are served meanwhile. */
+export function yieldTurn(clock: Pick<Clock, 'soon'>): Promise<void> {
+  return new Promise((resolve) => clock.soon(resolve))
+}

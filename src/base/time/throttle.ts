@@ -1,4 +1,4 @@
-import { sleep, type Clock } from './clock.ts'
+import { sleep, yieldTurn, type Clock } from './clock.ts'
 
 /** The jobs of one throttle get this share of the time. */
 const SHARE = 0.1
@@ -30,7 +30,7 @@ export class Throttle {
 
   #pause(): Promise<void> {
     const pauseMs = this.#paidAtMs - BURST_MS / SHARE - this.#clock.nowMs()
-    return pauseMs > 0 ? sleep(this.#clock, pauseMs) : new Promise((resolve) => this.#clock.soon(resolve))
+    return pauseMs > 0 ? sleep(this.#clock, pauseMs) : yieldTurn(this.#clock)
   }
 
   #timed<Result>(job: () => Result): Result {

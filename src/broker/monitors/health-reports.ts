@@ -49,26 +49,20 @@ export class HealthReports {
     this.#whyNotReady = whyNotReady
     this.#throttle = new Throttle(parts.clock)
     const { calls } = parts.router
-    const effect = () => 'read-only' as const
     this.#reportCall = calls.define({
       name: 'health-report',
       request: jsonCodec(z.number().transform(brokerId)),
-      reply: jsonCodec(),
-      effect,
+      effect: 'read-only',
       run: (broker) => (broker === calls.self ? this.#own() : this.#ask(broker, broker)),
     })
     this.#probesCall = calls.define({
       name: 'probe-links',
-      request: jsonCodec(),
-      reply: jsonCodec(),
-      effect,
+      effect: 'read-only',
       run: () => this.#probeAll(),
     })
     this.#echoCall = calls.define({
       name: 'echo',
-      request: jsonCodec(),
-      reply: jsonCodec(),
-      effect,
+      effect: 'read-only',
       run: () => undefined,
     })
   }

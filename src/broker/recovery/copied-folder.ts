@@ -1,17 +1,16 @@
+import { inParts } from '../../base/collections.ts'
 import { SynodError } from '../../base/errors.ts'
 import { majority } from '../../base/majority.ts'
 import { sleep } from '../../base/time/clock.ts'
 import type { Chore } from '../../base/time/chore.ts'
 import type { Topic } from '../../base/topic.ts'
 import type { Node } from '../../replication/node.ts'
-import { jsonCodec } from '../../replication/routing/call.ts'
 import type { ConsumerGroups } from '../../services/groups/port/groups.ts'
 import type { Log } from '../../services/log/port/log.ts'
 import type { Metadata } from '../../services/metadata/machine/metadata.ts'
 import type { MetadataGroup } from '../../services/metadata/machine/metadata-group.ts'
 import type { TopicDirectory } from '../../services/metadata/topics.ts'
 import { cutTopics, type CutTopic } from './recovery-plan.ts'
-import { inParts } from './survivor-calls.ts'
 
 /** How long the broker delays its readiness for the new terms. */
 const START_MS = 10_000
@@ -74,11 +73,9 @@ export class CopiedFolder {
   /** Answers other brokers from now on. */
   start(uses: Uses): void {
     const { router, chores, metadata, self } = this.#node
-    const shape = { request: jsonCodec<null>(), reply: jsonCodec<FolderState>() }
-    const call = router.calls.define({
-      ...shape,
+    const call = router.calls.define<null, FolderState>({
       name: 'folder-state',
-      effect: () => 'read-only',
+      effect: 'read-only',
       run: () => this.#state,
     })
     const run = async () => {

@@ -1,6 +1,6 @@
+import { inParts } from '../../base/collections.ts'
 import { SynodError } from '../../base/errors.ts'
 import type { AnyReplica } from '../../replication/hosting/group-kind.ts'
-import { jsonCodec } from '../../replication/routing/call.ts'
 import { sleep } from '../../base/time/clock.ts'
 import { CONTROLLER_GROUP, type BrokerId, type GroupId, type StoreId } from '../../base/ids.ts'
 import type { Node } from '../../replication/node.ts'
@@ -40,8 +40,7 @@ export class SurvivorCalls {
     this.#node = node
     const define = <Request, Reply>(name: string, run: (request: Request) => Reply | Promise<Reply>) => {
       const { calls } = node.router
-      const shape = { request: jsonCodec<Request>(), reply: jsonCodec<Reply>() }
-      const call = calls.define({ ...shape, name, effect: () => 'idempotent', run })
+      const call = calls.define<Request, Reply>({ name, effect: 'idempotent', run })
       return (broker: BrokerId, request: Request) =>
         calls.at(broker, call, request, { group: CONTROLLER_GROUP, timeoutMs: TIMEOUT_MS })
     }
@@ -140,10 +139,4 @@ export class SurvivorCalls {
 
 function unfinished(): SynodError {
   return new SynodError('no-leader', 'A surviving broker has not taken over its partitions yet.')
-}
-
-export function inParts<Item>(items: readonly Item[], size: number): Item[][] {
-  return Array.from({ length: Math.ceil(items.length / size) }, (_, at) =>
-    items.slice(at * size, (at + 1) * size),
-  )
 }

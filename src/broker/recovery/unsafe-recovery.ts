@@ -1,4 +1,5 @@
 import { sh } from '../../base/codec/shell-word.ts'
+import { inParts } from '../../base/collections.ts'
 import { SHARD_TOPIC_NAME } from '../../services/groups/coordinator/shard.ts'
 import type { RewindGroups } from '../../services/groups/service.ts'
 import type { ControllerCalls } from '../../services/metadata/controller-calls.ts'
@@ -22,7 +23,7 @@ import {
   type Rescue,
 } from './recovery-plan.ts'
 import { peerAddresses, respondingBrokers, type AskHello } from './roll-call.ts'
-import { GROUPS_MAX, inParts, SurvivorCalls } from './survivor-calls.ts'
+import { GROUPS_MAX, SurvivorCalls } from './survivor-calls.ts'
 
 /** How long one step is retried. Survivors may be starting, or electing leaders. */
 const STEP_MS = 20_000

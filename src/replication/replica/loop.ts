@@ -1,6 +1,6 @@
+import { DeadlineHeap } from '../../base/time/deadline-heap.ts'
 import type { Moment } from '../../consensus/paxos/effects.ts'
 import type { Clock, Timer } from '../../base/time/clock.ts'
-import { DeadlineHeap } from './deadline-heap.ts'
 
 /** Both methods return the monotonic time at which the next turn is due, or undefined to sleep until woken. */
 export interface TurnTaker {

@@ -1,5 +1,5 @@
 import type { Slot } from '../../base/ids.ts'
-import { SynodError } from '../../base/errors.ts'
+import { overloaded, SynodError } from '../../base/errors.ts'
 import { sameBallot, type Ballot } from '../../consensus/paxos/ballot.ts'
 import type { RefusalReason } from '../../consensus/paxos/effects.ts'
 import type { EntryKind } from '../../consensus/paxos/state.ts'
@@ -146,11 +146,7 @@ export class Proposals<Result> {
     while (this.#queue.length > 0 && this.#queue[0]!.deadlineMs <= nowMs) {
       const waiting = this.#queue.shift()!
       this.#queued.bytes -= waiting.body.length
-      waiting.reject(
-        new SynodError('overloaded', 'The write waited too long for the disk; nothing was stored.', {
-          retryAfterMs: 1_000,
-        }),
-      )
+      waiting.reject(overloaded('The write waited too long for the disk; nothing was stored.'))
     }
     for (const [slot, { waiting }] of this.#appended) {
       if (waiting.deadlineMs > nowMs) return

@@ -3,7 +3,14 @@ import { PeerLost, PeerUnreachable, type PeerRequest, type Transport } from '../
 import { CONTROLLER_GROUP, type BrokerId, type GroupId } from '../../base/ids.ts'
 import { invariant } from '../../base/invariant.ts'
 import type { Placements } from '../hosting/group-kind.ts'
-import { decodeBody, encodeBody, type Call, type CallContext } from './call.ts'
+import {
+  decodeBody,
+  encodeBody,
+  jsonCodec,
+  type Call,
+  type CallContext,
+  type CallDefinition,
+} from './call.ts'
 import { LinkShares } from './link-shares.ts'
 import { passOn, RELAY, sendRelayed } from './relay.ts'
 import { Routes, type CallRoute } from './routes.ts'
@@ -32,7 +39,9 @@ export class CallTable {
   }
 
   /** Serves the call to other brokers from now on, and returns it for use with `at` and `Router.atLeader`. */
-  define<Request, Reply>(call: Call<Request, Reply>): Call<Request, Reply> {
+  define<Request, Reply>(definition: CallDefinition<Request, Reply>): Call<Request, Reply> {
+    const { request = jsonCodec<Request>(), reply = jsonCodec<Reply>(), effect } = definition
+    const call = { ...definition, request, reply, effect: typeof effect === 'string' ? () => effect : effect }
     invariant(!this.#calls.has(call.name), 'Each call has a name of its own.', call.name)
     this.#calls.set(call.name, call)
     return call

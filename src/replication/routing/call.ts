@@ -18,6 +18,16 @@ export interface Call<Request, Reply> {
   run(request: Request, context: CallContext): Reply | Promise<Reply>
 }
 
+/** A `Call` with defaults. Without a codec, a request or a reply travels as plain JSON, and loses its undefined fields. */
+export interface CallDefinition<Request, Reply> extends Pick<
+  Call<Request, Reply>,
+  'name' | 'isOrdered' | 'run'
+> {
+  readonly request?: Codec<Request>
+  readonly reply?: Codec<Reply>
+  readonly effect: CallEffect | ((request: Request) => CallEffect)
+}
+
 export type CallEffect = 'read-only' | 'idempotent' | 'not-idempotent'
 
 export interface CallContext {

@@ -1,7 +1,7 @@
 import { SynodError } from '../../base/errors.ts'
 import type { BrokerId } from '../../base/ids.ts'
 import type { Timers } from '../../base/time/clock.ts'
-import { jsonCodec, type Call } from './call.ts'
+import type { Call } from './call.ts'
 import type { CallTable } from './call-table.ts'
 import type { DiskSpace } from '../storage/folder.ts'
 import type { LogStore } from '../storage/log-store.ts'
@@ -48,9 +48,7 @@ export class DiskRoom {
     this.#calls = calls
     this.#call = calls.define({
       name: 'reserve-room',
-      request: jsonCodec(),
-      reply: jsonCodec(),
-      effect: () => 'idempotent',
+      effect: 'idempotent',
       run: (claim) => this.#take(claim),
     })
   }

@@ -29,8 +29,7 @@ export class GroupAdmin {
     this.#transfer = router.calls.define({
       name: 'transfer',
       request: jsonCodec(BROKER),
-      reply: jsonCodec(),
-      effect: () => 'idempotent',
+      effect: 'idempotent',
       async run(to, { group }) {
         const replica = registry.leader(group)
         if (replica.paxos.leader !== to) await replica.transfer(to)
@@ -39,8 +38,7 @@ export class GroupAdmin {
     this.#reconfigure = router.calls.define({
       name: 'reconfigure',
       request: jsonCodec(RECONFIGURATION),
-      reply: jsonCodec(),
-      effect: () => 'idempotent',
+      effect: 'idempotent',
       async run({ voters, after }, { group }) {
         await registry.leader(group).reconfigure(voters, RECONFIGURE_TIMEOUT_MS, after)
       },

@@ -41,8 +41,7 @@ export class Inspector {
     this.#states = options.router.calls.define({
       name: 'state',
       request: jsonCodec(z.array(z.number().transform(groupId)).max(GROUPS_MAX)),
-      reply: jsonCodec(),
-      effect: () => 'read-only',
+      effect: 'read-only',
       run: (groups) => groups.map((group) => this.#here(group) ?? null),
     })
   }

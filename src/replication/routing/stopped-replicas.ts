@@ -39,8 +39,7 @@ export class StoppedReplicas {
       request: jsonCodec(
         z.object({ broker: z.number().transform(brokerId), groups: z.array(z.number().transform(groupId)) }),
       ),
-      reply: jsonCodec(),
-      effect: () => 'idempotent',
+      effect: 'idempotent',
       run({ broker, groups }) {
         registry.setStopped(broker, groups)
         return true

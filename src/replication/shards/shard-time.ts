@@ -1,5 +1,5 @@
-import { DeadlineHeap } from '../replica/deadline-heap.ts'
 import type { Timer, Timers } from '../../base/time/clock.ts'
+import { DeadlineHeap } from '../../base/time/deadline-heap.ts'
 
 /** While an alarm is set, the clock is read at least this often. */
 const CHECK_MS = 500

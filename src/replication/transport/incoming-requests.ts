@@ -1,5 +1,5 @@
 import { MalformedBytesError } from '../../base/codec/bytes.ts'
-import { SynodError } from '../../base/errors.ts'
+import { overloaded, SynodError } from '../../base/errors.ts'
 import type { BrokerId } from '../../base/ids.ts'
 import { InvariantError } from '../../base/invariant.ts'
 import type { Clock, Timer } from '../../base/time/clock.ts'
@@ -101,7 +101,7 @@ export class IncomingRequests {
       const isLarge = frame.byteLength > SMALL_RESPONSE_BYTES_MAX
       if (!isLarge || this.#options.hasRoomFor(frame.byteLength)) return this.#options.reply(frame)
       const detail = 'Too many responses are queued for the requesting broker.'
-      this.#replyError(id, new SynodError('overloaded', detail, { retryAfterMs: 1_000 }))
+      this.#replyError(id, overloaded(detail))
     } catch (error) {
       if (!(error instanceof FrameTooLargeError)) throw error
       this.#replyError(id, new SynodError('internal', 'The response exceeds the size limit between brokers.'))

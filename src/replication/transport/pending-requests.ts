@@ -1,4 +1,4 @@
-import { SynodError } from '../../base/errors.ts'
+import { overloaded, type SynodError } from '../../base/errors.ts'
 import type { Clock, Timer } from '../../base/time/clock.ts'
 import { encodeFrame, FRAME, FRAME_HEADER_BYTES } from './codec/frames.ts'
 import { GOODBYE_ID, REQUEST_DEADLINE_OFFSET } from './codec/request-codec.ts'
@@ -53,7 +53,7 @@ export class PendingRequests {
     }
     if (this.#pending.size >= this.#tuning.requestsMax || !this.#lane.hasRoomFor(request.body.length)) {
       const detail = 'Too many requests to another broker are in flight.'
-      return Promise.reject(new SynodError('overloaded', detail, { retryAfterMs: 1_000 }))
+      return Promise.reject(overloaded(detail))
     }
     const id = ++this.#lastId
     const deadlineAtMs = this.#clock.nowMs() + options.timeoutMs

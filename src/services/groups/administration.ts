@@ -1,4 +1,4 @@
-import { configError, groupConfigDiffers, hasCode, withSideEffects } from '../../base/errors.ts'
+import { configError, groupConfigDiffers, hasCode, overloaded, withSideEffects } from '../../base/errors.ts'
 import type { Holder } from '../../base/pools/holder.ts'
 import type {
   AlteredGroup,
@@ -13,8 +13,7 @@ import { defaultGroupConfig, groupConfigProblem, groupDifferences, groupSettings
 import type { GroupInfo, GroupPosition, RecordAction, RecordState } from './port/status.ts'
 import { requireWhole, requireRestoring } from '../log/port/copy.ts'
 import { areDeadLettersStopped, ownedDeadLetters } from './coordinator/dead-letters.ts'
-import { groupNotFound, overloaded } from './coordinator/errors.ts'
-import type { CoordinatorHost, GroupKey } from './coordinator/leadership.ts'
+import { groupNotFound, type CoordinatorHost, type GroupKey } from './coordinator/leadership.ts'
 import { act, listRecords, summarizeErrors, type ActRequest } from './coordinator/reports/record-list.ts'
 import { describeGroup } from './coordinator/reports/status.ts'
 import { cycleCheck } from './dead-letter-cycles.ts'

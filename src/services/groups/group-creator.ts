@@ -1,7 +1,6 @@
-import { ignoreExpected, SynodError } from '../../base/errors.ts'
+import { ignoreExpected, overloaded, SynodError } from '../../base/errors.ts'
 import { GROUP_LIMITS } from './port/settings.ts'
 import type { PartitionPlacement } from '../../base/topic.ts'
-import { overloaded } from './coordinator/errors.ts'
 import type { CreateCommand, Results } from './machine/commands.ts'
 import { shardIndex, type ShardRouter } from './shard-router.ts'
 

@@ -1,7 +1,9 @@
+import { eachOf } from '../../base/collections.ts'
 import type { Metrics, Sample } from '../../base/observability/metrics.ts'
+import { yieldTurn } from '../../base/time/clock.ts'
 import type { Topic } from '../../base/topic.ts'
 import type { Coordinator } from './coordinator/coordinator.ts'
-import { eachOf, measure, partitionViews, totalLag } from './coordinator/reports/status.ts'
+import { measure, partitionViews, totalLag } from './coordinator/reports/status.ts'
 import type { ConsumerGroup } from './machine/state.ts'
 
 /** A broker reports only the groups with the most lag, because clients can create any number of groups. */
@@ -73,7 +75,7 @@ async function report(coordinators: readonly Coordinator[]): Promise<Reported[]>
       ranked.push({ coordinator, group, topic, lag: totalLag(partitionViews(leadership, group, topic)) })
     }
     // Lets heartbeats through between two large shards.
-    await new Promise<void>((resolve) => clock.soon(resolve))
+    await yieldTurn(clock)
   }
   // Among groups without lag, those with parked records need attention first.
   ranked.sort((a, b) => b.lag - a.lag || b.group.parked - a.group.parked)

@@ -1,8 +1,8 @@
 import { crc32 } from 'node:zlib'
-import { hasCode, SynodError } from '../../base/errors.ts'
+import { hasCode, overloaded, SynodError } from '../../base/errors.ts'
 import { topicDeleted } from '../../replication/errors.ts'
 import type { Placements } from '../../replication/hosting/group-kind.ts'
-import { jsonCodec, type Call, type CallContext, type CallEffect } from '../../replication/routing/call.ts'
+import type { Call, CallContext, CallEffect } from '../../replication/routing/call.ts'
 import type { Router } from '../../replication/routing/router.ts'
 import type { Clock } from '../../base/time/clock.ts'
 import type { Pool } from '../../base/pools/pool.ts'
@@ -14,8 +14,7 @@ import type { PartitionPlacement } from '../../base/topic.ts'
 import type { ConsumedTopics } from './consumed/consumed-topics.ts'
 import type { Coordinator } from './coordinator/coordinator.ts'
 import type { Coordinators } from './coordinator/coordinators.ts'
-import { groupNotFound, overloaded } from './coordinator/errors.ts'
-import { COMMAND_TIMEOUT_MS, type GroupKey } from './coordinator/leadership.ts'
+import { COMMAND_TIMEOUT_MS, groupNotFound, type GroupKey } from './coordinator/leadership.ts'
 import type { ShardTopic } from './coordinator/shard.ts'
 
 /** For all shards together. It is below a caller's share of a link, so that a burst of calls waits instead of failing. */
@@ -50,11 +49,9 @@ export class ShardRouter {
     run: (coordinator: Coordinator, request: Request, context: CallContext) => Reply | Promise<Reply>,
   ): Call<Request, Reply> {
     const { router, coordinators } = this.#parts
-    return router.calls.define({
+    return router.calls.define<Request, Reply>({
       name,
-      request: jsonCodec<Request>(),
-      reply: jsonCodec<Reply>(),
-      effect: () => effect,
+      effect,
       run: (request, context) => run(coordinators.of(context.group), request, context),
     })
   }

@@ -158,8 +158,7 @@ export class Survey {
     this.#call = node.router.calls.define({
       name: 'replicas',
       request: jsonCodec(scopeSchema),
-      reply: jsonCodec(),
-      effect: () => 'read-only',
+      effect: 'read-only',
       run: (scope) => this.ownRows(scope),
     })
   }

@@ -85,8 +85,8 @@ export class HistogramReader {
       for (const group of groups) reply.push(await this.#inTurn(group, untilMs, (log) => search(log, times)))
       return reply
     }
-    const codecs = { request: jsonCodec(requestSchema), reply: jsonCodec<(number[] | null)[]>() }
-    return this.#node.router.calls.define({ name, ...codecs, effect: () => 'read-only', run })
+    const request = jsonCodec(requestSchema)
+    return this.#node.router.calls.define({ name, request, effect: 'read-only', run })
   }
 
   #inTurn(group: GroupId, untilMs: number, search: (log: TimedLog) => Promise<number[]>) {

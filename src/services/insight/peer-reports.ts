@@ -68,7 +68,7 @@ export class PeerReports {
       name: 'cluster-changes',
       request: jsonCodec(positionSchema.optional()),
       reply: jsonCodec<PeerReport>(reportSchema),
-      effect: () => 'read-only',
+      effect: 'read-only',
       run: (position, { abort }) => options.report(position, abort?.signal),
     })
   }

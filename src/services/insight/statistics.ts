@@ -25,11 +25,9 @@ export function clusterStatistics(node: Node<Metadata>, survey: Survey, disk: Di
   const throttle = new Throttle(node.clock)
   const rates = new RateReader(node)
   const histograms = new HistogramReader(node)
-  const brokerCall = calls.define({
+  const brokerCall = calls.define<undefined, BrokerStats>({
     name: 'broker-stats',
-    request: jsonCodec<undefined>(),
-    reply: jsonCodec<BrokerStats>(),
-    effect: () => 'read-only',
+    effect: 'read-only',
     run: () => ownStats(node, disk),
   })
   const askBrokers = () => {
@@ -119,8 +117,7 @@ class RateReader {
     this.#call = node.router.calls.define({
       name: 'rates',
       request: jsonCodec(requestSchema),
-      reply: jsonCodec(),
-      effect: () => 'read-only',
+      effect: 'read-only',
       run: (request) => [...this.#sumHere(request)],
     })
   }

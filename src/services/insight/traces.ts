@@ -31,8 +31,7 @@ export class Traces {
       request: jsonCodec(
         z.object({ position: z.number(), version: z.number(), slot: z.number().optional() }),
       ),
-      reply: jsonCodec(),
-      effect: () => 'read-only',
+      effect: 'read-only',
       run(request, { group }) {
         const nowMs = clock.nowMs()
         const report = registry.replica(group)?.trace?.report(request)
@@ -42,8 +41,7 @@ export class Traces {
     this.#past = router.calls.define({
       name: 'recent-past',
       request: jsonCodec(z.null()),
-      reply: jsonCodec(),
-      effect: () => 'read-only',
+      effect: 'read-only',
       run(_, { group }) {
         const replica = registry.replica(group)
         return { leaderships: replica?.history?.leaderships ?? [], logEnd: replica?.trace?.origins ?? [] }

@@ -5,8 +5,6 @@ import type { GroupId } from '../../base/ids.ts'
 import {
   isScan,
   readableEnd,
-  type KafkaProducer,
-  type AppendReceipt,
   type Freshness,
   type ReadBounds,
   type ReadResult,
@@ -105,7 +103,6 @@ export function defineRecordCalls(
     append: calls.define({
       name: 'append',
       request: APPEND,
-      reply: jsonCodec<AppendReceipt>(),
       effect: ({ isIdempotent }) => (isIdempotent ? 'idempotent' : 'not-idempotent'),
       isOrdered: true,
       run(request, { group, timeoutMs }) {
@@ -122,7 +119,7 @@ export function defineRecordCalls(
       name: 'read',
       request: jsonCodec<Omit<ReadBounds & ScanRequest, 'signal'> & Consistency>(),
       reply: READ_RESULT,
-      effect: () => 'read-only',
+      effect: 'read-only',
       async run(request, { group, abort }) {
         const partition = await freshEnough(registry, group, request.fromOffset, request)
         const bounds = { ...request, signal: abort?.signal }
@@ -135,8 +132,7 @@ export function defineRecordCalls(
       request: jsonCodec<
         { readonly position: LogPosition; readonly holder?: Holder | undefined } & Consistency
       >(),
-      reply: jsonCodec<number>(),
-      effect: () => 'read-only',
+      effect: 'read-only',
       run: async (request, { group }) =>
         mapDamage(
           offsetOf(await freshEnough(registry, group, 0, request), request, scanner),
@@ -146,8 +142,7 @@ export function defineRecordCalls(
     producers: calls.define({
       name: 'producers',
       request: jsonCodec(z.null()),
-      reply: jsonCodec<readonly KafkaProducer[]>(),
-      effect: () => 'read-only',
+      effect: 'read-only',
       run: async (_, { group }) =>
         (
           await freshEnough(registry, group, 0, { freshness: undefined, isAnyReplica: false })
@@ -160,11 +155,9 @@ export function defineRecordCalls(
 /** The calls about records that leave a log. */
 function defineRemovalCalls(calls: CallTable, registry: Registry) {
   return {
-    dropped: calls.define({
+    dropped: calls.define<null, readonly DroppedRange[]>({
       name: 'dropped',
-      request: jsonCodec<null>(),
-      reply: jsonCodec<readonly DroppedRange[]>(),
-      effect: () => 'read-only',
+      effect: 'read-only',
       async run(_, { group }) {
         const partition = registry.leading(group, Partition)
         await partition.replica.readBarrier()
@@ -172,11 +165,9 @@ function defineRemovalCalls(calls: CallTable, registry: Registry) {
         return [{ from: 0, below: partition.logStart }, ...partition.dropped]
       },
     }),
-    erase: calls.define({
+    erase: calls.define<Erasure, Erased | null>({
       name: 'erase',
-      request: jsonCodec<Erasure>(),
-      reply: jsonCodec<Erased | null>(),
-      effect: () => 'idempotent',
+      effect: 'idempotent',
       run: async (erasure, { group }) => registry.leading(group, Partition).erase(erasure) ?? null,
     }),
     trim: defineTrim(calls, registry),
@@ -187,8 +178,7 @@ function defineFindReceipt(calls: CallTable, registry: Registry) {
   return calls.define({
     name: 'find-receipt',
     request: APPEND,
-    reply: jsonCodec<AppendReceipt | 'other-records' | null>(),
-    effect: () => 'read-only',
+    effect: 'read-only',
     run: async ({ batch, acks }, { group, timeoutMs }) =>
       (await registry.leading(group, Partition).findReceipt(batch, { acks, timeoutMs })) ?? null,
   })
@@ -198,8 +188,7 @@ function defineTrim(calls: CallTable, registry: Registry) {
   return calls.define({
     name: 'trim',
     request: jsonCodec(z.int().nonnegative()),
-    reply: jsonCodec<number>(),
-    effect: () => 'idempotent',
+    effect: 'idempotent',
     async run(beforeOffset, { group, timeoutMs }) {
       const partition = registry.leading(group, Partition)
       // A new leader may not have applied its whole log yet.

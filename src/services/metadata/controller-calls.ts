@@ -1,4 +1,4 @@
-import { jsonCodec, type Call, type CallEffect } from '../../replication/routing/call.ts'
+import type { Call, CallEffect } from '../../replication/routing/call.ts'
 import { CONTROLLER_GROUP } from '../../base/ids.ts'
 import { isLeaderless, SynodError } from '../../base/errors.ts'
 import type { Router } from '../../replication/routing/router.ts'
@@ -25,19 +25,14 @@ export class ControllerCalls {
     this.newRequestId = newId
     this.#group = group
     this.#router = router
-    const shape = {
-      request: jsonCodec<ControllerRequest>(),
-      reply: jsonCodec<ControllerResponse>(),
-      effect: effectOf,
-    }
     this.#request = router.calls.define({
-      ...shape,
       name: 'controller',
+      effect: effectOf,
       run: (request) => controller.handle(request),
     })
     this.#introduction = router.calls.define({
-      ...shape,
       name: 'introduction',
+      effect: effectOf,
       run: (request) => this.#ask(request),
     })
   }

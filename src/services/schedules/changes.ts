@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto'
-import { hasCode, ignoreExpected, SynodError } from '../../base/errors.ts'
+import { hasCode, ignoreExpected, overloaded, SynodError } from '../../base/errors.ts'
 import type { GroupId } from '../../base/ids.ts'
 import type { Holder } from '../../base/pools/holder.ts'
 import { notLeader } from '../../replication/errors.ts'
@@ -64,9 +64,7 @@ export class ScheduleChanges {
   submit(id: ScheduleId, rule: ChangeRule): Promise<ScheduleChange> {
     return new Promise((resolve, reject) => {
       if (this.#waiting.length + this.#postponedCount >= WAITING_MAX)
-        throw new SynodError('overloaded', 'Too many changes of schedules are waiting.', {
-          retryAfterMs: 1_000,
-        })
+        throw overloaded('Too many changes of schedules are waiting.')
       this.#enqueue({ id, rule, resolve, reject })
     })
   }

@@ -4,7 +4,7 @@ import type { GroupId } from '../../base/ids.ts'
 import type { Holder } from '../../base/pools/holder.ts'
 import type { PartitionPlacement, Topic } from '../../base/topic.ts'
 import type { Node } from '../../replication/node.ts'
-import { jsonCodec, type CallEffect } from '../../replication/routing/call.ts'
+import type { CallEffect } from '../../replication/routing/call.ts'
 import { keyHash } from '../log/port/key-hash.ts'
 import type { Metadata } from '../metadata/machine/metadata.ts'
 import type { ShardLookup } from '../transactions/transaction-router.ts'
@@ -78,10 +78,8 @@ function defineCalls({ router }: Node, leaderOf: (group: GroupId) => ShardLeader
     effect: (request: Request) => CallEffect,
     method: (leader: ShardLeader) => (request: Request) => Promise<Reply>,
   ) => {
-    const call = router.calls.define({
+    const call = router.calls.define<Request, Reply>({
       name: `schedules.${name}`,
-      request: jsonCodec<Request>(),
-      reply: jsonCodec<Reply>(),
       effect,
       run: (request, { group }) => method(leaderOf(group))(request),
     })

@@ -1,4 +1,5 @@
 import { hash } from 'node:crypto'
+import { addToSum } from '../../base/collections.ts'
 import type { GroupId } from '../../base/ids.ts'
 import { accountName, Room, type Account } from '../transactions/machine/room.ts'
 import { HeldSchedules, type Hold } from './held-schedules.ts'
@@ -122,7 +123,7 @@ export class ScheduleTable {
       const [account, cost] = [accountOf(stored), costOf(stored)]
       this.#room.add(account, cost)
       rows.byDue.add([dueMs, offset])
-      addCount(rows, stored.group, 1)
+      addToSum(rows.counts, stored.group, 1)
       return rows.byName.add([...key, dueMs, offset, this.#numberOf(account) * COST_RANGE + cost])
     }
     rows.byName.add([...key, HAS_ENDED, offset, 0])
@@ -144,7 +145,7 @@ export class ScheduleTable {
     if (!rows.held.delete(dueMs, offset)) rows.byDue.delete(dueMs, offset)
     const account = this.#accounts[Math.floor(charge / COST_RANGE)]!
     this.#room.add(account, -(charge % COST_RANGE))
-    addCount(rows, account[0], -1)
+    addToSum(rows.counts, account[0], -1)
   }
 
   #forgetOldest({ byName, ends }: TopicRows): void {
@@ -168,12 +169,6 @@ export function costOf({ record, owner, recurrence }: PendingSchedule): number {
     Math.max(COST.bytesMin, record.length + owner.length) *
     (recurrence === undefined ? 1 : COST.recurringFactor)
   )
-}
-
-function addCount({ counts }: TopicRows, group: string, change: 1 | -1): void {
-  const count = (counts.get(group) ?? 0) + change
-  if (count === 0) counts.delete(group)
-  else counts.set(group, count)
 }
 
 function accountOf({ group, caller }: PendingSchedule): Account {

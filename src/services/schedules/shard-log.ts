@@ -1,7 +1,7 @@
 import { SynodError } from '../../base/errors.ts'
 import type { GroupId } from '../../base/ids.ts'
 import type { Holder } from '../../base/pools/holder.ts'
-import type { Clock } from '../../base/time/clock.ts'
+import { yieldTurn, type Clock } from '../../base/time/clock.ts'
 import { OneAtATime } from '../../base/time/one-at-a-time.ts'
 import { sharedRun } from '../../base/time/shared-run.ts'
 import type { Topic } from '../../base/topic.ts'
@@ -129,7 +129,7 @@ export class ShardLog {
       if (waitMs > 0 && this.#end === from)
         throw new SynodError('no-quorum', 'The schedules wait for the coordinator of a transaction.')
       // Loading a million schedules must not keep heartbeats and produces waiting.
-      if (this.#end > from) await new Promise<void>((resolve) => clock.soon(resolve))
+      if (this.#end > from) await yieldTurn(clock)
     }
   }
 

@@ -1,3 +1,5 @@
+import { firstIndex } from '../../base/collections.ts'
+
 const CHUNK_ROWS_MAX = 256
 
 /**
@@ -62,21 +64,11 @@ export class SortedRows<Row extends readonly [number, number, ...number[]]> {
     if (chunks.length === 0) return [0, 0]
     const isBelow = (chunk: number[], at: number) =>
       chunk[at]! < first || (chunk[at] === first && chunk[at + 1]! < second)
-    const index = countWhile(chunks.length - 1, (each) =>
-      isBelow(chunks[each]!, chunks[each]!.length - width),
+    const index = firstIndex(
+      chunks.length - 1,
+      (each) => !isBelow(chunks[each]!, chunks[each]!.length - width),
     )
     const chunk = chunks[index]!
-    return [index, width * countWhile(chunk.length / width, (row) => isBelow(chunk, row * width))]
+    return [index, width * firstIndex(chunk.length / width, (row) => !isBelow(chunk, row * width))]
   }
-}
-
-/** A binary search: how many of the first `count` indexes meet a condition that holds only for a prefix of them. */
-function countWhile(count: number, holds: (index: number) => boolean): number {
-  let [low, high] = [0, count]
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if (holds(middle)) low = middle + 1
-    else high = middle
-  }
-  return low
 }

@@ -4,7 +4,7 @@ import type { Chore } from '../../base/time/chore.ts'
 import { notLeader } from '../../replication/errors.ts'
 import { partitionName, type HostedGroup } from '../../replication/hosting/group-kind.ts'
 import type { Node } from '../../replication/node.ts'
-import { jsonCodec, type Call } from '../../replication/routing/call.ts'
+import type { Call } from '../../replication/routing/call.ts'
 import type { Marker, Participant } from '../log/port/transaction.ts'
 
 const MARKERS_PER_CALL = 1_000
@@ -40,9 +40,7 @@ export class MarkerSender {
     this.#catchUp = catchUp
     this.#call = router.calls.define({
       name: 'transactions.mark',
-      request: jsonCodec<readonly Marker[]>(),
-      reply: jsonCodec<true>(),
-      effect: () => 'idempotent',
+      effect: 'idempotent',
       async run(markers, { group, timeoutMs }) {
         registry.leader(group)
         const hosted = registry.partition(group)

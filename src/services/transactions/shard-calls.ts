@@ -1,4 +1,4 @@
-import { jsonCodec, type Call } from '../../replication/routing/call.ts'
+import type { Call } from '../../replication/routing/call.ts'
 import type { Node } from '../../replication/node.ts'
 import type { TransactionRef } from '../log/port/transaction.ts'
 import type { TransactionCoordinator } from './coordinator.ts'
@@ -28,11 +28,9 @@ export function defineShardCalls({ router, registry, metadata }: Node) {
     effect: 'idempotent' | 'read-only',
     run: (coordinator: TransactionCoordinator, request: Request) => Promise<Reply>,
   ): Call<Request, Reply> =>
-    router.calls.define({
+    router.calls.define<Request, Reply>({
       name: `transactions.${name}`,
-      request: jsonCodec<Request>(),
-      reply: jsonCodec<Reply>(),
-      effect: () => effect,
+      effect,
       run: (request, { group }) => run(registry.leading(group, TransactionShard).coordinator, request),
     })
 

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { hasCode, ignoreExpected, SynodError } from '../../base/errors.ts'
+import { hasCode, ignoreExpected, overloaded, SynodError } from '../../base/errors.ts'
 import type { GroupId } from '../../base/ids.ts'
 import type { Holder } from '../../base/pools/holder.ts'
 import { WorkQueue } from '../../base/pools/work-queue.ts'
@@ -312,5 +312,5 @@ function accept(verdict: Verdict): ProducerGrant {
 
 function queueFull(): SynodError {
   const detail = 'Too many calls are waiting for the coordinator of this transaction.'
-  return new SynodError('overloaded', detail, { retryAfterMs: 1_000 })
+  return overloaded(detail)
 }

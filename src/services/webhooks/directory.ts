@@ -1,4 +1,4 @@
-import { SynodError } from '../../base/errors.ts'
+import { overloaded, SynodError } from '../../base/errors.ts'
 import type { Node } from '../../replication/node.ts'
 import type { Owner } from '../access/owner.ts'
 import type { Author } from '../access/principal.ts'
@@ -81,10 +81,7 @@ export class WebhookDirectory implements Webhooks {
     const webhook = this.#find(ref)
     // Tests have a share of their own, or a caller could stop the deliveries of another one with them.
     const giveBack = room.take({ owner: 'tests', webhook: `test ${webhookKey(webhook)}` }, REQUEST_BYTES)
-    if (giveBack === undefined)
-      throw new SynodError('overloaded', 'Too many tests are waiting for their receivers.', {
-        retryAfterMs: 1_000,
-      })
+    if (giveBack === undefined) throw overloaded('Too many tests are waiting for their receivers.')
     const type = 'synod.test'
     const body = Buffer.from(JSON.stringify({ type, topic: webhook.topic, webhook: webhook.name }))
     const event = {

@@ -1,3 +1,4 @@
+import { addToSum } from '../../base/collections.ts'
 import type { WaitSignal } from '../../base/time/light-abort.ts'
 
 /** What a request costs besides its body: a socket with TLS, and the buffers of both. */
@@ -85,13 +86,7 @@ export class RequestRoom {
 
   #book({ owner, webhook }: RoomUser, bytes: number): void {
     this.#used += bytes
-    add(this.#byOwner, owner, bytes)
-    add(this.#byWebhook, webhook, bytes)
+    addToSum(this.#byOwner, owner, bytes)
+    addToSum(this.#byWebhook, webhook, bytes)
   }
-}
-
-function add(amounts: Map<string, number>, name: string, bytes: number): void {
-  const amount = (amounts.get(name) ?? 0) + bytes
-  if (amount === 0) amounts.delete(name)
-  else amounts.set(name, amount)
 }

@@ -47,18 +47,15 @@ export function counterService({ hosting, router, registry }: Node) {
   const add = router.calls.define({
     name: 'counter.add',
     request: jsonCodec(z.int()),
-    reply: jsonCodec<number>(),
-    effect: () => 'not-idempotent',
+    effect: 'not-idempotent',
     async run(amount, { group, timeoutMs }) {
       const { result } = await registry.leading(group, CounterGroup).propose(encode(amount), timeoutMs)
       return result
     },
   })
-  const get = router.calls.define({
+  const get = router.calls.define<undefined, number>({
     name: 'counter.get',
-    request: jsonCodec<undefined>(),
-    reply: jsonCodec<number>(),
-    effect: () => 'read-only',
+    effect: 'read-only',
     async run(_request, { group }) {
       const { replica, machine } = registry.leading(group, CounterGroup)
       // Without the barrier, a deposed leader could return an old total.

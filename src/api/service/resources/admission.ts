@@ -1,3 +1,4 @@
+import { addToSum } from '../../../base/collections.ts'
 import { SynodError } from '../../../base/errors.ts'
 import type { Holder } from '../../../base/pools/holder.ts'
 
@@ -82,8 +83,8 @@ export class Admission {
 
   #add({ group, caller }: Writer, byteCount: number): void {
     this.#bytes += byteCount
-    addTo(this.#bytesByCaller, caller, byteCount)
-    addTo(this.#bytesByGroup, group, byteCount)
+    addToSum(this.#bytesByCaller, caller, byteCount)
+    addToSum(this.#bytesByGroup, group, byteCount)
   }
 
   #isStrict(caller: string): boolean {
@@ -95,10 +96,4 @@ export class Admission {
     }
     return this.#strictUntilMs.has(caller)
   }
-}
-
-function addTo(sums: Map<string, number>, name: string, amount: number): void {
-  const sum = (sums.get(name) ?? 0) + amount
-  if (sum === 0) sums.delete(name)
-  else sums.set(name, sum)
 }

@@ -1,4 +1,5 @@
 import type { BrokerId } from '../../../base/ids.ts'
+import { yieldTurn } from '../../../base/time/clock.ts'
 import { brokerHeader, HEADER, headerText, RequestProblem } from '../http-messages.ts'
 import { LANES, type LaneName } from '../limits.ts'
 import type { HttpHeaders, IncomingConnection } from '../sockets.ts'
@@ -96,7 +97,7 @@ export class IncomingLanes {
   /** Stops reading, and resolves when the queued responses have been written. Call `close` next. */
   async sayGoodbye(): Promise<void> {
     for (const lane of this.#all) lane.sayGoodbye()
-    await new Promise<void>((resolve) => this.#options.context.clock.soon(resolve))
+    await yieldTurn(this.#options.context.clock)
   }
 
   close(): void {

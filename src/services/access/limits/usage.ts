@@ -1,3 +1,4 @@
+import { addToSum } from '../../../base/collections.ts'
 import type { Limits } from '../principal.ts'
 import type { Timers } from '../../../base/time/clock.ts'
 
@@ -76,9 +77,7 @@ export class UsageTable {
   }
 
   addStreams(caller: string, count: 1 | -1): void {
-    const total = this.streamCount(caller) + count
-    if (total === 0) this.#streamCounts.delete(caller)
-    else this.#streamCounts.set(caller, total)
+    addToSum(this.#streamCounts, caller, count)
   }
 
   countLimited(limit: LocalLimit): void {

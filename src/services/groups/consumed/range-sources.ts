@@ -4,7 +4,7 @@ import type { Heartbeats } from '../../../replication/hosting/heartbeats.ts'
 import type { Registry } from '../../../replication/hosting/registry.ts'
 import { standsInForLeader } from '../../log/partition-log.ts'
 import { Partition } from '../../log/replica/partition.ts'
-import { jsonCodec, type Call, type CallContext } from '../../../replication/routing/call.ts'
+import type { Call, CallContext } from '../../../replication/routing/call.ts'
 import type { Router } from '../../../replication/routing/router.ts'
 import type { BrokerId, GroupId } from '../../../base/ids.ts'
 import { InvariantError } from '../../../base/invariant.ts'
@@ -51,9 +51,7 @@ export class RangeSources {
     this.#parts = parts
     this.#call = parts.router.calls.define({
       name: 'groups.ranges',
-      request: jsonCodec<RangeRequest>(),
-      reply: jsonCodec<(ReplicaRange | null)[]>(),
-      effect: () => 'read-only',
+      effect: 'read-only',
       run: (request, context) => this.#serve(request, context),
     })
     parts.heartbeats.events.on('change', () => {

@@ -3,7 +3,7 @@ import type { BrokerId, GroupId } from '../../../base/ids.ts'
 import type { Chore } from '../../../base/time/chore.ts'
 import { isInternalTopic } from '../../../base/topic.ts'
 import type { Node } from '../../../replication/node.ts'
-import { jsonCodec, type Call } from '../../../replication/routing/call.ts'
+import type { Call } from '../../../replication/routing/call.ts'
 import type { Metadata } from '../../metadata/machine/metadata.ts'
 
 /** The removals within this time share one request. */
@@ -26,9 +26,7 @@ export class RemovalNotices {
     this.#shardTopic = shardTopic
     this.#call = node.router.calls.define({
       name: 'groups.removed',
-      request: jsonCodec(),
-      reply: jsonCodec(),
-      effect: () => 'idempotent',
+      effect: 'idempotent',
       run(topicIds) {
         onNotice(topicIds)
         return true as const

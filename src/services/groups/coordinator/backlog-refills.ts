@@ -1,3 +1,4 @@
+import { yieldTurn } from '../../../base/time/clock.ts'
 import type { Backlog, ConsumerGroup } from '../machine/state.ts'
 import { hasCode } from '../../../base/errors.ts'
 import { GroupChores } from './group-chores.ts'
@@ -74,7 +75,7 @@ async function findOffsets({ host, machine }: ShardLeadership, backlog: Backlog)
     to = index < batch.recordCount ? batch.offsetOf(index) : batch.endOffset
     bytes += batch.byteLength
     // A filter can take long, and batches from memory would never let the event loop turn.
-    if (group.selection?.filter !== undefined) await new Promise<void>((resolve) => host.clock.soon(resolve))
+    if (group.selection?.filter !== undefined) await yieldTurn(host.clock)
   }
   return { to: Math.min(to, end), offsets }
 }

@@ -1,9 +1,8 @@
-import { groupConfigDiffers, hasCode, SynodError } from '../../../base/errors.ts'
+import { groupConfigDiffers, hasCode, overloaded, SynodError } from '../../../base/errors.ts'
 import type { Settled } from '../port/groups.ts'
 import { groupDifferences, termsOf } from '../port/settings.ts'
 import type { SettleCommand } from '../machine/commands.ts'
 import type { ConsumerGroup } from '../machine/state.ts'
-import { groupNotFound, overloaded } from './errors.ts'
 import {
   RETRY,
   shifted,
@@ -14,7 +13,7 @@ import {
   type FetchReply,
 } from './fetch-protocol.ts'
 import { FetchQueue } from './fetch-queue.ts'
-import type { GroupKey, ShardLeadership } from './leadership.ts'
+import { groupNotFound, type GroupKey, type ShardLeadership } from './leadership.ts'
 import { lookaheadOf } from './lookahead.ts'
 import { lostAmong } from './lost-records.ts'
 import { Mailbox } from './mailbox.ts'

@@ -16,7 +16,6 @@ import { isRefusal, type ShardCommand, type Results } from '../machine/commands.
 import { encodeCommands } from '../machine/entry-codec.ts'
 import type { AppliedEntry, ShardMachine } from '../machine/shard-machine.ts'
 import type { ConsumerGroup } from '../machine/state.ts'
-import { groupNotFound } from './errors.ts'
 import { ShardTime, type Alarm } from '../../../replication/shards/shard-time.ts'
 import type { Shard } from './shard.ts'
 
@@ -168,4 +167,14 @@ export class ShardLeadership {
     this.time.stop()
     this.#ended.abort(notLeader(undefined))
   }
+}
+
+/** `wasReached`: the caller knew the group, so it must not create the group again. */
+export function groupNotFound(
+  { topic, name }: { topic: string; name: string },
+  wasReached: boolean,
+): SynodError {
+  if (!wasReached) return new SynodError('group-not-found', `Topic '${topic}' has no group '${name}'.`)
+  const detail = `Group '${name}' of topic '${topic}' was deleted.`
+  return new SynodError('group-not-found', detail, { facts: { deleted: true } })
 }

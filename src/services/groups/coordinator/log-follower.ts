@@ -1,3 +1,4 @@
+import { eachOf } from '../../../base/collections.ts'
 import { SynodError } from '../../../base/errors.ts'
 import type { Chore } from '../../../base/time/chore.ts'
 import { sleep } from '../../../base/time/clock.ts'
@@ -5,7 +6,6 @@ import type { ConsumerGroup } from '../machine/state.ts'
 import type { Coordinator } from './coordinator.ts'
 import type { CoordinatorHost } from './leadership.ts'
 import { lookaheadOf } from './lookahead.ts'
-import { eachOf } from './reports/status.ts'
 
 /** A group that keeps changing is checked this often. */
 const CHECK_MS = 1_000

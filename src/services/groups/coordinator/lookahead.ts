@@ -1,4 +1,5 @@
 import { ignoreExpected } from '../../../base/errors.ts'
+import { yieldTurn } from '../../../base/time/clock.ts'
 import type { Compaction } from '../consumed/topic-ranges.ts'
 import type { LogRange } from '../machine/commands.ts'
 import { isWithMember, positionIn } from '../machine/policy.ts'
@@ -180,7 +181,7 @@ export class Lookahead {
     }
     const read = await host.log.readCommitted(topic, partition, to, limits).catch(ignoreExpected)
     // Reads from memory would otherwise never let the event loop turn.
-    await new Promise<void>((resolve) => clock.soon(resolve))
+    await yieldTurn(clock)
     window.readAtMs = clock.nowMs()
     window.hasFailed = read === undefined
     // The log may have been trimmed.

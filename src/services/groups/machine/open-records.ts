@@ -1,4 +1,4 @@
-import { DeadlineHeap } from '../../../replication/replica/deadline-heap.ts'
+import { DeadlineHeap } from '../../../base/time/deadline-heap.ts'
 import { lowerBound } from './runs.ts'
 
 /** A record below its partition's `next` that is not acknowledged. Records in the same state may share one object. */

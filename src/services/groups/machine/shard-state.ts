@@ -1,4 +1,4 @@
-import { DeadlineHeap } from '../../../replication/replica/deadline-heap.ts'
+import { DeadlineHeap } from '../../../base/time/deadline-heap.ts'
 import { GROUP_LIMITS } from '../port/settings.ts'
 import type { RecordRun } from './commands.ts'
 import { KafkaState } from './kafka/state.ts'

@@ -1,5 +1,5 @@
+import { overloaded } from '../../../base/errors.ts'
 import type { MemberCommit } from '../port/groups.ts'
-import { overloaded } from '../coordinator/errors.ts'
 
 /** Positions, failures and releases, for one member and for one request. */
 const QUEUED_CLAIMS_MAX = 20_000

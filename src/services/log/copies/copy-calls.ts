@@ -36,8 +36,7 @@ export function defineCopyCalls(
     bounds: calls.define({
       name: 'copy-bounds',
       request: jsonCodec(z.string().regex(COPY_HISTORY).nullable()),
-      reply: jsonCodec<MeasuredBounds>(),
-      effect: () => 'read-only',
+      effect: 'read-only',
       async run(earlier, { group }) {
         const partition = registry.leading(group, Partition)
         await partition.replica.readBarrier()
@@ -47,8 +46,7 @@ export function defineCopyCalls(
     restore: calls.define({
       name: 'copy-restore',
       request: RESTORE,
-      reply: jsonCodec<number>(),
-      effect: () => 'idempotent',
+      effect: 'idempotent',
       async run({ start, segments }, { group, timeoutMs }) {
         const partition = registry.leading(group, Partition)
         if (disk.refusesWrites) throw diskFull()

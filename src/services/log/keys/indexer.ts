@@ -2,6 +2,7 @@ import { SynodError } from '../../../base/errors.ts'
 import { invariant } from '../../../base/invariant.ts'
 import type { WorkQueue } from '../../../base/pools/work-queue.ts'
 import type { Chore } from '../../../base/time/chore.ts'
+import { yieldTurn } from '../../../base/time/clock.ts'
 import { hasKeyIndex, type TopicConfig } from '../../../base/topic-settings.ts'
 import type { Node } from '../../../replication/node.ts'
 import type { DerivedDatabase, WriteOperation } from '../../../replication/storage/key-value.ts'
@@ -242,7 +243,7 @@ export class Indexer implements IndexHost {
         count < READS_MAX && head.untilOffset < untilOffset && rows.length < ROWS_MAX;
         count++
       ) {
-        await new Promise<void>((resume) => clock.soon(resume))
+        await yieldTurn(clock)
         head = await extend(head, index, target)
       }
       // After a restart, the replica may not have applied all that the generation covers.

@@ -7,7 +7,7 @@ import type { Registry } from '../../../replication/hosting/registry.ts'
 import type { CallTable } from '../../../replication/routing/call-table.ts'
 import { jsonCodec, type Codec } from '../../../replication/routing/call.ts'
 import type { TableBounds, TablePart } from '../port/keys.ts'
-import type { AppendReceipt, Freshness, KeyCondition } from '../port/log.ts'
+import type { Freshness, KeyCondition } from '../port/log.ts'
 import type { CommittedBatch } from '../port/record.ts'
 import { diskFull, freshEnough, mapDamage } from '../record-calls.ts'
 import { batchBody, committedBatch, sparseBatch } from '../records/committed-batch.ts'
@@ -84,7 +84,6 @@ export function defineKeyCalls(
     appendIf: calls.define({
       name: 'append-if',
       request: APPEND_IF,
-      reply: jsonCodec<AppendReceipt>(),
       effect: ({ batch }) => (peekBatch(batch).idempotency === undefined ? 'not-idempotent' : 'idempotent'),
       isOrdered: true,
       run(request, { group, timeoutMs }) {
@@ -99,7 +98,7 @@ export function defineKeyCalls(
       name: 'key-latest',
       request: jsonCodec<KeyReadCall & { readonly keyBase64: string }>(),
       reply: batchReply<{ readonly batch: CommittedBatch | undefined }>(),
-      effect: () => 'read-only',
+      effect: 'read-only',
       async run(request, { group }) {
         const index = indexOf(await freshEnough(registry, group, 0, request))
         const key = Buffer.from(request.keyBase64, 'base64')
@@ -116,17 +115,15 @@ export function defineKeyCalls(
       name: 'key-table',
       request: jsonCodec<KeyReadCall & TableBounds>(),
       reply: batchReply<TablePart>(),
-      effect: () => 'read-only',
+      effect: 'read-only',
       async run(request, { group }) {
         const index = indexOf(await freshEnough(registry, group, request.untilOffset, request))
         return mapDamage(tablePart(index, request, request.holder), what)
       },
     }),
-    hasStrays: calls.define({
+    hasStrays: calls.define<KeyReadCall, boolean>({
       name: 'key-strays',
-      request: jsonCodec<KeyReadCall>(),
-      reply: jsonCodec<boolean>(),
-      effect: () => 'read-only',
+      effect: 'read-only',
       run: async (request, { group }) =>
         mapDamage(hasStrays(indexOf(await freshEnough(registry, group, 0, request))), what),
     }),

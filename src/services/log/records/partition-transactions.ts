@@ -1,9 +1,9 @@
 import { struct, u64 } from '../../../base/codec/layout.ts'
+import { firstIndex } from '../../../base/collections.ts'
 import { Cell, type StoredState } from '../../../replication/replica/row-machine.ts'
 import { tableByNumber, type Table } from '../../../replication/replica/table.ts'
 import { Participation, type OpenTransaction, type WriteRefusal } from '../port/participation.ts'
 import { transactionName, type HeldBack, type Marker, type TransactionRef } from '../port/transaction.ts'
-import { firstIndex } from './rounds.ts'
 
 /** At `round`, the leader rewrites the log without the aborted records. At `max`, no transaction can begin until that is done. */
 export const ABORTED_COUNT = { round: 100_000, max: 200_000 } as const
@@ -90,7 +90,7 @@ export class PartitionTransactions {
   /** For a batch of this producer's transactions that is neither trimmed nor replaced by survivors. */
   isAborted(producerId: number, offset: number): boolean {
     const spans = this.#abortedByProducer.get(producerId) ?? []
-    return (spans[firstIndex(spans, ({ end }) => end > offset)]?.first ?? Infinity) <= offset
+    return (spans[firstIndex(spans.length, (at) => spans[at]!.end > offset)]?.first ?? Infinity) <= offset
   }
 
   /** Undefined if the batch may be stored. */
@@ -130,7 +130,7 @@ export class PartitionTransactions {
   /** Readers no longer get the appended batches below this offset. */
   forgetBelow(offset: number): void {
     for (const [producerId, spans] of this.#abortedByProducer) {
-      const goneCount = firstIndex(spans, ({ end }) => end > offset)
+      const goneCount = firstIndex(spans.length, (at) => spans[at]!.end > offset)
       for (const { first } of spans.splice(0, goneCount)) this.#aborted.delete(first)
       if (spans.length === 0) this.#abortedByProducer.delete(producerId)
     }

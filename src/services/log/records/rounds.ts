@@ -1,4 +1,5 @@
 import { struct, u32, u64 } from '../../../base/codec/layout.ts'
+import { firstIndex } from '../../../base/collections.ts'
 import { Cell, type StoredState } from '../../../replication/replica/row-machine.ts'
 import { tableByNumber, type Table } from '../../../replication/replica/table.ts'
 import { committedBatch } from './committed-batch.ts'
@@ -117,7 +118,7 @@ export class Rounds {
 
   /** The index of the first batch with a survivor at or after the offset, or the number of batches. */
   indexAt(offset: number): number {
-    return firstIndex(this.#survivors, ({ endOffset }) => endOffset > offset)
+    return firstIndex(this.#survivors.length, (at) => this.#survivors[at]!.endOffset > offset)
   }
 
   /** The bytes of survivors that a log which shows the offsets from `shownFrom` on may still hold. */
@@ -197,15 +198,4 @@ export class Rounds {
     this.#unfinished = all.filter(isUnfinished)
     this.#setSurvivors(all.filter((batch) => !isUnfinished(batch)))
   }
-}
-
-/** The index of the first item that passes the test, or the length. All later items must pass it too. */
-export function firstIndex<Item>(items: readonly Item[], test: (item: Item) => boolean): number {
-  let [low, high] = [0, items.length]
-  while (low < high) {
-    const middle = (low + high) >> 1
-    if (test(items[middle]!)) high = middle
-    else low = middle + 1
-  }
-  return low
 }

@@ -1,3 +1,4 @@
+import { firstIndex } from '../../../base/collections.ts'
 import { slot, type GroupId } from '../../../base/ids.ts'
 import type { SynodError } from '../../../base/errors.ts'
 import type { Entry } from '../../../consensus/paxos/state.ts'
@@ -18,7 +19,7 @@ import { batchBody, committedBatch } from '../records/committed-batch.ts'
 import { decodeStep, isCompactionStep } from '../records/compaction-steps.ts'
 import { isMarker, RECORDS_PER_BATCH_MAX, transactionOf } from '../records/record-batch.ts'
 import type { RecordMachine } from '../records/record-machine.ts'
-import { firstIndex, type SurvivorBatch } from '../records/rounds.ts'
+import type { SurvivorBatch } from '../records/rounds.ts'
 import type { RecordTime } from '../retention/checkpoint-ages.ts'
 
 const FLUSH_WAIT_MS = 5_000
@@ -239,8 +240,8 @@ export class CommittedRecords {
       const offset = Math.min(location?.baseOffset ?? end, machine.nextOffset)
       const { survivors, state } = machine.rounds
       if (offset > state.active.below) return Math.max(this.trimmedBelow, offset)
-      const earlier =
-        survivors[firstIndex(survivors, (each) => isLater(each.baseOffset, each.appendedAtMs)) - 1]
+      const isLaterAt = (at: number) => isLater(survivors[at]!.baseOffset, survivors[at]!.appendedAtMs)
+      const earlier = survivors[firstIndex(survivors.length, isLaterAt) - 1]
       if (earlier === undefined || earlier.endOffset <= this.logStart) return this.trimmedBelow
       const batch = await this.#survivorBatch(earlier, {})
       let index = batch.recordCount - 1
@@ -297,7 +298,7 @@ export class CommittedRecords {
   async #survivorLocations(offset: number, countMax: number): Promise<BatchLocation[]> {
     const { survivors, state } = this.#parts.machine.rounds
     const { below, lastAppendedAtMs } = state.active
-    const at = Math.max(0, firstIndex(survivors, ({ baseOffset }) => baseOffset > offset) - 1)
+    const at = Math.max(0, firstIndex(survivors.length, (index) => survivors[index]!.baseOffset > offset) - 1)
     const covering = survivors[at]
     if (covering === undefined)
       return [

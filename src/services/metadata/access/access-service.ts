@@ -82,14 +82,13 @@ export class AccessService implements Access {
       name: 'keyLastUsed',
       request: jsonCodec(z.string()),
       reply: jsonCodec(z.number()),
-      effect: () => 'read-only',
+      effect: 'read-only',
       run: (id) => this.use.lastUsedAtMs(id) ?? 0,
     })
     this.#applied = calls.define({
       name: 'applied',
       request: jsonCodec(z.int().min(0)),
-      reply: jsonCodec<undefined>(),
-      effect: () => 'read-only',
+      effect: 'read-only',
       run: async (slot, { timeoutMs }) => {
         await group.reached(slot, timeoutMs)
         if (this.#reacting.size > 0) await Promise.all(this.#reacting)

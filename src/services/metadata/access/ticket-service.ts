@@ -26,8 +26,7 @@ export class TicketService {
     this.#redeem = options.calls.define({
       name: 'redeemTicket',
       request: jsonCodec(z.string()),
-      reply: jsonCodec<TicketContent | undefined>(),
-      effect: () => 'not-idempotent',
+      effect: 'not-idempotent',
       run: (digest) => this.store.take(digest),
     })
   }

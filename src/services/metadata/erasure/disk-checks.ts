@@ -1,6 +1,6 @@
 import type { BrokerId, GroupId } from '../../../base/ids.ts'
 import type { Node } from '../../../replication/node.ts'
-import { jsonCodec, type Call } from '../../../replication/routing/call.ts'
+import type { Call } from '../../../replication/routing/call.ts'
 import type { Metadata } from '../machine/metadata.ts'
 
 const TIMEOUT_MS = 2_000
@@ -46,9 +46,7 @@ export class DiskChecks {
     this.#node = node
     this.#call = node.router.calls.define({
       name: 'erasure',
-      request: jsonCodec(),
-      reply: jsonCodec(),
-      effect: () => 'idempotent',
+      effect: 'idempotent',
       run: (check) => this.#check(check),
     })
   }

@@ -1,5 +1,5 @@
 import type { AnyReplica } from '../../../replication/hosting/group-kind.ts'
-import { jsonCodec, type Call } from '../../../replication/routing/call.ts'
+import type { Call } from '../../../replication/routing/call.ts'
 import type { BrokerId } from '../../../base/ids.ts'
 import type { Node } from '../../../replication/node.ts'
 import type { LeadershipReport, NonPreferredLeader } from './leader-moves.ts'
@@ -22,9 +22,7 @@ export class LeadershipReports {
     this.#startedMs = node.clock.nowMs()
     this.#call = node.router.calls.define({
       name: 'leaderships',
-      request: jsonCodec(),
-      reply: jsonCodec(),
-      effect: () => 'read-only',
+      effect: 'read-only',
       run: () => this.#report(),
     })
   }

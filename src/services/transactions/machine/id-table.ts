@@ -1,6 +1,6 @@
 import { asBuffer } from '../../../base/codec/bytes.ts'
 import type { GroupId } from '../../../base/ids.ts'
-import { DeadlineHeap } from '../../../replication/replica/deadline-heap.ts'
+import { DeadlineHeap } from '../../../base/time/deadline-heap.ts'
 import type { StoredState } from '../../../replication/replica/row-machine.ts'
 import { Table } from '../../../replication/replica/table.ts'
 import type { Owner } from '../../access/owner.ts'

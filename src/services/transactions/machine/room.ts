@@ -1,3 +1,5 @@
+import { addToSum } from '../../../base/collections.ts'
+
 /** The `group` and the `caller` of a `Holder`. */
 export type Account = readonly [group: string, caller: string]
 
@@ -18,11 +20,8 @@ export class Room {
 
   add([group, caller]: Account, bytes: number): void {
     this.#total += bytes
-    for (const name of [group, accountName([group, caller])]) {
-      const sum = this.#of(name) + bytes
-      if (sum === 0) this.#bytes.delete(name)
-      else this.#bytes.set(name, sum)
-    }
+    addToSum(this.#bytes, group, bytes)
+    addToSum(this.#bytes, accountName([group, caller]), bytes)
   }
 
   fits(account: Account, bytes: number): boolean {

@@ -1,3 +1,4 @@
+import { eachOf } from '../../../../base/collections.ts'
 import type {
   ConsumerGroupDescription,
   ConsumerLookup,
@@ -21,7 +22,7 @@ import { prefersRanges } from '../../machine/rebalance.ts'
 import { sortedById, type GroupPartition } from '../../machine/state.ts'
 import type { Coordinator } from '../coordinator.ts'
 import type { ShardLeadership } from '../leadership.ts'
-import { eachOf, partitionViews } from '../reports/status.ts'
+import { partitionViews } from '../reports/status.ts'
 import { groupsNamed } from './reports.ts'
 
 export async function lookUpConsumer(

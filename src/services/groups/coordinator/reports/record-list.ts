@@ -1,5 +1,6 @@
 // Lists the unfinished records of a group, sums them up by error, and acts on those that an operator selects.
 import { ignoreExpected } from '../../../../base/errors.ts'
+import { yieldTurn } from '../../../../base/time/clock.ts'
 import type { RecordQuery, RecordSelection } from '../../port/groups.ts'
 import type {
   ErrorCount,
@@ -150,7 +151,7 @@ async function derivePatterns({ clock }: ShardLeadership, group: ConsumerGroup):
       // Records that keep failing meanwhile must not keep this loop alive.
       if (++count > group.open) return
       patternOf(stored.reason, stored)
-      if (count % PATTERNS_PER_TURN === 0) await new Promise<void>((resolve) => clock.soon(resolve))
+      if (count % PATTERNS_PER_TURN === 0) await yieldTurn(clock)
     }
   }
 }

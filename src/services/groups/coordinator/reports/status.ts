@@ -1,5 +1,7 @@
 // Combines the state of a group with the logs that it consumes.
+import { eachOf } from '../../../../base/collections.ts'
 import { ignoreExpected } from '../../../../base/errors.ts'
+import { yieldTurn } from '../../../../base/time/clock.ts'
 import type { GroupPartitionStatus, GroupStatus, GroupSummary, UnfinishedRecord } from '../../port/status.ts'
 import { HELD_BACK_MS, type Topic } from '../../../../base/topic.ts'
 import { heldByKey, isUndecided, memberPartitions, partitionView } from '../../machine/queries.ts'
@@ -14,8 +16,6 @@ import { CALL_SCAN_BYTES, lookaheadOf } from '../lookahead.ts'
 import { momentOf } from './record-list.ts'
 import { verdictOf } from './verdict.ts'
 
-/** Reports on many groups work on this many at a time. */
-const CONCURRENT_MAX = 16
 /** Heartbeats get through after this many groups. */
 const GROUPS_PER_TURN = 200
 /** What a report on many groups reads ahead for each. */
@@ -66,7 +66,7 @@ export async function summarizeGroups(
     await turn
     const topic = host.topics.byId(group.topicId)
     if (topic !== undefined) summaries.push((await measure(coordinator, group, topic)).summary)
-    if (summaries.length % GROUPS_PER_TURN === 0) await (turn = new Promise((resolve) => clock.soon(resolve)))
+    if (summaries.length % GROUPS_PER_TURN === 0) await (turn = yieldTurn(clock))
   })
   return summaries
 }
@@ -257,19 +257,6 @@ export function partitionViews(
 
 export function totalLag(views: readonly GroupPartitionView[]): number {
   return views.reduce((sum, { lag = 0 }) => sum + lag, 0)
-}
-
-/** Runs a task for each item, a few at a time. */
-export async function eachOf<Item>(
-  items: Iterable<Item>,
-  task: (item: Item) => Promise<void>,
-): Promise<void> {
-  const all = [...items]
-  const shared = all.values()
-  const work = async () => {
-    for (const item of shared) await task(item)
-  }
-  await Promise.all(all.slice(0, CONCURRENT_MAX).map(work))
 }
 
 async function appendedAtMs(

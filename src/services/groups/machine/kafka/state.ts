@@ -1,5 +1,5 @@
 // What a shard stores about Kafka's groups besides their offsets. The conventions of ../state.ts apply.
-import { DeadlineHeap } from '../../../../replication/replica/deadline-heap.ts'
+import { DeadlineHeap } from '../../../../base/time/deadline-heap.ts'
 import type { ConsumerProfile } from '../../port/kafka-consumers.ts'
 import type { KafkaGroupSettings } from '../../port/kafka-settings.ts'
 import {

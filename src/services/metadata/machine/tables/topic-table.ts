@@ -1,3 +1,4 @@
+import { addToSum, firstIndex } from '../../../../base/collections.ts'
 import type { BrokerId, GroupId } from '../../../../base/ids.ts'
 import { invariant } from '../../../../base/invariant.ts'
 import {
@@ -133,23 +134,13 @@ export class TopicTable extends JsonTable<string, TopicEntry> {
 
   /** Index of the first name that is not below `name`. */
   #lowerBound(name: string): number {
-    let low = 0
-    let high = this.#names.length
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if (this.#names[middle]! < name) low = middle + 1
-      else high = middle
-    }
-    return low
+    return firstIndex(this.#names.length, (at) => this.#names[at]! >= name)
   }
 
   /** Adds the topic's partitions to the indexes, or removes them. */
   #count({ topic, creators = {} }: TopicEntry, sign: 1 | -1): void {
-    for (const [principal, count] of Object.entries(creators)) {
-      const total = this.partitionsCreatedBy(principal) + sign * count
-      if (total === 0) this.#createdCounts.delete(principal)
-      else this.#createdCounts.set(principal, total)
-    }
+    for (const [principal, count] of Object.entries(creators))
+      addToSum(this.#createdCounts, principal, sign * count)
     for (const placement of topic.partitions) {
       const { group, change } = placement
       this.#addLoad(placement, sign)

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { DeadlineHeap } from '../../../src/base/time/deadline-heap.ts'
 import fc from 'fast-check'
-import { DeadlineHeap } from '../../../src/replication/replica/deadline-heap.ts'
 
 test('due items are returned once, earliest first, and the rest stay', () => {
   const heap = new DeadlineHeap<string>()
