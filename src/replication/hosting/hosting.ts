@@ -275,7 +275,7 @@ export class Hosting {
       ...stored,
       self,
       host,
-      onLeaderChange: () => registry.leaderChanges.wake(group),
+      onLeaderChange: () => registry.roleChanged(group),
       onMachineFailure: (failure) => this.stopReplica(group, failure),
     }
     const opened = stored.failure ?? openOrFailure(this.kindOf(topic), start, topic)

@@ -39,10 +39,7 @@ export class MachineGroup<Machine extends StateMachine<Result>, Result> implemen
         turnEnded: () => this.turnEnded(),
         join: (queue) => this.join(queue),
         stamp: (body) => this.stamp(body),
-        roleChanged: () => {
-          this.roleChanged()
-          start.onLeaderChange()
-        },
+        roleChanged: start.onLeaderChange,
       },
     })
   }
@@ -63,9 +60,6 @@ export class MachineGroup<Machine extends StateMachine<Result>, Result> implemen
 
   /** May write the leader's time into a command, just before it is appended. */
   protected stamp(_body: Uint8Array): void {}
-
-  /** The replica has a new role, ballot or leader. */
-  protected roleChanged(): void {}
 
   /** Runs on every replica after each entry. */
   protected applied(_result: Result): void {}

@@ -1,3 +1,4 @@
+import { EventEmitter } from 'node:events'
 import { Waiters } from '../../base/time/waiters.ts'
 import type { BrokerId, GroupId } from '../../base/ids.ts'
 import { majority } from '../../base/majority.ts'
@@ -18,6 +19,8 @@ export class Registry {
   readonly #partitions = new Map<GroupId, HostedGroup>()
   /** Callers that wait for a group to get a leader. */
   readonly leaderChanges = new Waiters<GroupId>({ wakeMax: WATCHERS_MAX })
+  /** `role`: the replica of a partition has a new role, ballot or leader, or was removed. */
+  readonly events = new EventEmitter<{ role: [group: GroupId] }>()
   /** Repairs by replicas that were removed. They are kept so that the counter never falls. */
   #formerRepairedCount = 0
   /** The groups whose replicas have stopped, by broker. Brokers without any are left out. */
@@ -67,8 +70,13 @@ export class Registry {
     this.#formerRepairedCount += partition?.replica.repairedCount ?? 0
     this.#partitions.delete(group)
     this.#replicas.delete(group)
-    this.leaderChanges.wake(group)
+    this.roleChanged(group)
     return partition
+  }
+
+  roleChanged(group: GroupId): void {
+    this.events.emit('role', group)
+    this.leaderChanges.wake(group)
   }
 
   partition(group: GroupId): HostedGroup | undefined {

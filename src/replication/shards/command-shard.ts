@@ -1,9 +1,10 @@
-import type { SynodError } from '../../base/errors.ts'
+import type { Timers } from '../../base/time/clock.ts'
 import type { GroupStart } from '../hosting/group-kind.ts'
 import { MachineGroup } from '../hosting/machine-group.ts'
 import type { Waiting } from '../replica/proposals.ts'
 import { ENTRY_KIND, type StateMachine } from '../replica/state-machine.ts'
 import { joinEntries, stampEntry } from './command-entries.ts'
+import { ShardTime } from './shard-time.ts'
 
 const JOINED_BYTES_MAX = 64 * 1024
 /** The log between two checkpoints. It grows with the state, by four times the size of a checkpoint's part. */
@@ -32,9 +33,8 @@ export abstract class CommandShard<
   Applied extends WithResults,
 > extends MachineGroup<Machine, Applied> {
   /** Set while this broker coordinates the shard. */
-  leadership: { atMs(): number; applied(entry: Applied): void } | undefined
+  #leadership: { readonly time: ShardTime; applied(entry: Applied): void } | undefined
   readonly #options: ShardOptions
-  #isStopped = false
 
   constructor(start: GroupStart, machine: Machine, options: ShardOptions) {
     // `turnEnded` decides when a checkpoint is due, so this interval only spaces out failed attempts.
@@ -42,15 +42,15 @@ export abstract class CommandShard<
     this.#options = options
   }
 
-  get isLeader(): boolean {
-    return this.replica.isLeader && !this.#isStopped
-  }
-
-  /** Also calls `roleChanged`. */
-  override stop(error: SynodError): void {
-    this.#isStopped = true
-    super.stop(error)
-    this.roleChanged()
+  /** Attaches a coordinator until `signal` is aborted. It gets each applied entry, and new entries carry the returned time. */
+  lead(clock: Timers, signal: AbortSignal, applied: (entry: Applied) => void): ShardTime {
+    const time = new ShardTime(clock, this.machine)
+    this.#leadership = { time, applied }
+    signal.addEventListener('abort', () => {
+      this.#leadership = undefined
+      time.stop()
+    })
+    return time
   }
 
   protected override join(queue: readonly Waiting<Applied>[]): readonly Waiting<Applied>[] {
@@ -69,11 +69,11 @@ export abstract class CommandShard<
   }
 
   protected override stamp(body: Uint8Array): void {
-    stampEntry(body, this.leadership?.atMs() ?? this.machine.now, Math.floor(this.#options.wallMs()))
+    stampEntry(body, this.#leadership?.time.atMs() ?? this.machine.now, Math.floor(this.#options.wallMs()))
   }
 
   protected override applied(entry: Applied): void {
-    this.leadership?.applied(entry)
+    this.#leadership?.applied(entry)
   }
 
   protected override turnEnded(): void {

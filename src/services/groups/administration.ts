@@ -91,15 +91,13 @@ function defineCalls(shards: ShardRouter) {
 export class Administration {
   readonly #shards: ShardRouter
   readonly #host: CoordinatorHost
-  readonly #createShards: () => Promise<unknown>
   readonly #creator: GroupCreator
   readonly #checkCycle: ReturnType<typeof cycleCheck>
   readonly #calls: ReturnType<typeof defineCalls>
 
-  constructor(shards: ShardRouter, host: CoordinatorHost, createShards: () => Promise<unknown>) {
+  constructor(shards: ShardRouter, host: CoordinatorHost) {
     this.#shards = shards
     this.#host = host
-    this.#createShards = createShards
     this.#creator = new GroupCreator(shards)
     this.#checkCycle = cycleCheck(shards)
     this.#calls = defineCalls(shards)
@@ -177,7 +175,7 @@ export class Administration {
 
   async deadLettersOwnedBy(ownerGroup: string, holder: Holder) {
     const asking = (await this.#shards.all()).map((shard) =>
-      this.#shards.limited(shard, this.#calls.owned, ownerGroup, { holder }),
+      this.#shards.limited(shard, this.#calls.owned, ownerGroup, holder),
     )
     return (await Promise.all(asking)).flat()
   }
@@ -226,7 +224,7 @@ export class Administration {
     if (problem !== undefined) throw configError(problem)
     await this.#host.ends.check(ref.topic, starts)
     await this.#checkCycle(ref.topic, config.deadLetterTopic)
-    await this.#createShards()
+    await this.#shards.create()
     const { topicId, name, partitions } = groupKey(ref)
     const request = this.#host.newId()
     try {

@@ -171,7 +171,7 @@ export class Deliveries {
           inbox: inbox.id,
           ticket,
         },
-        ref,
+        ref.holder,
       )
       fetch.reply ??= { group, lost }
       if (scannedBytes !== undefined) fetch.scannedBytes += scannedBytes

@@ -61,7 +61,6 @@ interface Parts {
   readonly shards: ShardRouter
   readonly host: CoordinatorHost
   readonly router: Pick<Router, 'leaderOf'>
-  readonly createShards: () => Promise<unknown>
 }
 
 /** Serves Kafka's groups at the client's broker. */
@@ -129,7 +128,7 @@ export class KafkaGroupCalls implements KafkaGroups {
   async list({ includes, holder }: Parameters<KafkaGroups['list']>[0]) {
     const { shards } = this.#parts
     const own = (await shards.writable()).filter(({ replicas }) => includes(replicas))
-    const lists = own.map((shard) => shards.limited(shard, this.#calls.list, null, { holder }))
+    const lists = own.map((shard) => shards.limited(shard, this.#calls.list, null, holder))
     return (await Promise.all(lists)).flat()
   }
 
@@ -144,7 +143,7 @@ export class KafkaGroupCalls implements KafkaGroups {
   /** Creates the shards if there are none. */
   async shardOf(name: string): Promise<PartitionPlacement> {
     const shard = await this.#existingShardOf(name)
-    return shard ?? (await this.#parts.createShards().then(() => this.#existingShardOf(name)))!
+    return shard ?? (await this.#parts.shards.create().then(() => this.#existingShardOf(name)))!
   }
 
   async #existingShardOf(name: string): Promise<PartitionPlacement | undefined> {
@@ -160,12 +159,12 @@ export class KafkaGroupCalls implements KafkaGroups {
     none: NoInfer<Reply>,
   ) {
     const shard = await this.#existingShardOf(ref.name)
-    return shard === undefined ? none : this.#parts.shards.limited(shard, call, request, ref)
+    return shard === undefined ? none : this.#parts.shards.limited(shard, call, request, ref.holder)
   }
 
   /** Runs a call at the coordinator of the group. It must not wait for events. */
   async call<Request, Reply>(ref: KafkaGroupRef, call: Call<Request, Reply>, request: Request) {
-    return this.#parts.shards.limited(await this.shardOf(ref.name), call, request, ref)
+    return this.#parts.shards.limited(await this.shardOf(ref.name), call, request, ref.holder)
   }
 
   async submit<Own extends KafkaCommand>(ref: KafkaGroupRef, command: Own) {

@@ -1,12 +1,11 @@
 import type { EventEmitter } from 'node:events'
 import type { GroupId } from '../../base/ids.ts'
 import { latestTerm, type History } from '../../base/terms.ts'
-import { sharedRun } from '../../base/time/shared-run.ts'
 import { Ticker } from '../../base/time/ticker.ts'
 import type { Node, RunningService } from '../../replication/node.ts'
+import { Coordinators } from '../../replication/shards/coordinators.ts'
 import type { Owners } from '../access/owner.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
-import { hasCode } from '../../base/errors.ts'
 import type { ControllerCalls } from '../metadata/controller-calls.ts'
 import type { MetadataGroup } from '../metadata/machine/metadata-group.ts'
 import type { Metadata } from '../metadata/machine/metadata.ts'
@@ -16,8 +15,10 @@ import { ConsumedTopics } from './consumed/consumed-topics.ts'
 import { LogEnds } from './consumed/log-ends.ts'
 import { RangeSources } from './consumed/range-sources.ts'
 import { RemovalNotices } from './consumed/removal-notices.ts'
-import { Coordinators } from './coordinator/coordinators.ts'
-import { ShardTopic } from './coordinator/shard.ts'
+import { Coordinator } from './coordinator/coordinator.ts'
+import { ShardLeadership } from './coordinator/leadership.ts'
+import { LogFollower } from './coordinator/log-follower.ts'
+import { Shard, ShardTopic } from './coordinator/shard.ts'
 import { Deliveries } from './deliveries.ts'
 import { groupLister } from './group-list.ts'
 import { kafkaConsumerCalls } from './kafka-consumers.ts'
@@ -25,7 +26,7 @@ import { KafkaGroupCalls } from './kafka-groups.ts'
 import type { RecoverCommand } from './machine/commands.ts'
 import { Members } from './members/members.ts'
 import { describeGroupMetrics } from './metrics.ts'
-import { ShardRouter, unconfirmed } from './shard-router.ts'
+import { ShardRouter } from './shard-router.ts'
 import { transactionAcks } from './transaction-acks.ts'
 
 interface Given {
@@ -56,25 +57,32 @@ export function groupsService(node: Node<Metadata>, { config, requireWritable }:
   node.hosting.addKind(shardTopic)
 
   return ({ metadataGroup, log, logEvents, directory, controller, access }: Uses) => {
-    const topics = new ConsumedTopics(metadata, () => controller.catchUp())
+    const catchUp = () => controller.catchUp()
+    const topics = new ConsumedTopics(metadata, catchUp)
     const ends = new LogEnds({ topics, sources: new RangeSources(node), log, clock })
     const host = { ...node, self: node.self.broker, owners: access, log, topics, ends, idleMs }
-    const coordinators = new Coordinators(shardTopic, node.registry, host)
-    const notices = new RemovalNotices(node, shardTopic.name, (ids) => coordinators.follower.removed(ids))
-    logEvents.on('removed', (group) => notices.add(group))
-    node.heartbeats.events.on('change', () => coordinators.follower.removed())
-    const shards = new ShardRouter({ ...node, shardTopic, topics, coordinators, requireWritable })
-    const createShards = sharedRun(async () => {
-      await directory.internal(shardTopic).catch((error: unknown) => {
-        throw hasCode(error, 'outcome-unknown') ? unconfirmed(error) : error
-      })
+    const follower: LogFollower = new LogFollower(host, () => coordinators.all())
+    const coordinators = new Coordinators(node, {
+      topic: shardTopic.name,
+      needsBarrier: true,
+      start(shard, signal) {
+        const leadership = new ShardLeadership(node.registry.leading(shard, Shard), host, signal)
+        const coordinator = new Coordinator(leadership)
+        follower.follow(coordinator)
+        return coordinator
+      },
     })
-    const kafkaGroups = new KafkaGroupCalls({ shards, host, router: node.router, createShards })
+    const notices = new RemovalNotices(node, shardTopic.name, (ids) => follower.removed(ids))
+    logEvents.on('removed', (group) => notices.add(group))
+    node.heartbeats.events.on('change', () => follower.removed())
+    const createTopic = () => directory.internal(shardTopic)
+    const shards = new ShardRouter(node, { coordinators, createTopic, catchUp, requireWritable })
+    const kafkaGroups = new KafkaGroupCalls({ shards, host, router: node.router })
     const kafkaConsumers = kafkaConsumerCalls(shards, kafkaGroups)
     const deliveries = new Deliveries(shards, host, node.traffic)
     const members = new Members(shards, host)
     const rewindGroups = groupRewinder(shards)
-    const groups = Object.assign(new Administration(shards, host, createShards), {
+    const groups = Object.assign(new Administration(shards, host), {
       ...transactionAcks(shards),
       enterTerm: (topic: History) => rewindGroups([{ topicId: topic.id, term: latestTerm(topic) }]),
       list: groupLister(shards),
@@ -101,6 +109,7 @@ export function groupsService(node: Node<Metadata>, { config, requireWritable }:
         notices.stop()
         deliveries.stop()
         members.stop()
+        follower.stop()
         coordinators.stop()
       },
       pools: () => shards.pools,

@@ -1,13 +1,13 @@
 import { crc32 } from 'node:zlib'
-import { hasCode, SynodError } from '../../base/errors.ts'
+import { SynodError } from '../../base/errors.ts'
 import type { GroupId } from '../../base/ids.ts'
 import type { Holder } from '../../base/pools/holder.ts'
 import type { PartitionPlacement, Topic } from '../../base/topic.ts'
 import type { Node } from '../../replication/node.ts'
-import type { CallEffect } from '../../replication/routing/call.ts'
+import type { CallDefinition } from '../../replication/routing/call.ts'
+import { Shards, type ShardSource } from '../../replication/shards/shards.ts'
 import { keyHash } from '../log/port/key-hash.ts'
 import type { Metadata } from '../metadata/machine/metadata.ts'
-import type { ShardLookup } from '../transactions/transaction-router.ts'
 import { scheduleNotFound } from './changes.ts'
 import type { Schedules } from './port/schedules.ts'
 import type { ShardLeader } from './shard-leader.ts'
@@ -15,13 +15,11 @@ import type { ShardLeader } from './shard-leader.ts'
 const CALL_MS = 10_000
 
 /** The port at any broker. All schedules of a topic are in one shard, and calls run at its leader. */
-export function scheduleRouter(
-  node: Node<Metadata>,
-  shards: ShardLookup,
-  leaderOf: (group: GroupId) => ShardLeader,
-): Schedules {
-  const calls = defineCalls(node, leaderOf)
-  const find = async (topic: Topic) => shardOf(await shards.find(), topic)
+export function scheduleRouter(node: Node<Metadata>, source: ShardSource<ShardLeader>): Schedules {
+  const reword = { 'outcome-unknown': unconfirmed }
+  const shards = new Shards(node, { ...source, subject: 'schedule', timeoutMs: CALL_MS, reword })
+  const calls = defineCalls(shards)
+  const find = async (topic: Topic) => shardOf(await shards.all(), topic)
   const holding = async (topic: Topic, name: string) => {
     const shard = await find(topic)
     if (shard === undefined) throw scheduleNotFound(name)
@@ -46,18 +44,18 @@ export function scheduleRouter(
     },
     async ownedBy(group, holder) {
       const parts = await Promise.all(
-        (await shards.find()).map((shard) => calls.ownedBy(shard, { group, holder })),
+        (await shards.all()).map((shard) => calls.ownedBy(shard, { group, holder })),
       )
       return parts.flat().sort((a, b) => (a.topic < b.topic ? -1 : 1))
     },
     async transfer(group, to, holder) {
       shards.requireWritable()
-      for (const shard of await shards.find())
+      for (const shard of await shards.all())
         for (let step = { next: 0, isDone: false }; !step.isDone;)
           step = await calls.transfer(shard, { group, to, from: step.next, holder })
     },
     async erase(topic, keys, holder) {
-      const all = await shards.find()
+      const all = await shards.all()
       const { clusterId } = node.metadata
       const keyHashes = keys.map((key) => keyHash(clusterId, key))
       const ends = all.map(async (shard) => {
@@ -72,21 +70,17 @@ export function scheduleRouter(
   }
 }
 
-function defineCalls({ router }: Node, leaderOf: (group: GroupId) => ShardLeader) {
+/** These calls skip the queue of `Shards.limited`, because the leader bounds the changes that wait. */
+function defineCalls(shards: Shards<ShardLeader>) {
   const define = <Request, Reply>(
     name: string,
-    effect: (request: Request) => CallEffect,
+    effect: CallDefinition<Request, Reply>['effect'],
     method: (leader: ShardLeader) => (request: Request) => Promise<Reply>,
   ) => {
-    const call = router.calls.define<Request, Reply>({
-      name: `schedules.${name}`,
-      effect,
-      run: (request, { group }) => method(leaderOf(group))(request),
-    })
+    const call = shards.define(`schedules.${name}`, effect, (leader, request) => method(leader)(request))
     return (shard: PartitionPlacement, request: Request & { readonly holder: Holder }) =>
-      router.atLeader(shard, call, request, CALL_MS, { holder: request.holder }).catch(throwUnconfirmed)
+      shards.atShard(shard, call, request, 0, request.holder)
   }
-  const always = (effect: CallEffect) => () => effect
   return {
     // Without an id, a repeated put could undo what another caller has stored under that name meanwhile.
     put: define(
@@ -95,13 +89,13 @@ function defineCalls({ router }: Node, leaderOf: (group: GroupId) => ShardLeader
         requestId === '' ? 'not-idempotent' : 'idempotent',
       (leader) => leader.put.bind(leader),
     ),
-    cancel: define('cancel', always('idempotent'), (leader) => leader.cancel.bind(leader)),
-    move: define('move', always('not-idempotent'), (leader) => leader.move.bind(leader)),
-    get: define('get', always('read-only'), (leader) => leader.get.bind(leader)),
-    list: define('list', always('read-only'), (leader) => leader.list.bind(leader)),
-    ownedBy: define('ownedBy', always('read-only'), (leader) => leader.ownedBy.bind(leader)),
-    transfer: define('transfer', always('idempotent'), (leader) => leader.transfer.bind(leader)),
-    erase: define('erase', always('idempotent'), (leader) => leader.erase.bind(leader)),
+    cancel: define('cancel', 'idempotent', (leader) => leader.cancel.bind(leader)),
+    move: define('move', 'not-idempotent', (leader) => leader.move.bind(leader)),
+    get: define('get', 'read-only', (leader) => leader.get.bind(leader)),
+    list: define('list', 'read-only', (leader) => leader.list.bind(leader)),
+    ownedBy: define('ownedBy', 'read-only', (leader) => leader.ownedBy.bind(leader)),
+    transfer: define('transfer', 'idempotent', (leader) => leader.transfer.bind(leader)),
+    erase: define('erase', 'idempotent', (leader) => leader.erase.bind(leader)),
   }
 }
 
@@ -114,16 +108,8 @@ function shardOf(shards: readonly PartitionPlacement[], topic: Topic): Partition
   return shards[crc32(String(idOf(topic))) % shards.length]
 }
 
-/** The words of the original are meant for producers. */
-function throwUnconfirmed(cause: unknown): never {
-  if (!hasCode(cause, 'outcome-unknown')) throw cause
-  throw new SynodError(
-    'outcome-unknown',
-    'The change of the schedule was not confirmed, so it may or may not be stored.',
-    {
-      hint: 'Repeat the request with the same Idempotency-Key, or look at the schedule.',
-      isSafeToRetry: cause.isSafeToRetry,
-      cause,
-    },
-  )
+function unconfirmed(cause: SynodError): SynodError {
+  const detail = 'The change of the schedule was not confirmed, so it may or may not be stored.'
+  const hint = 'Repeat the request with the same Idempotency-Key, or look at the schedule.'
+  return new SynodError(cause.code, detail, { hint, isSafeToRetry: cause.isSafeToRetry, cause })
 }

@@ -5,7 +5,6 @@ import { yieldTurn, type Clock } from '../../base/time/clock.ts'
 import { OneAtATime } from '../../base/time/one-at-a-time.ts'
 import { sharedRun } from '../../base/time/shared-run.ts'
 import type { Topic } from '../../base/topic.ts'
-import { notLeader } from '../../replication/errors.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import { readableEnd, type ReadResult } from '../log/port/log.ts'
 import type { CommittedBatch } from '../log/port/record.ts'
@@ -40,8 +39,8 @@ export interface ShardParts {
   /** The internal topic. */
   readonly topic: Topic
   readonly partition: number
-  /** Permanently false once the leadership that this object belongs to has ended. */
-  readonly isLeading: () => boolean
+  /** Aborted with a 'no-leader' error when the leadership that this object belongs to ends. */
+  readonly signal: AbortSignal
 }
 
 /**
@@ -116,12 +115,12 @@ export class ShardLog {
 
   /** Only in a turn. Reads to the end of the log, and so waits for the outcome of open transactions. */
   async follow(consistency: 'leader' | 'linearizable'): Promise<void> {
-    const { clock, isLeading } = this.#parts
+    const { clock, signal } = this.#parts
     for (let waitMs = 0; ; waitMs = OPEN_TRANSACTION_MS) {
       const from = this.#end
       const read = await this.#page(from, waitMs, waitMs === 0 ? consistency : 'leader')
       // After a long pause, compaction may have removed tombstones that this table has not seen.
-      if (!isLeading()) throw notLeader(undefined)
+      signal.throwIfAborted()
       const nowMs = clock.nowMs()
       for (const stored of schedulesIn(read, from)) this.table.apply(stored, nowMs)
       this.#end = read.nextOffset

@@ -3,9 +3,9 @@ import type { Clock } from '../../base/time/clock.ts'
 import { sharedRun } from '../../base/time/shared-run.ts'
 import { Waiters } from '../../base/time/waiters.ts'
 import { notLeader } from '../../replication/errors.ts'
-import type { MachineGroup } from '../../replication/hosting/machine-group.ts'
 import { writeCommands } from '../../replication/shards/command-entries.ts'
-import { ShardTime, type Alarm } from '../../replication/shards/shard-time.ts'
+import { CommandShard } from '../../replication/shards/command-shard.ts'
+import type { Alarm, ShardTime } from '../../replication/shards/shard-time.ts'
 import { ownerKey } from '../access/owner.ts'
 import type { TransactionRef } from '../log/port/transaction.ts'
 import type {
@@ -36,13 +36,22 @@ export interface CoordinatorTools {
   readonly outcomes: Record<Outcome, number>
 }
 
+/** This broker's replica of a partition of `_synod.transactions`. */
+export class TransactionShard extends CommandShard<TransactionMachine, AppliedCommands> {
+  recoveryCommand(): Uint8Array {
+    const body = writeCommands([{ kind: 'recover' }])
+    this.stamp(body)
+    return body
+  }
+}
+
 /**
  * One period in which this broker leads a shard. It needs no barrier before it begins: it acts only on applied entries, and
  * it learns of the inherited ones when they are applied.
  */
 export class TransactionCoordinator {
   readonly machine: TransactionMachine
-  readonly #shard: MachineGroup<TransactionMachine, AppliedCommands>
+  readonly #shard: TransactionShard
   readonly #tools: CoordinatorTools
   readonly #time: ShardTime
   /** The serials whose markers are on their way. */
@@ -55,33 +64,25 @@ export class TransactionCoordinator {
   #isTicking = false
   #stoppedAtMs = Infinity
 
-  constructor(shard: MachineGroup<TransactionMachine, AppliedCommands>, tools: CoordinatorTools) {
+  constructor(shard: TransactionShard, tools: CoordinatorTools, signal: AbortSignal) {
     const { machine } = shard
     this.machine = machine
     this.#shard = shard
     this.#tools = tools
-    this.#time = new ShardTime(tools.clock, machine)
+    this.#time = shard.lead(tools.clock, signal, (entry) => this.#applied(entry))
+    signal.addEventListener('abort', () => (this.#stoppedAtMs = tools.clock.nowMs()))
     this.#check = this.#time.alarm(() => this.#checkUnfinished())
     for (const state of machine.unfinished.values()) if (isEnding(state)) this.#sendMarkers(state)
     this.#scheduleCheck()
   }
 
-  atMs(): number {
-    return this.#time.atMs()
-  }
-
-  applied({ decided }: AppliedCommands): void {
+  #applied({ decided }: AppliedCommands): void {
     for (const { serial, outcome } of decided) {
       this.#tools.outcomes[outcome]++
       const state = this.machine.unfinished.get(serial)
       if (state !== undefined) this.#sendMarkers(state)
     }
     this.#scheduleCheck()
-  }
-
-  stop(): void {
-    this.#stoppedAtMs = this.#tools.clock.nowMs()
-    this.#time.stop()
   }
 
   /** Each entry forgets the ids that are due, so only a quiet shard needs this. */
@@ -199,7 +200,7 @@ export class TransactionCoordinator {
   #checkUnfinished(): void {
     const { nextTimeout, now } = this.machine
     for (const serial of [...this.#undone]) void this.#finish(serial)
-    if (nextTimeout !== undefined && this.atMs() >= Math.min(nextTimeout, now + TICK_GAP_MS_MAX))
+    if (nextTimeout !== undefined && this.#time.atMs() >= Math.min(nextTimeout, now + TICK_GAP_MS_MAX))
       void this.#tick()
     this.#isCheckDue = false
     this.#scheduleCheck()

@@ -1,5 +1,5 @@
-import type { Call } from '../../replication/routing/call.ts'
 import type { Node } from '../../replication/node.ts'
+import type { Shards } from '../../replication/shards/shards.ts'
 import type { TransactionRef } from '../log/port/transaction.ts'
 import type { TransactionCoordinator } from './coordinator.ts'
 import type { EnlistCommand, ProducerCommand } from './machine/commands.ts'
@@ -7,7 +7,6 @@ import { isOpen, isSingle, type IdState } from './machine/id-table.ts'
 import { accountName, type Account } from './machine/room.ts'
 import { groupsAmong, partitionsAmong } from './ownership.ts'
 import type { ShardCut, TransactionSummary, UnfinishedTransaction } from './port/transactions.ts'
-import { TransactionShard } from './shard.ts'
 
 const LISTED_PER_CALL = 2_000
 /** Of a reply with unfinished transactions. Each counts as its participants and groups, and 20 more. */
@@ -22,18 +21,9 @@ interface ListPart {
 export type ShardCalls = ReturnType<typeof defineShardCalls>
 
 /** The calls that run at the coordinator of a shard. Refusals are replies, because they also hold after a lost reply. */
-export function defineShardCalls({ router, registry, metadata }: Node) {
-  const define = <Request, Reply>(
-    name: string,
-    effect: 'idempotent' | 'read-only',
-    run: (coordinator: TransactionCoordinator, request: Request) => Promise<Reply>,
-  ): Call<Request, Reply> =>
-    router.calls.define<Request, Reply>({
-      name: `transactions.${name}`,
-      effect,
-      run: (request, { group }) => run(registry.leading(group, TransactionShard).coordinator, request),
-    })
-
+export function defineShardCalls(shards: Shards<TransactionCoordinator>, { metadata }: Node) {
+  const define: typeof shards.define = (name, effect, run) =>
+    shards.define(`transactions.${name}`, effect, run)
   return {
     run: define('run', 'idempotent', (coordinator, command: ProducerCommand) => coordinator.run(command)),
     verify: define('verify', 'read-only', (coordinator, command: Omit<EnlistCommand, 'kind'>) =>

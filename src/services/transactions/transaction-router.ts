@@ -1,14 +1,14 @@
 import { createHash } from 'node:crypto'
-import { hasCode, ignoreExpected, overloaded, SynodError } from '../../base/errors.ts'
+import { ignoreExpected } from '../../base/errors.ts'
 import type { GroupId } from '../../base/ids.ts'
 import type { Holder } from '../../base/pools/holder.ts'
-import { WorkQueue } from '../../base/pools/work-queue.ts'
 import type { PartitionPlacement } from '../../base/topic.ts'
 import type { Node } from '../../replication/node.ts'
 import type { Call } from '../../replication/routing/call.ts'
+import type { Shards } from '../../replication/shards/shards.ts'
 import { ownerKey } from '../access/owner.ts'
 import type { TransactionRef } from '../log/port/transaction.ts'
-import { TRANSACTION_CALL_MS } from './coordinator.ts'
+import type { TransactionCoordinator } from './coordinator.ts'
 import { ANY_OWNER, type ProducerGrant, type ProducerCommand, type Verdict } from './machine/commands.ts'
 import { groupsBytes, ID_PREFIX } from './machine/id-table.ts'
 import { offsetsKey, partitionsAmong } from './ownership.ts'
@@ -33,34 +33,16 @@ import {
 import { refusalError, unconfirmedTransaction } from './refusals.ts'
 import { defineShardCalls, type ShardCalls } from './shard-calls.ts'
 
-/** For each shard. */
-const QUEUE = { runningMax: 512, capacity: 20_000, unit: 'places for calls that wait for a coordinator' }
-const QUEUED_MS_MAX = 5_000
-
-type Placements = readonly PartitionPlacement[]
-
-export interface ShardLookup {
-  /** Creates the shards on first use. */
-  create(): Promise<Placements>
-  /** Empty until then. */
-  find(): Promise<Placements>
-  requireWritable(): void
-}
-
 /** Finds the shard of an id, and runs calls at its coordinator. */
 export class TransactionRouter implements Transactions {
-  readonly queues = Array.from(
-    { length: TRANSACTION_SHARDS },
-    (_, shard) => new WorkQueue({ ...QUEUE, name: `transaction-calls-${shard}` }),
-  )
   readonly #node: Node
-  readonly #shards: ShardLookup
+  readonly #shards: Shards<TransactionCoordinator>
   readonly #calls: ShardCalls
 
-  constructor(node: Node, shards: ShardLookup) {
+  constructor(node: Node, shards: Shards<TransactionCoordinator>) {
     this.#node = node
     this.#shards = shards
-    this.#calls = defineShardCalls(node)
+    this.#calls = defineShardCalls(shards, node)
   }
 
   newProducerId(): number {
@@ -154,8 +136,8 @@ export class TransactionRouter implements Transactions {
   }
 
   async cut(holder: Holder): Promise<ShardCut[]> {
-    const shards = await this.#shards.find()
-    return Promise.all(shards.map((shard) => this.#call(shard, this.#calls.cut, null, holder)))
+    const shards = await this.#shards.all()
+    return Promise.all(shards.map((shard) => this.#shards.limited(shard, this.#calls.cut, null, holder)))
   }
 
   async describe(id: string, holder: Holder): Promise<TransactionStatus | undefined> {
@@ -173,9 +155,9 @@ export class TransactionRouter implements Transactions {
     const isWanted = ({ partitions, groups }: UnfinishedTransaction) =>
       topic === undefined || [...partitions, ...groups].some((each) => each.topic === topic)
     let afterSerial = after?.serial ?? 0
-    for (const shard of (await this.#shards.find()).slice(after === undefined ? 0 : shardOfRef(after))) {
+    for (const shard of (await this.#shards.all()).slice(after === undefined ? 0 : shardOfRef(after))) {
       for (let hasMore = true; hasMore;) {
-        const reply = await this.#call(shard, this.#calls.unfinished, afterSerial, holder)
+        const reply = await this.#shards.limited(shard, this.#calls.unfinished, afterSerial, holder)
         yield reply.transactions.filter(isWanted)
         hasMore = reply.hasMore
         afterSerial = hasMore ? reply.transactions.at(-1)!.serial : 0
@@ -195,11 +177,11 @@ export class TransactionRouter implements Transactions {
     isWanted: (shard: ShardPlace) => boolean,
     holder: Holder,
   ): AsyncGenerator<TransactionSummary[]> {
-    const shards = (await this.#shards.find()).filter((shard) => isWanted(this.#placeOf(shard)))
+    const shards = (await this.#shards.all()).filter((shard) => isWanted(this.#placeOf(shard)))
     for (const shard of shards) {
       let parts: number | undefined
       for (let part = 0; part < (parts ?? 1); part++) {
-        const reply = await this.#call(shard, this.#calls.list, { part, parts }, holder)
+        const reply = await this.#shards.limited(shard, this.#calls.list, { part, parts }, holder)
         yield reply.summaries
         parts = reply.parts
       }
@@ -207,9 +189,9 @@ export class TransactionRouter implements Transactions {
   }
 
   async abortAll(holder: Holder): Promise<void> {
-    const shards = (await this.#shards.find().catch(ignoreExpected)) ?? []
+    const shards = (await this.#shards.all().catch(ignoreExpected)) ?? []
     const abort = (shard: PartitionPlacement) =>
-      this.#call(shard, this.#calls.abortAll, accountOf(holder), holder)
+      this.#shards.limited(shard, this.#calls.abortAll, accountOf(holder), holder)
     await Promise.all(shards.map((shard) => abort(shard).catch(ignoreExpected)))
   }
 
@@ -219,10 +201,10 @@ export class TransactionRouter implements Transactions {
     const ask = async (shard: PartitionPlacement) => {
       const own = transactions.filter((each) => shardOfRef(each) === shard.partition)
       if (own.length === 0) return
-      const isHeld = await this.#node.router.atLeader(shard, this.#calls.holds, own, TRANSACTION_CALL_MS)
+      const isHeld = await this.#shards.atShard(shard, this.#calls.holds, own)
       for (const [index, transaction] of own.entries()) if (!isHeld[index]) strays.add(transaction)
     }
-    const shards = (await this.#shards.find().catch(ignoreExpected)) ?? []
+    const shards = (await this.#shards.all().catch(ignoreExpected)) ?? []
     await Promise.all(shards.map((shard) => ask(shard).catch(ignoreExpected)))
     return transactions.map((transaction) => strays.has(transaction))
   }
@@ -240,32 +222,13 @@ export class TransactionRouter implements Transactions {
   async #run(command: ProducerCommand, holder: Holder): Promise<Verdict> {
     this.#shards.requireWritable()
     const shards = await this.#shards.create()
-    return this.#call(shards[shardOfId(command.id)]!, this.#calls.run, command, holder)
+    return this.#shards.limited(shards[shardOfId(command.id)]!, this.#calls.run, command, holder)
   }
 
   /** Undefined if there are no shards yet. */
   async #ask<Request, Reply>(index: number, call: Call<Request, Reply>, request: Request, holder: Holder) {
-    const shard = (await this.#shards.find())[index]
-    return shard && this.#call(shard, call, request, holder)
-  }
-
-  async #call<Request, Reply>(
-    shard: PartitionPlacement,
-    call: Call<Request, Reply>,
-    request: Request,
-    holder: Holder,
-  ): Promise<Reply> {
-    const { router, clock } = this.#node
-    const send = () => router.atLeader(shard, call, request, TRANSACTION_CALL_MS, { holder })
-    try {
-      return await this.queues[shard.partition]!.run(holder, send, {
-        clock,
-        ms: QUEUED_MS_MAX,
-        error: queueFull,
-      })
-    } catch (error) {
-      throw hasCode(error, 'outcome-unknown') ? unconfirmedTransaction(error) : error
-    }
+    const shard = (await this.#shards.all())[index]
+    return shard && this.#shards.limited(shard, call, request, holder)
   }
 }
 
@@ -308,9 +271,4 @@ function refOf({ producerId, serial }: TransactionRef): TransactionRef {
 function accept(verdict: Verdict): ProducerGrant {
   if (typeof verdict === 'string') throw refusalError(verdict)
   return verdict
-}
-
-function queueFull(): SynodError {
-  const detail = 'Too many calls are waiting for the coordinator of this transaction.'
-  return overloaded(detail)
 }

@@ -1,9 +1,10 @@
 import type { OutgoingHttpHeaders } from 'node:http'
 import { Ticker } from '../../base/time/ticker.ts'
 import type { Node, RunningService } from '../../replication/node.ts'
+import type { Coordinators } from '../../replication/shards/coordinators.ts'
 import { UsageTable } from '../access/limits/usage.ts'
 import type { Owners } from '../access/owner.ts'
-import type { Coordinators } from '../groups/coordinator/coordinators.ts'
+import type { Coordinator } from '../groups/coordinator/coordinator.ts'
 import type { StoredRecord } from '../log/port/record.ts'
 import type { ControllerCalls } from '../metadata/controller-calls.ts'
 import type { MetadataGroup } from '../metadata/machine/metadata-group.ts'
@@ -30,7 +31,7 @@ interface Uses {
   readonly metadataGroup: MetadataGroup
   readonly controller: ControllerCalls
   readonly groups: WebhookHost['groups']
-  readonly coordinators: Coordinators
+  readonly coordinators: Coordinators<Coordinator>
   readonly access: Owners
 }
 

@@ -1,5 +1,6 @@
 import type { Metrics } from '../../base/observability/metrics.ts'
-import type { Coordinators } from '../groups/coordinator/coordinators.ts'
+import type { Coordinators } from '../../replication/shards/coordinators.ts'
+import type { Coordinator } from '../groups/coordinator/coordinator.ts'
 import { SHARD_TOPIC_NAME } from '../groups/coordinator/shard.ts'
 import { shardIndex } from '../groups/shard-router.ts'
 import { webhookGroup } from '../groups/port/name.ts'
@@ -11,13 +12,13 @@ import { WebhookWorker, type WebhookHost } from './worker.ts'
 export class WebhookWorkers {
   readonly #host: WebhookHost
   readonly #metadata: Metadata
-  readonly #coordinators: Coordinators
+  readonly #coordinators: Coordinators<Coordinator>
   /** By `webhookKey`. */
   readonly #fetching = new Map<string, WebhookWorker>()
   /** Includes those that only finish their requests. */
   readonly #all = new Set<WebhookWorker>()
 
-  constructor(host: WebhookHost, metadata: Metadata, coordinators: Coordinators) {
+  constructor(host: WebhookHost, metadata: Metadata, coordinators: Coordinators<Coordinator>) {
     this.#host = host
     this.#metadata = metadata
     this.#coordinators = coordinators

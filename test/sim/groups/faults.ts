@@ -17,7 +17,7 @@ export function shardLeaders({ brokers }: BrokersContext): Leader[] {
   const leaders: Leader[] = []
   for (const broker of brokers.values())
     for (const shard of broker.process?.composition.node.registry.partitions() ?? [])
-      if (shard instanceof Shard && shard.isLeader) leaders.push({ broker, shard })
+      if (shard instanceof Shard && shard.replica.isLeader) leaders.push({ broker, shard })
   return leaders
 }
 

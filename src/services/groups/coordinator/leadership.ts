@@ -1,4 +1,4 @@
-import { EventEmitter, setMaxListeners } from 'node:events'
+import { EventEmitter } from 'node:events'
 import { SynodError } from '../../../base/errors.ts'
 import type { Logger } from '../../../base/observability/logger.ts'
 import { notLeader } from '../../../replication/errors.ts'
@@ -16,7 +16,7 @@ import { isRefusal, type ShardCommand, type Results } from '../machine/commands.
 import { encodeCommands } from '../machine/entry-codec.ts'
 import type { AppliedEntry, ShardMachine } from '../machine/shard-machine.ts'
 import type { ConsumerGroup } from '../machine/state.ts'
-import { ShardTime, type Alarm } from '../../../replication/shards/shard-time.ts'
+import type { Alarm, ShardTime } from '../../../replication/shards/shard-time.ts'
 import type { Shard } from './shard.ts'
 
 export const COMMAND_TIMEOUT_MS = 5_000
@@ -60,25 +60,20 @@ export class ShardLeadership {
   /** Listeners run inside the replica's turn. `changed` also reports deleted groups. */
   readonly events = new EventEmitter<{ applied: [entry: AppliedEntry]; changed: [group: ConsumerGroup] }>()
   readonly #shard: Shard
-  readonly #ended = new AbortController()
   /** Aborted with a 'no-leader' error when the leadership ends. */
-  readonly signal = this.#ended.signal
+  readonly signal: AbortSignal
 
-  constructor(shard: Shard, host: CoordinatorHost) {
+  constructor(shard: Shard, host: CoordinatorHost, signal: AbortSignal) {
     this.#shard = shard
     this.host = host
     this.clock = host.clock
     this.shardId = shard.replica.group
     this.machine = shard.machine
-    this.time = new ShardTime(host.clock, shard.machine)
-    setMaxListeners(0, this.signal)
-    shard.leadership = {
-      atMs: () => this.time.atMs(),
-      applied: (entry) => {
-        this.events.emit('applied', entry)
-        for (const group of entry.changed) this.events.emit('changed', group)
-      },
-    }
+    this.signal = signal
+    this.time = shard.lead(host.clock, signal, (entry) => {
+      this.events.emit('applied', entry)
+      for (const group of entry.changed) this.events.emit('changed', group)
+    })
   }
 
   alarm(run: () => void): Alarm {
@@ -160,12 +155,6 @@ export class ShardLeadership {
     const topic = await this.host.topics.current({ ...key, partitions: known })
     if (group === undefined) throw groupNotFound(key, key.id !== undefined)
     return { group, topic }
-  }
-
-  end(): void {
-    this.#shard.leadership = undefined
-    this.time.stop()
-    this.#ended.abort(notLeader(undefined))
   }
 }
 

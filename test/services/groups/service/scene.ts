@@ -39,7 +39,7 @@ export async function groupScene(t: TestContext, options: SceneOptions = {}) {
   })
   const shards = cluster.broker(1).node.metadata.topic('_synod.groups')!.partitions
   const shardId = shards[shardIndex(ref.name, shards.length)]!.group
-  const coordinator = () => cluster.others().find((id) => shard(id).isLeader)!
+  const coordinator = () => cluster.others().find((id) => shard(id).replica.isLeader)!
   const shard = (at: number = coordinator()): Shard => cluster.broker(at).node.registry.get(shardId, Shard)!
   const [gateway, third] = cluster.others(coordinator()) as [number, number]
   const groups = (at = gateway) => cluster.services(at).groups
