@@ -77,7 +77,7 @@ export class Compactor {
   }
 
   #nextStep(): Promise<void> | undefined {
-    const { replica, machine, host, config } = this.#parts
+    const { bounds, machine, host, config } = this.#parts
     if (
       !isCompacted(config()) &&
       !machine.rounds.hasBegun &&
@@ -89,7 +89,7 @@ export class Compactor {
     for (const { id, askedAtMs } of this.#waiting.values())
       if (nowMs - askedAtMs >= UNASKED_MS) this.#waiting.delete(id)
     // The sizes below count from the start of the log, which is about to move.
-    if (replica.paxos.logStart.slot <= machine.rounds.state.freeThrough) return undefined
+    if (bounds.holdsReplaced) return undefined
     const from = this.#uncompactedFrom
     const isUndated = from !== undefined && this.#oldest?.from !== from
     const rewriteInMs = this.#rewriteInMs(nowMs)
@@ -102,15 +102,14 @@ export class Compactor {
 
   /** The first offset that no round has compacted, if a compacted topic has one. */
   get #uncompactedFrom(): number | undefined {
-    const { machine, records, config } = this.#parts
-    const from = Math.max(machine.rounds.state.compactedBelow, records.logStart)
+    const { machine, bounds, config } = this.#parts
+    const from = bounds.uncompactedFrom
     return isCompacted(config()) && from < machine.nextOffset ? from : undefined
   }
 
   /** An erasure waits until trimmed records are freed here, so that its result covers them. */
   get #mayErase(): boolean {
-    const { replica, machine } = this.#parts
-    return this.#waiting.size > 0 && replica.paxos.logStart.offset >= machine.shownFrom
+    return this.#waiting.size > 0 && !this.#parts.bounds.holdsTrimmed
   }
 
   get #hasManyAborted(): boolean {
@@ -118,17 +117,17 @@ export class Compactor {
   }
 
   #rewriteInMs(nowMs: number): number {
-    const { machine, records, time, config } = this.#parts
+    const { machine, bounds, time, config } = this.#parts
     // The copies of a round that did not finish stay in the log until another one does.
-    if (records.lacksRecords || machine.rounds.state.unfinished.slot > 0) return 0
+    if (bounds.lacksRecords || machine.rounds.state.unfinished.slot > 0) return 0
     if (this.#hasManyAborted) return 0
     const freeInMs = this.#freeInMs(nowMs)
     if (!isCompacted(config())) return freeInMs
     const { tombstoneMs } = config()
     const { tombstonesBelow, tombstonesSinceMs } = machine.rounds.state
-    if (tombstonesBelow > records.logStart && liesAhead(tombstonesSinceMs, time)) return 0
+    if (tombstonesBelow > bounds.logStart && liesAhead(tombstonesSinceMs, time)) return 0
     const expireInMs =
-      tombstonesBelow <= records.logStart
+      tombstonesBelow <= bounds.logStart
         ? Infinity
         : Math.max(tombstonesSinceMs + tombstoneMs - time.nowMs(), trustedInMs(time, tombstoneMs))
     return Math.min(freeInMs, expireInMs, this.#compactInMs())
@@ -136,11 +135,11 @@ export class Compactor {
 
   /** The start of the log cannot pass a part of the survivors, so only another round frees those that were trimmed. */
   #freeInMs(nowMs: number): number {
-    const { machine, records, config } = this.#parts
+    const { machine, bounds, config } = this.#parts
     const { shownFrom, rounds } = machine
     if (shownFrom !== this.#trimmed.shownFrom) this.#trimmed = { shownFrom, atMs: nowMs }
     const hasTrimmed =
-      records.logStart > (rounds.survivors[0]?.baseOffset ?? Infinity) && rounds.copiedBytes(shownFrom) > 0
+      bounds.logStart > (rounds.survivors[0]?.baseOffset ?? Infinity) && rounds.copiedBytes(shownFrom) > 0
     if (!hasTrimmed) return Infinity
     if (this.#waiting.size > 0 || this.#parts.freeBytes() <= 0) return 0
     // While records arrive, retention passes all survivors in that time, and no round is needed.

@@ -13,6 +13,7 @@ import type { ReadResult } from '../port/log.ts'
 import { batchBody, encodedRecords, sparseBatch, type EncodedRecord } from '../records/committed-batch.ts'
 import { encodeStep, type CompactionProgress, type CompactionStep } from '../records/compaction-steps.ts'
 import { isKeysTombstone, recordsOfEntries } from '../records/entry-records.ts'
+import type { LogBounds } from '../records/log-bounds.ts'
 import { RECORDS_PER_BATCH_MAX, SPARSE_ROW_BYTES } from '../records/record-batch.ts'
 import { isTombstoneRecord, keyOfRecord } from '../records/record-codec.ts'
 import type { AppliedBatch, RecordMachine } from '../records/record-machine.ts'
@@ -64,10 +65,8 @@ export interface RoundParts {
   readonly room: RoundRoom
   /** Called after each copy. */
   readonly advanced: () => void
+  readonly bounds: LogBounds
   readonly records: {
-    readonly logStart: number
-    readonly trimmedBelow: number
-    readonly lacksRecords: boolean
     find(from: number, limits: typeof PAGE): Promise<Pick<ReadResult, 'batches' | 'nextOffset'>>
     findShown(from: number, limits: typeof PAGE): Promise<Pick<ReadResult, 'batches' | 'nextOffset'>>
   }
@@ -114,7 +113,7 @@ export class Round {
    * It returns early if transactions are open at its start: see `isWaiting`. Errors: 'disk-full', those of reads and of `Replica.propose`.
    */
   async run(isOnlyErasing: boolean): Promise<void> {
-    const { replica, machine, records, hide, host } = this.#parts
+    const { replica, machine, bounds, hide, host } = this.#parts
     const startedAtMs = host.loop.clock.nowMs()
     await this.#retried(() => replica.readBarrier())
     if (await this.#mayContinue()) {
@@ -126,15 +125,14 @@ export class Round {
       return this.#rewrite(machine.rounds.state.unfinished.slot)
     }
     // Only an unsafe recovery gives a leader that lacks chosen entries. It has lost these records.
-    if (records.lacksRecords) await hide(replica.paxos.logStart.offset, STEP_TIMEOUT_MS)
-    const throughSlot = replica.paxos.logStart.slot - 1
+    if (bounds.lacksRecords) await hide(bounds.stored.offset, STEP_TIMEOUT_MS)
+    const throughSlot = bounds.stored.slot - 1
     // Only a rewrite frees the start of a batch that an exact trim has cut, and an erasure promises that.
-    const isCut = machine.hiddenBelow > Math.max(records.trimmedBelow, machine.rounds.state.active.below)
-    if (isOnlyErasing && !isCut && !(await this.#logHasErasedKey(throughSlot)))
+    if (isOnlyErasing && !bounds.hasCutBatch && !(await this.#logHasErasedKey(throughSlot)))
       return void (await this.#propose({ kind: 'free', throughSlot }))
     await this.#reserve(startedAtMs)
     // The checkpoint of this mark spares every replica a replay of its log.
-    await hide(records.trimmedBelow, STEP_TIMEOUT_MS)
+    await hide(bounds.trimmedBelow, STEP_TIMEOUT_MS)
     const dropsBelow = Math.max(
       this.#tombstonesExpiredBelow,
       ...this.#erasures.map((each) => each.beforeOffset),
@@ -157,19 +155,19 @@ export class Round {
   /** Only the end of a round frees its copies, so starting over would need room for yet another copy. */
   async #mayContinue(): Promise<boolean> {
     const { rounds } = this.#parts.machine
-    if (rounds.state.unfinished.slot === 0 || this.#parts.records.lacksRecords) return false
+    if (rounds.state.unfinished.slot === 0 || this.#parts.bounds.lacksRecords) return false
     // This step changes nothing, but it is applied after any copy that a failed attempt has left on its way.
     await this.#propose({ kind: 'free', throughSlot: 0 })
     return rounds.copies.length > 0 && rounds.state.plan.rules === rulesOf(this.#config)
   }
 
   #reserve(startedAtMs: number): Promise<void> {
-    const { replica, machine, records, room } = this.#parts
+    const { replica, machine, bounds, room } = this.#parts
     const { rounds, nextOffset, shownFrom } = machine
-    const logBytes = replica.logBytes - replica.paxos.logStart.logBytes
+    const logBytes = replica.logBytes - bounds.stored.logBytes
     const unusedBytes = Math.max(0, rounds.copiedBytes(shownFrom) - rounds.survivorBytes)
     const copiedBytes = this.#continues ? rounds.copies.reduce((sum, each) => sum + each.byteLength, 0) : 0
-    const appendedCount = nextOffset - Math.max(records.logStart, rounds.state.active.below)
+    const appendedCount = nextOffset - bounds.appendedFrom
     const bytesMax = Math.max(1, logBytes - unusedBytes - copiedBytes + appendedCount * COPY_EXTRA_BYTES)
     // Measuring fills the tables of a round, so it gets one of its own.
     const measure = () =>
@@ -244,7 +242,7 @@ export class Round {
         if (waiting.length === RECORDS_PER_BATCH_MAX || bytes >= BATCH_BYTES) await copy()
       }
     if (waiting.length > 0) await copy()
-    const dropped = this.#dropped.joinedWith(before.dropped, this.#parts.records.logStart)
+    const dropped = this.#dropped.joinedWith(before.dropped, this.#parts.bounds.logStart)
     if (this.#continues) return { ...progressOf(before), dropped, batchCount }
     // Newer tombstones begin to age when the older ones are gone, so each stays for one to two periods.
     const { tombstonesBelow, tombstonesSinceMs } =
@@ -294,10 +292,10 @@ export class Round {
 
   /** The records from `from` up to `below` that are neither trimmed nor aborted. */
   async *#pages(from: number, below: number): AsyncGenerator<readonly EncodedRecord[]> {
-    const { records } = this.#parts
+    const { records, bounds } = this.#parts
     for (let next = from; ;) {
       const { start, batches, nextOffset } = await this.#retried(async () => {
-        const first = Math.max(next, records.logStart)
+        const first = Math.max(next, bounds.logStart)
         return {
           start: first,
           ...(first < below ? await records.findShown(first, PAGE) : { batches: [], nextOffset: below }),

@@ -17,6 +17,7 @@ import type { ReadBounds, ReadResult } from '../port/log.ts'
 import type { CommittedBatch } from '../port/record.ts'
 import { batchBody, committedBatch } from '../records/committed-batch.ts'
 import { decodeStep, isCompactionStep } from '../records/compaction-steps.ts'
+import type { LogBounds } from '../records/log-bounds.ts'
 import { isMarker, RECORDS_PER_BATCH_MAX, transactionOf } from '../records/record-batch.ts'
 import type { RecordMachine } from '../records/record-machine.ts'
 import type { SurvivorBatch } from '../records/rounds.ts'
@@ -32,6 +33,7 @@ export type Found = Pick<ReadResult, 'batches' | 'nextOffset'>
 
 interface Parts {
   readonly machine: RecordMachine
+  readonly bounds: LogBounds
   readonly host: ReplicaHost
   readonly time: RecordTime
   /** It is created later, and needs `batches`. */
@@ -46,37 +48,19 @@ export class CommittedRecords {
   readonly group: GroupId
   readonly batches: ReplicaBatches
   readonly #parts: Parts
+  readonly #bounds: LogBounds
   #stopError: SynodError | undefined
 
   constructor(group: GroupId, source: BatchSource, parts: Parts) {
     this.group = group
     this.#parts = parts
+    this.#bounds = parts.bounds
     this.batches = source.open(this)
   }
 
-  /** The first readable offset. Older records may still be on disk. */
-  get logStart(): number {
-    return Math.max(this.trimmedBelow, this.#parts.machine.hiddenBelow)
-  }
-
-  /** `logStart`, or the start of its batch. A TRIM entry may name this offset. */
-  get trimmedBelow(): number {
-    const { shownFrom, rounds } = this.#parts.machine
-    return rounds.hasBegun ? shownFrom : Math.max(this.#parts.replica().paxos.logStart.offset, shownFrom)
-  }
-
-  /** From this offset on, the log has the batches as they were appended. */
+  /** See `LogBounds.appendedFrom`. */
   get appendedFrom(): number {
-    return Math.max(this.logStart, this.#parts.machine.rounds.state.active.below)
-  }
-
-  /** The replica was reset to the start of a round, and has not applied that round's end yet. */
-  get lacksRecords(): boolean {
-    const { rounds } = this.#parts.machine
-    if (!rounds.hasBegun) return false
-    const start = this.#parts.replica().paxos.logStart
-    const first = rounds.survivors[rounds.indexAt(this.logStart)]
-    return this.appendedFrom < start.offset || (first !== undefined && first.slot < start.slot)
+    return this.#bounds.appendedFrom
   }
 
   stop(error: SynodError): void {
@@ -87,14 +71,15 @@ export class CommittedRecords {
   /** Errors: 'offset-trimmed', and the one with which the partition stopped. */
   check(offset: number): void {
     if (this.#stopError !== undefined) throw this.#stopError
-    if (offset < this.logStart) throw offsetTrimmed(offset, this.logStart)
+    if (offset < this.#bounds.logStart) throw offsetTrimmed(offset, this.#bounds.logStart)
   }
 
   /** Like `check`, for a load that is under way. */
   checkReadable(offset: number): void {
     this.check(offset)
-    const start = this.#parts.replica().paxos.logStart
-    if (offset < Math.max(this.appendedFrom, start.offset)) throw new TrimmedSlotError(this.group, start.slot)
+    const start = this.#bounds.stored
+    if (offset < Math.max(this.#bounds.appendedFrom, start.offset))
+      throw new TrimmedSlotError(this.group, start.slot)
   }
 
   /** Whether a reader gets this batch. No reader gets a marker. */
@@ -132,7 +117,7 @@ export class CommittedRecords {
       const all = await this.find(next, limits)
       // A trim or a round has overtaken the read, so the machine may no longer know that these records were aborted.
       const isOvertaken = (batch: CommittedBatch) =>
-        transactionOf(batchBody(batch)) !== undefined && batch.endOffset <= this.appendedFrom
+        transactionOf(batchBody(batch)) !== undefined && batch.endOffset <= this.#bounds.appendedFrom
       if (all.batches.some(isOvertaken)) continue
       const found = this.#shownPart(all, next, limits)
       if (found.batches.length > 0 || all.batches.length === 0 || found.nextOffset >= this.#endFor(limits))
@@ -239,21 +224,22 @@ export class CommittedRecords {
       const location = (await host.store.findTime(this.group, timeMs, timeOf)) ?? newest
       const offset = Math.min(location?.baseOffset ?? end, machine.nextOffset)
       const { survivors, state } = machine.rounds
-      if (offset > state.active.below) return Math.max(this.trimmedBelow, offset)
+      if (offset > state.active.below) return Math.max(this.#bounds.trimmedBelow, offset)
       const isLaterAt = (at: number) => isLater(survivors[at]!.baseOffset, survivors[at]!.appendedAtMs)
       const earlier = survivors[firstIndex(survivors.length, isLaterAt) - 1]
-      if (earlier === undefined || earlier.endOffset <= this.logStart) return this.trimmedBelow
+      if (earlier === undefined || earlier.endOffset <= this.#bounds.logStart)
+        return this.#bounds.trimmedBelow
       const batch = await this.#survivorBatch(earlier, {})
       let index = batch.recordCount - 1
       while (index > 0 && isLater(batch.offsetOf(index), batch.appendedAtMsOf(index))) index--
-      return Math.max(this.trimmedBelow, batch.offsetOf(index) + 1)
+      return Math.max(this.#bounds.trimmedBelow, batch.offsetOf(index) + 1)
     })
   }
 
   /** Like `offsetAt`, but it also looks inside of a restored entry. So the log cannot begin at its result. */
   async recordAt(timeMs: number): Promise<number> {
-    const offset = Math.max(await this.offsetAt(timeMs), this.logStart)
-    if (offset < this.appendedFrom || offset >= this.#parts.machine.restoredBelow) return offset
+    const offset = Math.max(await this.offsetAt(timeMs), this.#bounds.logStart)
+    if (offset < this.#bounds.appendedFrom || offset >= this.#parts.machine.restoredBelow) return offset
     const records = await this.locations(offset, RECORDS_PER_BATCH_MAX)
     const last = records.at(-1)!
     const found = records.find(({ appendedAtMs }) => appendedAtMs >= timeMs)
@@ -263,7 +249,7 @@ export class CommittedRecords {
   /** Where the append that holds this offset begins. Among survivors, and at the end of the log, that is the offset itself. */
   appendStartOf(offset: number): Promise<number> {
     return this.#retried(offset, async () => {
-      if (offset <= this.appendedFrom || offset >= this.#parts.machine.nextOffset) return offset
+      if (offset <= this.#bounds.appendedFrom || offset >= this.#parts.machine.nextOffset) return offset
       return (await this.batches.locations(offset, 1))[0]!.baseOffset
     })
   }
@@ -271,7 +257,7 @@ export class CommittedRecords {
   /** The batches from the one that covers a committed offset, with times that never fall. A survivor or a restored record counts as a batch that covers the gap after it. */
   async locations(offset: number, countMax: number): Promise<readonly BatchLocation[]> {
     const locations = await this.#retried(offset, async () =>
-      offset < this.appendedFrom
+      offset < this.#bounds.appendedFrom
         ? this.#survivorLocations(offset, countMax)
         : offset < this.#parts.machine.restoredBelow
           ? this.#restoredLocations(offset, countMax)
@@ -285,7 +271,10 @@ export class CommittedRecords {
     const whole = (await this.batches.locations(offset, 1))[0]!
     const end = whole.baseOffset + whole.recordCount
     let batch: CommittedBatch | undefined
-    for (let next = Math.max(whole.baseOffset, this.appendedFrom); batch === undefined && next < end;) {
+    for (
+      let next = Math.max(whole.baseOffset, this.#bounds.appendedFrom);
+      batch === undefined && next < end;
+    ) {
       const part = (await this.batches.from(next, { recordsMax: 1, bytesMax: 1 }))[0]!
       if (this.isShown(part, true)) batch = part
       next = part.endOffset
@@ -321,7 +310,7 @@ export class CommittedRecords {
   async #retried<T>(from: number | undefined, read: () => Promise<T>): Promise<T> {
     for (let attempt = 1; ; attempt++) {
       this.check(from ?? Infinity)
-      const isLacking = this.lacksRecords && (from ?? 0) < this.#parts.replica().paxos.logStart.offset
+      const isLacking = this.#bounds.lacksRecords && (from ?? 0) < this.#bounds.stored.offset
       if (isLacking || attempt > 3)
         throw recordUnavailable(from === undefined ? 'The log' : `The record at offset ${from}`)
       try {

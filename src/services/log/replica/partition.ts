@@ -1,5 +1,3 @@
-import type { Chore, Chores } from '../../../base/time/chore.ts'
-import type { DiskRoom } from '../../../replication/routing/disk-room.ts'
 import type { BrokerId, GroupId } from '../../../base/ids.ts'
 import {
   readableEnd,
@@ -10,20 +8,20 @@ import {
 } from '../port/log.ts'
 import type { CommittedBatch } from '../port/record.ts'
 import type { HeldBack, Marker, Participant, TransactionRef } from '../port/transaction.ts'
-import { cleanupOf, type TopicConfig } from '../../../base/topic-settings.ts'
-import { afterChange, type SynodError } from '../../../base/errors.ts'
+import type { TopicConfig } from '../../../base/topic-settings.ts'
+import type { SynodError } from '../../../base/errors.ts'
 import { DEFAULT_TUNING, type PaxosTuning } from '../../../consensus/paxos/options.ts'
 import { ENTRY_KIND, type Entry } from '../../../consensus/paxos/state.ts'
 import type { BatchLocation } from '../../../replication/storage/log-store.ts'
 import type { GroupKind, GroupStart, HostedGroup } from '../../../replication/hosting/group-kind.ts'
+import { LogBounds } from '../records/log-bounds.ts'
 import type { RecordTime } from '../retention/checkpoint-ages.ts'
+import { Cleanup, type CleanupResources } from './cleanup.ts'
 import { AllInSyncAcks, proposalsDecided, RunningAppends } from './pending-appends.ts'
 import { coalesceBatches } from '../records/coalesce.ts'
 import type { PartitionKeys } from './partition-keys.ts'
 import { decide, earlierAttempt, readOffered } from '../records/duplicates.ts'
-import { outOfRange } from '../../../replication/errors.ts'
 import { OneAtATime } from '../../../base/time/one-at-a-time.ts'
-import { LateCheckpoints } from '../retention/late-checkpoints.ts'
 import { OwnLag } from './own-lag.ts'
 import { isMarkerBatch, encodeMarker, recordCountOf, setAppendedAt } from '../records/record-batch.ts'
 import { outcomeOf } from '../records/append-outcome.ts'
@@ -32,38 +30,24 @@ import { RateHistory } from './rate-history.ts'
 import type { BatchSource, ReplicaBatches } from '../batches/batch-source.ts'
 import { Replica } from '../../../replication/replica/replica.ts'
 import { nextAppendTime } from '../records/time-steps.ts'
-import { Compactor } from '../compaction/compactor.ts'
 import type { Erased, Erasure } from '../compaction/round.ts'
-import { encodeStep, isCompactionStep, type DroppedRange } from '../records/compaction-steps.ts'
+import { isCompactionStep, type DroppedRange } from '../records/compaction-steps.ts'
 import { CommittedRecords, type Found } from './committed-records.ts'
 import type { Stretch } from '../records/stretches.ts'
 import { WaitingReaders } from './waiting-readers.ts'
-import { RoundRoom } from '../compaction/round-room.ts'
-import { Trimming, type AddChore } from '../retention/trimming.ts'
 
 /** Shared by all partitions of a broker. */
-interface RecordResources {
+interface RecordResources extends CleanupResources {
   readonly batches: BatchSource
   readonly time: RecordTime
   /** Called when a replica opens, and when the settings of its topic change. */
   readonly configureKeys?: ((partition: Partition, config: TopicConfig) => void) | undefined
-  readonly diskRoom: Pick<DiskRoom, 'reserve' | 'release'>
-  readonly chores: Chores
-  /** Called inside the turn in which a trim or a round has removed records from a replica. */
-  readonly onRemoval?: ((group: GroupId) => void) | undefined
-  /** Such as `orders/0`. */
-  readonly nameOf: (group: GroupId) => string
 }
 
-type PartitionOptions = GroupStart &
-  RecordResources & {
-    readonly config: TopicConfig
-    readonly replays: OneAtATime
-    readonly rounds: OneAtATime
-  }
+type PartitionOptions = GroupStart & RecordResources & { readonly config: TopicConfig }
 
 /** The kind of all groups that hold users' records. */
-export function recordsKind(resources: RecordResources): GroupKind<Partition> {
+export function recordsKind(resources: Omit<RecordResources, 'replays' | 'rounds'>): GroupKind<Partition> {
   const turns = { replays: new OneAtATime(), rounds: new OneAtATime() }
   return {
     open: (start, config) => new Partition({ ...start, ...resources, ...turns, config }),
@@ -80,40 +64,30 @@ export class Partition implements HostedGroup, Participant {
   readonly #self: BrokerId
   readonly #machine: RecordMachine
   /** Only these are kept, because the other options would hold the recovered entries and rows in memory. */
-  readonly #shared: Pick<PartitionOptions, 'host' | 'time' | 'configureKeys' | 'onRemoval'>
+  readonly #shared: Pick<PartitionOptions, 'host' | 'time' | 'configureKeys'>
   readonly #records: CommittedRecords
   readonly #batches: ReplicaBatches
   readonly #readers: WaitingReaders
   #uncommittedReaders: WaitingReaders | undefined
   readonly #allInSyncAcks: AllInSyncAcks
-  readonly #trimming: Trimming
-  readonly #lateCheckpoints: LateCheckpoints
-  readonly #compactor: Compactor
-  readonly #chores: Chore[] = []
+  readonly #bounds: LogBounds
+  readonly #cleanup: Cleanup
   readonly #ownLag: OwnLag
-  /** As `cleanupOf` gives it. */
   #config: TopicConfig
   #rates: RateHistory
   #stampedMs: number
-  /** It grows with each trim and each round. */
-  #removals = 0
-  /** The start of the Paxos log when `#removals` was computed. -1 after any entry but an append, which may have removed records. */
-  #checkedStart = -1
   #stopError: SynodError | undefined
 
   constructor(options: PartitionOptions) {
     this.group = options.group
     this.#self = options.self.broker
-    const { host, batches, time, config, applied, replays, rounds, diskRoom } = options
-    this.#shared = { host, time, configureKeys: options.configureKeys, onRemoval: options.onRemoval }
-    this.#config = cleanupOf(config)
+    const { host, batches, time, config, applied } = options
+    this.#shared = { host, time, configureKeys: options.configureKeys }
+    this.#config = config
     const machine = (this.#machine = new RecordMachine(config))
-    this.#records = new CommittedRecords(this.group, batches, {
-      machine,
-      host,
-      time,
-      replica: () => this.replica,
-    })
+    this.#bounds = new LogBounds(machine, () => this.replica.paxos.logStart)
+    const parts = { machine, bounds: this.#bounds, host, time }
+    this.#records = new CommittedRecords(this.group, batches, { ...parts, replica: () => this.replica })
     this.#batches = this.#records.batches
     this.#machine.restore(options.rows, applied)
     this.#rates = new RateHistory(applied.lastAppendedAtMs)
@@ -138,43 +112,12 @@ export class Partition implements HostedGroup, Participant {
           this.keys?.wasReset()
           this.#rates = new RateHistory(this.#machine.lastAppendedAtMs)
         },
-        dueMs: () => Math.min(this.#trimming.dueMs, this.#lateCheckpoints.dueMs, this.#compactor.dueMs),
+        dueMs: () => this.#cleanup.dueMs,
       },
     })
     this.#ownLag = new OwnLag(this.replica.paxos, clock, tuningOf(config))
-    const own = { replica: this.replica, machine, addChore: this.#choreAdder(options) }
-    const search = {
-      offsetAt: (timeMs: number) => this.#records.offsetAt(timeMs),
-      offsetAfter: async (bytes: number) => (await host.store.findBytes(this.group, bytes))?.baseOffset ?? 0,
-    }
-    this.#trimming = new Trimming({ ...own, config: this.#config, clock, time, search })
-    this.#lateCheckpoints = new LateCheckpoints({
-      ...own,
-      host,
-      replays,
-      newMachine: () => new RecordMachine(config),
-      mayDrop: (last) => this.#trimming.mayDrop(last),
-    })
-    this.#compactor = new Compactor({
-      ...own,
-      host,
-      time,
-      room: new RoundRoom(diskRoom, this.replica, clock),
-      freeBytes: () => this.#trimming.freeBytes,
-      turns: rounds,
-      records: this.#records,
-      config: () => this.#config,
-      hide: (beforeOffset, timeoutMs) => this.#trimming.hide(beforeOffset, timeoutMs),
-    })
+    this.#cleanup = new Cleanup({ ...parts, replica: this.replica, records: this.#records }, config, options)
     options.configureKeys?.(this, config)
-  }
-
-  #choreAdder({ chores, nameOf }: RecordResources): AddChore {
-    return (work, run, pauseMs) => {
-      const subject = () => `The ${work} of ${nameOf(this.group)}`
-      this.#chores.push(chores.add({ subject, run, pauseMs, onFree: () => this.replica.wake() }))
-      return this.#chores.at(-1)!
-    }
   }
 
   /** The stable offset. Readers get the records below it. */
@@ -226,7 +169,7 @@ export class Partition implements HostedGroup, Participant {
 
   /** The first readable offset. Older records may still be on disk. */
   get logStart(): number {
-    return this.#records.logStart
+    return this.#bounds.logStart
   }
 
   /** It changes whenever a round of compaction may have removed records. 0 if there was none. */
@@ -246,7 +189,7 @@ export class Partition implements HostedGroup, Participant {
 
   /** What the background work of this replica waits for. */
   get problem(): string | undefined {
-    return this.#chores.find(({ error }) => error !== undefined)?.problem
+    return this.#cleanup.problem
   }
 
   get rates(): RateHistory {
@@ -256,8 +199,8 @@ export class Partition implements HostedGroup, Participant {
   configure(config: TopicConfig): void {
     this.replica.paxos.configure(tuningOf(config))
     this.#ownLag.configure(tuningOf(config))
-    this.#config = cleanupOf(config)
-    this.#trimming.configure(this.#config)
+    this.#config = config
+    this.#cleanup.configure(config)
     this.#shared.configureKeys?.(this, config)
     this.replica.wake()
   }
@@ -270,7 +213,7 @@ export class Partition implements HostedGroup, Participant {
     body: Uint8Array,
     options: { readonly acks: 'majority' | 'all'; readonly timeoutMs: number },
   ): Promise<AppendReceipt> {
-    this.#trimming.checkRoom(body)
+    this.#cleanup.trimming.checkRoom(body)
     this.keys?.checkPlacement(body)
     const { acks, timeoutMs } = options
     const proposal = { kind: ENTRY_KIND.DATA, recordCount: recordCountOf(body), body, timeoutMs }
@@ -396,33 +339,21 @@ export class Partition implements HostedGroup, Participant {
 
   /** Leader only. See `PartitionLog.erase`. */
   erase(erasure: Erasure): Erased | undefined {
-    return this.#compactor.erase(erasure)
+    return this.#cleanup.compactor.erase(erasure)
   }
 
   /**
    * Leader only. Hides records below `beforeOffset`, and returns the new log start.
    * Their space is freed in the background. Errors: 'offset-out-of-range', those of `Replica.propose`.
    */
-  async trim(beforeOffset: number, timeoutMs: number): Promise<number> {
-    this.#trimming.checkHeldBack(beforeOffset)
-    if (beforeOffset > this.highWatermark) throw outOfRange(beforeOffset, this.highWatermark)
-    if (beforeOffset <= this.logStart) return this.logStart
-    const start = await this.#records.appendStartOf(beforeOffset)
-    await this.#trimming.hide(start, timeoutMs)
-    if (start < beforeOffset) {
-      const body = encodeStep({ kind: 'hide', beforeOffset })
-      await afterChange(`The records below offset ${start} are trimmed`, () =>
-        this.replica.propose({ kind: ENTRY_KIND.DATA, recordCount: 0, body, timeoutMs }),
-      )
-    }
-    return this.logStart
+  trim(beforeOffset: number, timeoutMs: number): Promise<number> {
+    return this.#cleanup.trim(beforeOffset, timeoutMs)
   }
 
   stop(error: SynodError): void {
     this.#stopError = error
     this.replica.stop(error)
-    for (const chore of this.#chores) chore.stop()
-    this.#lateCheckpoints.stop()
+    this.#cleanup.stop()
     this.keys?.stop()
     this.#readers.reached(Infinity)
     this.#uncommittedReaders?.reached(Infinity)
@@ -452,7 +383,7 @@ export class Partition implements HostedGroup, Participant {
     if (result.kind === 'restored') this.#batches.add(entry, result.baseOffset, true)
     if (result.kind === 'marked' && result.baseOffset !== undefined)
       this.#batches.add(entry, result.baseOffset)
-    if (result.kind !== 'appended') return void (this.#checkedStart = -1)
+    if (result.kind !== 'appended') return this.#cleanup.mayHaveRemoved()
     this.#rates.add(entry.origin.broker, result.appendedAtMs, result.recordCount)
     this.#batches.add(entry, result.baseOffset)
   }
@@ -461,15 +392,7 @@ export class Partition implements HostedGroup, Participant {
     if (this.#allInSyncAcks.count > 0) this.#checkAllAcks()
     this.#batches.turnEnded()
     this.#ownLag.observe()
-    const { isLeader } = this.replica
-    this.#trimming.turnEnded(isLeader)
-    this.#lateCheckpoints.turnEnded()
-    this.#compactor.turnEnded(isLeader)
-    const start = this.replica.paxos.logStart.slot
-    const removals = start === this.#checkedStart ? this.#removals : this.logStart + this.compactionSlot
-    if (removals !== this.#removals) this.#shared.onRemoval?.(this.group)
-    this.#removals = removals
-    this.#checkedStart = start
+    this.#cleanup.turnEnded()
     this.#readers.reached(this.#machine.stableOffset)
     this.#uncommittedReaders?.reached(this.logEnd)
   }

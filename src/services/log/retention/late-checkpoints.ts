@@ -5,6 +5,7 @@ import { slot } from '../../../base/ids.ts'
 import { invariant } from '../../../base/invariant.ts'
 import type { Chore } from '../../../base/time/chore.ts'
 import type { OneAtATime } from '../../../base/time/one-at-a-time.ts'
+import type { LogBounds } from '../records/log-bounds.ts'
 import type { AppliedBatch, RecordMachine } from '../records/record-machine.ts'
 import type { ReplicaHost } from '../../../replication/replica/replica-host.ts'
 import type { Replica } from '../../../replication/replica/replica.ts'
@@ -21,6 +22,7 @@ const PAGE_SLOTS = 1_024
 interface Parts {
   readonly replica: Replica<AppliedBatch>
   readonly machine: RecordMachine
+  readonly bounds: LogBounds
   readonly host: ReplicaHost
   /** Each replay holds a second copy of a state machine. */
   readonly replays: OneAtATime
@@ -38,7 +40,6 @@ interface Parts {
 export class LateCheckpoints {
   readonly #parts: Parts
   readonly #chore: Chore
-  #isStopped = false
   /** The monotonic time of the next replay. */
   dueMs = Infinity
 
@@ -48,10 +49,6 @@ export class LateCheckpoints {
       min: DELAY_MS,
       max: 10 * DELAY_MS,
     })
-  }
-
-  stop(): void {
-    this.#isStopped = true
   }
 
   turnEnded(): void {
@@ -77,21 +74,16 @@ export class LateCheckpoints {
   }
 
   get #hasSurplus(): boolean {
-    const { shownFrom, rounds } = this.#parts.machine
-    const { offset, slot: first } = this.#parts.replica.paxos.logStart
-    return offset < shownFrom || first <= rounds.state.freeThrough
+    const { bounds } = this.#parts
+    return bounds.holdsTrimmed || bounds.holdsReplaced
   }
 
   async #step(): Promise<void> {
-    const { replica, host } = this.#parts
+    const { replica, host, bounds } = this.#parts
     const { shownFrom, rounds } = this.#parts.machine
     const { freeThrough } = rounds.state
-    const { checkpoints, logStart } = replica.paxos
-    if (this.#isStopped || !this.#hasSurplus) return
-    // After a restart, checkpoints can lie above what has been applied.
-    const isBelow = (each: Checkpoint) =>
-      (each.offset <= shownFrom || each.slot - 1 <= freeThrough) && each.slot - 1 <= replica.appliedSlot
-    const base = checkpoints.findLast(isBelow) ?? logStart
+    if (this.#chore.isStopped || !this.#hasSurplus) return
+    const base = replica.paxos.checkpoints.findLast((each) => bounds.mayBeginAt(each)) ?? bounds.stored
     const machine = await this.#restore(base)
     const end = machine && (await this.#replay(machine, base, shownFrom, freeThrough))
     if (machine === undefined || end === undefined || !this.#parts.mayDrop(end.slot - 1)) return
@@ -137,7 +129,9 @@ export class LateCheckpoints {
     ) {
       const from = slot(machine.appliedSlot + 1)
       const to = slot(Math.min(from + PAGE_SLOTS - 1, replica.appliedSlot))
-      const page = this.#isStopped ? [] : await host.store.readEntries(replica.group, from, to, PAGE_BYTES)
+      const page = this.#chore.isStopped
+        ? []
+        : await host.store.readEntries(replica.group, from, to, PAGE_BYTES)
       if (page.length === 0) return undefined
       for (const entry of page) {
         if (machine.nextOffset >= offset && machine.appliedSlot >= through) break

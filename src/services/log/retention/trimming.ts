@@ -4,6 +4,7 @@ import { encodeTrim, type Trim } from '../../../consensus/paxos/trim/trim-body.t
 import type { Chore, ChoreSpec } from '../../../base/time/chore.ts'
 import type { Clock } from '../../../base/time/clock.ts'
 import { isCompacted, type TopicConfig } from '../../../base/topic-settings.ts'
+import type { LogBounds } from '../records/log-bounds.ts'
 import { CheckpointAges, trustedInMs, type RecordTime } from './checkpoint-ages.ts'
 import { onlyDeletes } from '../records/entry-records.ts'
 import type { AppliedBatch, RecordMachine } from '../records/record-machine.ts'
@@ -50,6 +51,7 @@ interface Search {
 export class Trimming {
   readonly #replica: Replica<AppliedBatch>
   readonly #machine: RecordMachine
+  readonly #bounds: LogBounds
   readonly #clock: Clock
   readonly #time: RecordTime
   readonly #ages: CheckpointAges
@@ -70,6 +72,7 @@ export class Trimming {
   constructor(options: {
     readonly replica: Replica<AppliedBatch>
     readonly machine: RecordMachine
+    readonly bounds: LogBounds
     readonly config: TopicConfig
     readonly clock: Clock
     readonly time: RecordTime
@@ -80,6 +83,7 @@ export class Trimming {
     this.#search = options.search
     this.#replica = options.replica
     this.#machine = options.machine
+    this.#bounds = options.bounds
     this.#config = options.config
     this.#clock = options.clock
     this.#time = options.time
@@ -164,12 +168,9 @@ export class Trimming {
 
   #nextStep(): Promise<void> | undefined {
     const { retentionMs, retentionBytes } = this.#config
-    const { shownFrom } = this.#machine
-    const { logStart } = this.#replica.paxos
-    const hasBound = retentionMs !== null || retentionBytes !== null || shownFrom > logStart.offset
-    if (!hasBound || this.#replica.isMarking) return undefined
-    // Until the log starts at the last round, it holds its survivors twice.
-    if (logStart.slot <= this.#machine.rounds.state.freeThrough) return undefined
+    const { holdsTrimmed } = this.#bounds
+    const hasBound = retentionMs !== null || retentionBytes !== null || holdsTrimmed
+    if (!hasBound || this.#replica.isMarking || this.#bounds.holdsReplaced) return undefined
     const wallMs = this.#time.nowMs()
     const { settlesInMs } = this.#time
     const extent = {
@@ -179,10 +180,9 @@ export class Trimming {
     const step = nextRetentionStep(this.#config, extent, wallMs, () => this.#reached())
     if (step.kind === 'trim') return this.#propose(step.trim, PROPOSE_TIMEOUT_MS)
     // A cut is measured from the log start, so it waits until the records of the last one are freed.
-    const cutting =
-      shownFrom <= logStart.offset
-        ? (this.#cutSurvivors(extent) ?? this.#cutBySize(extent) ?? this.#cutByAge(extent, wallMs))
-        : undefined
+    const cutting = holdsTrimmed
+      ? undefined
+      : (this.#cutSurvivors(extent) ?? this.#cutBySize(extent) ?? this.#cutByAge(extent, wallMs))
     if (cutting !== undefined || step.againAtMs === Infinity) return cutting
     const restMs = Math.min(step.againAtMs - wallMs, settlesInMs > 0 ? settlesInMs : Infinity)
     this.#dueMs = Math.min(this.#dueMs, this.#clock.nowMs() + Math.max(1, restMs))
@@ -222,9 +222,9 @@ export class Trimming {
   }
 
   /** Trims between checkpoints if the oldest record has outlived its retention by two segments. */
-  #cutByAge({ logStart, end }: RetainedExtent, wallMs: number): Promise<void> | undefined {
+  #cutByAge({ end }: RetainedExtent, wallMs: number): Promise<void> | undefined {
     const limit = ageLimit(this.#config)
-    const first = this.#machine.rounds.hasBegun ? this.#machine.shownFrom : logStart.offset
+    const first = this.#bounds.trimmedBelow
     if (limit === undefined || end.offset === first) return undefined
     const waitMs = trustedInMs(this.#time, limit.ms)
     if (!this.#isDue(Math.max(this.#cutAtMs.age, this.#clock.nowMs() + Math.ceil(waitMs)))) return undefined

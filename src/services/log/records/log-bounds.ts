@@ -1,0 +1,90 @@
+import type { Checkpoint } from '../../../consensus/paxos/state.ts'
+import { machineFailure } from '../../../replication/replica/state-machine.ts'
+import type { RecordMachine } from './record-machine.ts'
+
+/**
+ * Where the parts of one replica's log begin and end (../DESIGN.md#the-bounds-of-a-log). The machine says which records have been
+ * removed, and is the same on all replicas. `stored` says how much of that this replica has freed.
+ */
+export class LogBounds {
+  readonly #machine: RecordMachine
+  readonly #stored: () => Checkpoint
+
+  constructor(machine: RecordMachine, stored: () => Checkpoint) {
+    this.#machine = machine
+    this.#stored = stored
+  }
+
+  /** Where this replica's Paxos log begins. */
+  get stored(): Checkpoint {
+    return this.#stored()
+  }
+
+  /** `logStart`, or the start of its batch. A TRIM entry may name this offset. */
+  get trimmedBelow(): number {
+    const { shownFrom, rounds } = this.#machine
+    return rounds.hasBegun ? shownFrom : Math.max(this.#stored().offset, shownFrom)
+  }
+
+  /** The first readable offset. Older records may still be on disk. */
+  get logStart(): number {
+    return Math.max(this.trimmedBelow, this.#machine.hiddenBelow)
+  }
+
+  /** The first readable offset that no round has compacted. */
+  get uncompactedFrom(): number {
+    return Math.max(this.logStart, this.#machine.rounds.state.compactedBelow)
+  }
+
+  /** From this offset on, the log has the batches as they were appended. */
+  get appendedFrom(): number {
+    return Math.max(this.logStart, this.#machine.rounds.state.active.below)
+  }
+
+  /** Whether this replica has yet to free records that were trimmed. */
+  get holdsTrimmed(): boolean {
+    return this.#stored().offset < this.#machine.shownFrom
+  }
+
+  /** Whether this replica has yet to free the entries that the last round has replaced. Until then it holds the survivors twice. */
+  get holdsReplaced(): boolean {
+    return this.#stored().slot <= this.#machine.rounds.state.freeThrough
+  }
+
+  /** Whether a trim has hidden only the first records of an appended batch. They stay on disk until a round, or the next trim. */
+  get hasCutBatch(): boolean {
+    const { hiddenBelow, rounds } = this.#machine
+    return hiddenBelow > Math.max(this.trimmedBelow, rounds.state.active.below)
+  }
+
+  /** Whether the replica was reset to the start of a round, and has not applied that round's end yet. */
+  get lacksRecords(): boolean {
+    const { rounds } = this.#machine
+    if (!rounds.hasBegun) return false
+    const { offset, slot } = this.#stored()
+    const first = rounds.survivors[rounds.indexAt(this.logStart)]
+    return this.appendedFrom < offset || (first !== undefined && first.slot < slot)
+  }
+
+  /** Whether all records before this checkpoint are trimmed or replaced. */
+  mayBeginAt({ offset, slot }: Checkpoint): boolean {
+    const { shownFrom, rounds, appliedSlot } = this.#machine
+    // After a restart, checkpoints can lie above what has been applied.
+    return (offset <= shownFrom || slot - 1 <= rounds.state.freeThrough) && slot - 1 <= appliedSlot
+  }
+
+  /** Throws a `MachineFailure`, which stops only this replica. Wrong bounds would make it free records that readers need. */
+  assertOrder(): void {
+    const { shownFrom, hiddenBelow, restoredBelow, stableOffset, nextOffset, appliedSlot } = this.#machine
+    const { compactedBelow, active, freeThrough } = this.#machine.rounds.state
+    const assertRising = (subject: string, ...bounds: number[]) => {
+      if (bounds.every((bound, at) => bound >= (bounds[at - 1] ?? 0))) return
+      throw machineFailure(new Error(`The ${subject} are out of order: ${bounds.join(', ')}.`), appliedSlot)
+    }
+    assertRising('offsets of trims', Math.max(shownFrom, hiddenBelow), stableOffset)
+    assertRising('offsets of the last round', compactedBelow, active.below, nextOffset)
+    assertRising('slots of the last round', active.slot, freeThrough, appliedSlot)
+    assertRising('offsets of the restore', restoredBelow, stableOffset)
+    assertRising('offsets of gaps', this.#machine.transactions.gapsBelow, nextOffset)
+  }
+}
