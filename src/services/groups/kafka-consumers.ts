@@ -25,7 +25,7 @@ export function kafkaConsumerCalls(shards: ShardRouter, groups: KafkaGroupCalls)
   const progress = shards.define(
     'kafka.progress',
     'read-only',
-    ({ leadership }, ask: [string, readonly string[]]) => readShareProgress(leadership, ...ask),
+    (coordinator, ask: [string, readonly string[]]) => readShareProgress(coordinator, ...ask),
   )
   return {
     lookUp: (ref, member) => groups.call(ref, lookUp, { name: ref.name, member }),

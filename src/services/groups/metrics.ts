@@ -66,13 +66,12 @@ export function describeGroupMetrics(metrics: Metrics, coordinators: () => reado
 async function report(coordinators: readonly Coordinator[]): Promise<Reported[]> {
   const ranked: Reported[] = []
   for (const coordinator of coordinators) {
-    const { leadership } = coordinator
-    const { machine, host, clock } = leadership
+    const { machine, host, clock } = coordinator.leadership
     await eachOf(machine.topicIds(), (id) => host.ends.of(id).refreshIfStale())
     for (const group of machine.groups()) {
       const topic = host.topics.byId(group.topicId)
       if (topic === undefined) continue
-      ranked.push({ coordinator, group, topic, lag: totalLag(partitionViews(leadership, group, topic)) })
+      ranked.push({ coordinator, group, topic, lag: totalLag(partitionViews(coordinator, group, topic)) })
     }
     // Lets heartbeats through between two large shards.
     await yieldTurn(clock)

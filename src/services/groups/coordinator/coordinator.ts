@@ -4,6 +4,7 @@ import { DeadLetters } from './dead-letters.ts'
 import { Fetches } from './fetches.ts'
 import { ClassicRequests } from './kafka/classic-requests.ts'
 import { KafkaSessions } from './kafka/sessions.ts'
+import { Lookahead } from './lookahead.ts'
 import { LagSamples } from './reports/lag-samples.ts'
 import type { ShardLeadership } from './leadership.ts'
 import { MemberRequests } from './member-requests.ts'
@@ -20,6 +21,7 @@ const TICK_GAP_MS_MAX = 5_000
 /** Everything that the leader of a shard keeps in memory. A successor rebuilds it from the machine and from callers. */
 export class Coordinator {
   readonly leadership: ShardLeadership
+  readonly lookahead: Lookahead
   readonly removals: Removals
   readonly fetches: Fetches
   readonly members: MemberRequests
@@ -30,13 +32,14 @@ export class Coordinator {
 
   constructor(leadership: ShardLeadership) {
     this.leadership = leadership
+    this.lookahead = new Lookahead(leadership)
     this.removals = new Removals(leadership)
-    this.fetches = new Fetches(leadership, this.removals)
+    this.fetches = new Fetches(leadership, { lookahead: this.lookahead, removals: this.removals })
     this.members = new MemberRequests(leadership)
     this.kafkaSessions = new KafkaSessions(leadership)
     this.classic = new ClassicRequests(leadership, this.kafkaSessions)
     this.topicSync = new TopicSync(leadership)
-    this.lagSamples = new LagSamples(leadership)
+    this.lagSamples = new LagSamples(leadership, this.lookahead)
     new DeadLetters(leadership).start()
     refillBacklogs(leadership)
     proposeTicks(leadership)

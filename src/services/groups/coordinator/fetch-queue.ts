@@ -9,7 +9,7 @@ import type { Availability } from '../machine/views.ts'
 import { RETRY, type Granted, type LeaseRequest, type FetchOutcome } from './fetch-protocol.ts'
 import type { ShardLeadership } from './leadership.ts'
 import { usableLogs, withinReach, withKeys } from './lease-logs.ts'
-import { CALL_SCAN_BYTES, lookaheadOf, type Lookahead } from './lookahead.ts'
+import { CALL_SCAN_BYTES, type Lookahead } from './lookahead.ts'
 import type { Alarm } from '../../../replication/shards/shard-time.ts'
 import { recordTrims, type Removals } from './removals.ts'
 
@@ -19,6 +19,12 @@ const UNREADABLE_PAUSE_MS = 250
 const KEY_SEARCHES_MAX = 8
 /** The smallest share of a backlog that is too long to count. Smaller deliveries would only cost more entries. */
 const BACKLOG_SHARE_MIN = 100
+
+/** The parts of a coordinator that find gaps in the logs: before a lease, and among the records that wait. */
+export interface LogReaders {
+  readonly lookahead: Lookahead
+  readonly removals: Removals
+}
 
 interface Waiter {
   readonly timer: Timer
@@ -38,7 +44,7 @@ interface Place extends LeaseRequest {
 export class FetchQueue {
   readonly ranges: TopicRanges
   readonly #leadership: ShardLeadership
-  readonly #removals: Removals
+  readonly #readers: LogReaders
   readonly #group: ConsumerGroup
   readonly #partitions: readonly number[] | undefined
   readonly #places = new Map<string, Place>()
@@ -54,11 +60,11 @@ export class FetchQueue {
 
   constructor(
     leadership: ShardLeadership,
-    removals: Removals,
+    readers: LogReaders,
     group: ConsumerGroup,
     partitions?: readonly number[],
   ) {
-    this.#removals = removals
+    this.#readers = readers
     this.#partitions = partitions
     this.ranges = leadership.host.ends.of(group.topicId)
     this.#leadership = leadership
@@ -89,9 +95,9 @@ export class FetchQueue {
   }
 
   async #catchUp(): Promise<void> {
-    const leadership = this.#leadership
-    await lookaheadOf(leadership).catchUp(this.#group, CALL_SCAN_BYTES, () => this.availability().records > 0)
-    if (this.availability().why === 'open-full') await this.#removals.makeRoom(this.#group)
+    const { lookahead, removals } = this.#readers
+    await lookahead.catchUp(this.#group, CALL_SCAN_BYTES, () => this.availability().records > 0)
+    if (this.availability().why === 'open-full') await removals.makeRoom(this.#group)
   }
 
   #logs(): readonly LogRange[] {
@@ -106,9 +112,7 @@ export class FetchQueue {
 
   /** Undefined if the logs have no gaps for the group. */
   get #lookahead(): Lookahead | undefined {
-    return this.#group.selection !== undefined || this.ranges.hasGaps
-      ? lookaheadOf(this.#leadership)
-      : undefined
+    return this.#group.selection !== undefined || this.ranges.hasGaps ? this.#readers.lookahead : undefined
   }
 
   /** Whether records remain after the leases that are already proposed. */

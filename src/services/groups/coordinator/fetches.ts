@@ -12,12 +12,10 @@ import {
   type FetchCall,
   type FetchReply,
 } from './fetch-protocol.ts'
-import { FetchQueue } from './fetch-queue.ts'
+import { FetchQueue, type LogReaders } from './fetch-queue.ts'
 import { groupNotFound, type GroupKey, type ShardLeadership } from './leadership.ts'
-import { lookaheadOf } from './lookahead.ts'
 import { lostAmong } from './lost-records.ts'
 import { Mailbox } from './mailbox.ts'
-import type { Removals } from './removals.ts'
 
 export const WAITING_PER_GROUP_MAX = 10_000
 /** Kafka's share consumers need one for each broker. A new record can cost each set a lease command. */
@@ -26,14 +24,14 @@ const PARTITION_SETS_MAX = 100
 /** Serves the fetches and settlements of one shard. A fetch that must wait gets its outcome through a mailbox. */
 export class Fetches {
   readonly #leadership: ShardLeadership
-  readonly #removals: Removals
+  readonly #readers: LogReaders
   /** By the partitions that the fetches want, or '' for all. */
   readonly #queues = new WeakMap<ConsumerGroup, Map<string, FetchQueue>>()
   /** By inbox. */
   readonly #mailboxes = new Map<string, Mailbox>()
 
-  constructor(leadership: ShardLeadership, removals: Removals) {
-    this.#removals = removals
+  constructor(leadership: ShardLeadership, readers: LogReaders) {
+    this.#readers = readers
     this.#leadership = leadership
     leadership.events.on('changed', (group) => this.#queues.get(group)?.forEach((queue) => queue.wake()))
     leadership.signal.addEventListener('abort', () => this.#mailboxes.forEach((mailbox) => mailbox.close()))
@@ -84,7 +82,7 @@ export class Fetches {
     return {
       group: { id: group.id, mode: group.mode, leaseMs: group.config.leaseMs },
       lost: results.flatMap(({ lost }) => lost),
-      scannedBytes: group.selection && lookaheadOf(leadership).takeUnpaid(group),
+      scannedBytes: group.selection && this.#readers.lookahead.takeUnpaid(group),
       outcome: shifted(outcome, -arrivedAtMs),
     }
   }
@@ -170,7 +168,7 @@ export class Fetches {
       throw overloaded(
         `Fetches of group '${group.name}' already wait for ${PARTITION_SETS_MAX} different sets of partitions.`,
       )
-    queues.set(key, (queue = new FetchQueue(this.#leadership, this.#removals, group, partitions)))
+    queues.set(key, (queue = new FetchQueue(this.#leadership, this.#readers, group, partitions)))
     return queue
   }
 }

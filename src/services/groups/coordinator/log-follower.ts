@@ -5,7 +5,6 @@ import { sleep } from '../../../base/time/clock.ts'
 import type { ConsumerGroup } from '../machine/state.ts'
 import type { Coordinator } from './coordinator.ts'
 import type { CoordinatorHost } from './leadership.ts'
-import { lookaheadOf } from './lookahead.ts'
 
 /** A group that keeps changing is checked this often. */
 const CHECK_MS = 1_000
@@ -99,12 +98,11 @@ export class LogFollower {
   async #scan(): Promise<void> {
     const { clock, ends } = this.#host
     let isBehind = false
-    for (const [group, { leadership }] of [...this.#unscanned]) {
+    for (const [group, { leadership, lookahead }] of [...this.#unscanned]) {
       const isGone = group.isDeleted || leadership.signal.aborted
       if (isGone || group.selection === undefined) this.#unscanned.delete(group)
       if (isGone) continue
-      const [ranges, lookahead] = [ends.of(group.topicId), lookaheadOf(leadership)]
-      await ranges.refreshIfStale()
+      await ends.of(group.topicId).refreshIfStale()
       if (!lookahead.isNeeded(group)) continue
       const startedAtMs = clock.nowMs()
       const byteCount = await lookahead.catchUp(group, SCAN_BYTES)

@@ -41,15 +41,6 @@ interface Window extends RecordsAhead {
   skipping: Promise<unknown> | undefined
 }
 
-const lookaheads = new WeakMap<ShardLeadership, Lookahead>()
-
-/** All parts of a coordinator share one. */
-export function lookaheadOf(leadership: ShardLeadership): Lookahead {
-  let lookahead = lookaheads.get(leadership)
-  if (lookahead === undefined) lookaheads.set(leadership, (lookahead = new Lookahead(leadership)))
-  return lookahead
-}
-
 /**
  * Finds the next records of groups whose logs have gaps, or that have a selection. Leases take only those records, and positions jump to them. The windows
  * are not replicated. A record may vanish after it was found: the broker that reads the lease then reports the gap.

@@ -99,10 +99,11 @@ export async function describeConsumers(
 }
 
 export async function readShareProgress(
-  leadership: ShardLeadership,
+  coordinator: Coordinator,
   name: string,
   topics: readonly string[],
 ): Promise<ShareProgress[]> {
+  const { leadership } = coordinator
   const { host } = leadership
   await leadership.flush()
   const wanted = new Set(topics)
@@ -112,7 +113,7 @@ export async function readShareProgress(
     await host.ends.of(group.topicId).refresh()
     const current = host.topics.byId(group.topicId)
     if (current === undefined) return
-    const views = partitionViews(leadership, group, current)
+    const views = partitionViews(coordinator, group, current)
     progress.push({
       topic,
       partitions: views.map(({ oldestOffset, nextOffset, lag }) => ({

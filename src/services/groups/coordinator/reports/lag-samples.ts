@@ -3,7 +3,7 @@ import { LAG_HISTORY, type GroupRates, type LagSample } from '../../port/status.
 import { partitionView } from '../../machine/queries.ts'
 import type { ConsumerGroup } from '../../machine/state.ts'
 import type { ShardLeadership } from '../leadership.ts'
-import { lookaheadOf } from '../lookahead.ts'
+import type { Lookahead } from '../lookahead.ts'
 
 const { intervalMs, windowMs, groupsPerShard } = LAG_HISTORY
 /** Rates are averages over this many intervals. */
@@ -28,11 +28,13 @@ interface History {
 /** Samples the lag of a shard's active groups. Idle groups cost nothing, and without active ones there is no timer. */
 export class LagSamples {
   readonly #leadership: ShardLeadership
+  readonly #lookahead: Lookahead
   /** The group that callers have not asked about for the longest time comes first. */
   readonly #histories = new Map<ConsumerGroup, History>()
   readonly #ticker: Ticker
 
-  constructor(leadership: ShardLeadership) {
+  constructor(leadership: ShardLeadership, lookahead: Lookahead) {
+    this.#lookahead = lookahead
     this.#leadership = leadership
     this.#ticker = new Ticker(leadership.clock, intervalMs, () => this.#sampleAll())
     leadership.signal.addEventListener('abort', () => this.#ticker.stop())
@@ -101,13 +103,12 @@ export class LagSamples {
   /** Undefined if the end of a partition is unknown, because the sum would then show a false drop. */
   #sample(group: ConsumerGroup): Sample | undefined {
     const { host, machine } = this.#leadership
-    const lookahead = lookaheadOf(this.#leadership)
     const ranges = host.ends.of(group.topicId)
     const logs = ranges.known().filter(({ partition }) => ranges.of(partition) !== undefined)
     if (logs.length !== host.topics.byId(group.topicId)?.partitions.length) return undefined
     let [lag, appended] = [0, 0]
     for (const log of logs) {
-      lag += partitionView(group, log.partition, log, machine.now, lookahead.of(group, log)).lag ?? 0
+      lag += partitionView(group, log.partition, log, machine.now, this.#lookahead.of(group, log)).lag ?? 0
       appended += log.end
     }
     const atMs = Math.round(host.wallMs())

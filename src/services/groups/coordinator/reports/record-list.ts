@@ -17,7 +17,7 @@ import { toRuns } from '../../machine/runs.ts'
 import type { ConsumerGroup } from '../../machine/state.ts'
 import type { Coordinator } from '../coordinator.ts'
 import type { GroupKey, ShardLeadership } from '../leadership.ts'
-import { CALL_SCAN_BYTES, lookaheadOf } from '../lookahead.ts'
+import { CALL_SCAN_BYTES } from '../lookahead.ts'
 
 const ERRORS_MAX = 50
 /** A stored reason is cut after a number of bytes, so its end depends on the length of its ids. */
@@ -125,7 +125,7 @@ export async function act(coordinator: Coordinator, { key, request, action, reco
 
 /** The group after all confirmed changes, without the records that retention or compaction has removed. */
 async function currentGroup(
-  { leadership, removals }: Coordinator,
+  { leadership, lookahead, removals }: Coordinator,
   key: GroupKey,
   purpose: 'look' | 'change',
 ) {
@@ -136,7 +136,6 @@ async function currentGroup(
   if (purpose === 'look') await removals.awaited(group)
   else {
     await removals.record(group).catch(ignoreExpected)
-    const lookahead = lookaheadOf(leadership)
     if (lookahead.isNeeded(group)) await lookahead.catchUp(group, CALL_SCAN_BYTES)
   }
   return group

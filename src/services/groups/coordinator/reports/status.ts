@@ -12,7 +12,7 @@ import type { Coordinator } from '../coordinator.ts'
 import { deadLetterObstacle } from '../dead-letters.ts'
 import { classicMemberStatuses, kafkaUseOf } from '../kafka/status.ts'
 import type { GroupKey, ShardLeadership } from '../leadership.ts'
-import { CALL_SCAN_BYTES, lookaheadOf } from '../lookahead.ts'
+import { CALL_SCAN_BYTES } from '../lookahead.ts'
 import { momentOf } from './record-list.ts'
 import { verdictOf } from './verdict.ts'
 
@@ -35,7 +35,7 @@ export async function describeGroup(coordinator: Coordinator, key: GroupKey): Pr
   const { group, topic } = await leadership.view(key)
   await leadership.host.ends.of(topic.id).refresh()
   await coordinator.removals.awaited(group)
-  await lookAhead(leadership, group, CALL_SCAN_BYTES)
+  await lookAhead(coordinator, group, CALL_SCAN_BYTES)
   const { id, selection, config, revision, open, lost } = group
   const members = memberPartitions(group).map((member) => ({
     ...member,
@@ -72,14 +72,11 @@ export async function summarizeGroups(
 }
 
 /** Uses the log ends that this broker already knows. */
-export async function measure(
-  { leadership, fetches, lagSamples }: Coordinator,
-  group: ConsumerGroup,
-  topic: Topic,
-) {
-  await lookAhead(leadership, group, GLANCE_BYTES)
+export async function measure(coordinator: Coordinator, group: ConsumerGroup, topic: Topic) {
+  const { leadership, fetches, lagSamples } = coordinator
+  await lookAhead(coordinator, group, GLANCE_BYTES)
   const { name, mode, paused, parked, usedAtMs } = group
-  const views = partitionViews(leadership, group, topic)
+  const views = partitionViews(coordinator, group, topic)
   const partitions: GroupPartitionStatus[] = []
   await eachOf(views, async ({ oldestOffset, ...view }) => {
     const own = group.partitions[view.partition]
@@ -90,7 +87,7 @@ export async function measure(
   const oldestAtMs = Math.min(...partitions.map((partition) => partition.oldestAtMs ?? Infinity))
   const lagMs = Math.max(0, Math.round(leadership.host.wallMs() - oldestAtMs))
   const { work, overdueMs } = surveyWork(leadership, group)
-  const unreadMs = await unreadAgeMs(leadership, group, topic, views, partitions)
+  const unreadMs = await unreadAgeMs(coordinator, group, topic, views, partitions)
   const idleFetches = fetches.waitingIn(group)
   const measured = {
     name,
@@ -145,8 +142,7 @@ function transactionFacts({ machine, host }: ShardLeadership, group: ConsumerGro
   return { transaction, hasHeldOffsets: host.wallMs() - (transaction?.sinceMs ?? Infinity) >= HELD_BACK_MS }
 }
 
-function lookAhead(leadership: ShardLeadership, group: ConsumerGroup, bytesMax: number) {
-  const lookahead = lookaheadOf(leadership)
+function lookAhead({ lookahead }: Coordinator, group: ConsumerGroup, bytesMax: number) {
   return lookahead.isNeeded(group) ? lookahead.look(group, bytesMax) : undefined
 }
 
@@ -217,7 +213,7 @@ function surveyWork(leadership: ShardLeadership, group: ConsumerGroup) {
 
 /** The age of the oldest record that waits only for its turn: undefined without one, and Infinity if it cannot be read. */
 async function unreadAgeMs(
-  leadership: ShardLeadership,
+  { leadership, lookahead }: Coordinator,
   group: ConsumerGroup,
   topic: Topic,
   views: readonly GroupPartitionView[],
@@ -229,7 +225,7 @@ async function unreadAgeMs(
     const own = group.partitions[partition]
     if (oldestOffset === undefined || own?.retryAt !== undefined) return
     const running = group.mode === 'queue' ? 0 : Math.max(leased, Number(owner !== undefined))
-    const ahead = lookaheadOf(leadership).of(group, ranges.of(partition))
+    const ahead = lookahead.of(group, ranges.of(partition))
     const offset = ahead ? (ahead.offsets[running] ?? ahead.to) : Math.max(oldestOffset, nextOffset + running)
     if (offset >= highWatermark) return
     const atMs =
@@ -242,7 +238,7 @@ async function unreadAgeMs(
 }
 
 export function partitionViews(
-  leadership: ShardLeadership,
+  { leadership, lookahead }: Coordinator,
   group: ConsumerGroup,
   topic: Topic,
 ): GroupPartitionView[] {
@@ -251,7 +247,7 @@ export function partitionViews(
   const at = time.atMs()
   return topic.partitions.map(({ partition }) => {
     const log = ranges.of(partition)
-    return partitionView(group, partition, log, at, lookaheadOf(leadership).of(group, log))
+    return partitionView(group, partition, log, at, lookahead.of(group, log))
   })
 }
 
