@@ -1,5 +1,5 @@
 // Puts the command and the broker, with the libraries that they use, into one folder that needs only Node: dist/synod. A broker is
-// ready in half the time when it does not look for 500 modules. Tests of single modules run what tsc compiles. Tests of processes
+// ready in half the time when it does not look for 500 modules. Tests of single modules run what transpile.mjs writes. Tests of processes
 // run this folder, and the packages contain it.
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { build, transform } from 'esbuild'
@@ -14,7 +14,14 @@ const NATIVE = {
   'classic-level': ['linux-x64', 'linux-arm64', 'darwin-x64+arm64'],
   bufferutil: ['linux-x64', 'linux-arm64', 'darwin-x64', 'darwin-arm64'],
 }
-const UNSUPPORTED = `Brokers run on Linux (x64, or arm64 with glibc), on macOS, and on Windows inside WSL, but LevelDB does not load on`
+const PLATFORMS = 'Brokers run on Linux (x64, or arm64 with glibc), on macOS, and on Windows inside WSL'
+const UNSUPPORTED = `${PLATFORMS}, but LevelDB does not load on`
+
+// `npm start` continues with `exec`, so that signals reach the brokers. The shell of Windows would fail there without a hint.
+if (process.platform === 'win32' && process.env.npm_lifecycle_event === 'start') {
+  console.error(`${PLATFORMS}. Run wsl --install, and then clone and start Synod there.`)
+  process.exit(1)
+}
 
 /** Makes these libraries look for their binaries in the folder instead of in node_modules. */
 const nativeLibraries = {

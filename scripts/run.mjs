@@ -128,8 +128,8 @@ if (name === undefined) {
   process.exit(words.length > 0 ? 2 : 0)
 }
 
-// Until the API's types are generated anew, code that uses them may not pass the type check.
-execSync(name === 'api' ? 'npx tsc --noCheck' : 'npm run --silent build', { stdio: 'inherit' })
+// The bundle contains the API's documents, so it cannot be built before them.
+execSync(name === 'api' ? 'node scripts/transpile.mjs' : 'npm run --silent build', { stdio: 'inherit' })
 // The program runs in this process, so that it gets the signals.
 const file = resolve('dist', `${programs[name][0]}.js`)
 process.argv.splice(1, Infinity, file, ...words)

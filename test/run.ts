@@ -1,45 +1,49 @@
-// Runs the compiled tests and prints the time of each process.
+// Chooses the test files of a tier, and divides them among processes. docs/internals/testing.md describes the tiers.
 // Usage: node dist/test/run.js [--long] [--concurrency N] [PATH_PREFIX ...]
-import { readdirSync, writeFileSync } from 'node:fs'
-import { dirname, resolve } from 'node:path'
-import { pipeline } from 'node:stream/promises'
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { resolve } from 'node:path'
 import { run } from 'node:test'
-import { spec, type TestEvent } from 'node:test/reporters'
 import { pathToFileURL } from 'node:url'
 import { parseArgs } from 'node:util'
+import { Report } from './report.ts'
 
-/** Tests that start other processes. `npm test` runs only the smoke tests among them. */
-const SYSTEM = 'system/'
-const SMOKE = 'system/smoke/'
-/** Slow files start first, so that the run does not end with one file running alone. */
-const START_ORDER = [
-  'sim/core/sim',
-  'sim/',
-  'system/browser/',
-  'system/cluster/',
-  'system/abuse/',
-  'system/f',
-  SYSTEM,
-  'broker/',
-  'api/',
-  '',
+/** Tests that start brokers as processes belong to the long tier, except for the smoke tests and the tables of rights. */
+const LONG_FILES = /^system\/(?!smoke\/|access\/(?:matrix|key-grants)\/)/
+/** The planted bugs of the simulators belong to neither tier. `npm test -- sim/` runs them. */
+const PLANTED_BUGS = /^sim\/.*mutants\.test\.ts$/
+/**
+ * Loading and warming up the code takes longer than most tests, so the files of each row share one process. The first matching
+ * row applies. Slow rows come first, so that the run does not end with one process running alone.
+ */
+const SHARED_PROCESSES: readonly (readonly [name: string, files: RegExp])[] = [
+  ['system/browser', /^system\/browser\//],
+  ['api/http/ws', /^api\/http\/ws\//],
+  ['api/http', /^api\/http\//],
+  ['api/kafka, api/service', /^api\//],
+  ['broker, cli', /^(?:broker|cli)\//],
+  ['services/groups, services/log', /^services\/(?:groups|log)\//],
+  ['other services', /^services\//],
+  ['base, consensus, replication', /^(?:base|consensus|replication)\//],
+  ['console, clients, documents', /^(?!sim\/|system\/)/],
 ]
-/** Loading and warming up the code takes longer than most tests, so the files of a folder share a process, except these. */
-const OWN_PROCESS = /^sim\/|^system\/(?!browser\/)|\.solo\.test\.ts$/
+/** The files with a process of their own start in this order, for the same reason. */
+const START_ORDER = ['sim/core/sim', 'sim/', 'system/cluster/', 'system/abuse/', 'system/', '']
 
 const { values: options, positionals } = parseArgs({
   options: { long: { type: 'boolean' }, concurrency: { type: 'string' } },
   allowPositionals: true,
 })
 const prefixes = positionals.map((path) => path.replace(/^test\//, ''))
-const isShortSuite = options.long !== true && prefixes.length === 0
-if (isShortSuite) process.env['SIM_SEEDS'] = 'few'
+const tier = prefixes.length > 0 ? undefined : options.long === true ? 'long' : 'quick'
+process.env['TEST_TIER'] = tier ?? ''
 // Tests stay on loopback, and with this variable every process of Node 20 needs more than twice as long to start.
 delete process.env['NODE_EXTRA_CA_CERTS']
 
 function isSelected(name: string): boolean {
-  if (prefixes.length > 0) return prefixes.some((prefix) => name.startsWith(prefix))
-  return isShortSuite !== (name.startsWith(SYSTEM) && !name.startsWith(SMOKE))
+  if (tier === undefined) return prefixes.some((prefix) => name.startsWith(prefix))
+  if (tier === 'quick') return !LONG_FILES.test(name) && !PLANTED_BUGS.test(name)
+  if (name.startsWith('sim/')) return false
+  return LONG_FILES.test(name) || readFileSync(`test/${name}`, 'utf8').includes("/tiers.ts'")
 }
 
 const rank = (name: string): number => START_ORDER.findIndex((prefix) => name.startsWith(prefix))
@@ -49,47 +53,41 @@ const names = readdirSync('test', { recursive: true, encoding: 'utf8' })
 const unmatched = prefixes.find((prefix) => !names.some((name) => name.startsWith(prefix)))
 if (unmatched !== undefined) throw new Error(`No test file starts with test/${unmatched}.`)
 
-const compiled = (name: string): string => resolve('dist/test', name.replace(/ts$/, 'js'))
-const namesByProcess = new Map<string, string[]>()
+const filesByProcess = new Map<string, string[]>(SHARED_PROCESSES.map(([name]) => [name, []]))
 for (const name of names) {
-  const key = OWN_PROCESS.test(name) ? name : `${dirname(name)}/`
-  namesByProcess.set(key, [...(namesByProcess.get(key) ?? []), name])
+  const shared = name.includes('.solo.') ? undefined : SHARED_PROCESSES.find(([, files]) => files.test(name))
+  if (shared === undefined) filesByProcess.set(name.replace(/(?:\.solo)?\.test\.ts$/, ''), [name])
+  else filesByProcess.get(shared[0])!.push(name)
 }
 
-/** The module that a process runs, and its name in the output. */
-function entryOf([key, members]: [string, string[]]): [file: string, name: string] {
-  if (members.length === 1) return [compiled(members[0]!), members[0]!]
-  const file = compiled(`${key}all-tests.ts`)
-  const modules = ['support/async-hooks.ts', ...members].map((name) => pathToFileURL(compiled(name)).href)
-  writeFileSync(file, modules.map((url) => `import ${JSON.stringify(url)}\n`).join(''))
-  return [file, `${key} (${members.length} files)`]
-}
-const nameByFile = new Map([...namesByProcess].map(entryOf))
+const compiled = (name: string): string => resolve('dist/test', name.replace(/ts$/, 'js'))
 
-/** Passes the events on, sets the exit code, and inserts the file times before the summary. */
-async function* withFileTimes(events: AsyncIterable<TestEvent>): AsyncGenerator<TestEvent> {
-  const times: { name: string; ms: number }[] = []
-  for await (const event of events) {
-    if (event.type === 'test:fail') process.exitCode = 1
-    if (event.type === 'test:complete') {
-      const name = nameByFile.get(event.data.name)
-      if (name !== undefined) times.push({ name, ms: event.data.details.duration_ms })
-    }
-    if (event.type === 'test:plan' && event.data.nesting === 0) {
-      for (const { name, ms } of times.toSorted((a, b) => a.ms - b.ms)) {
-        const message = `${(ms / 1_000).toFixed(1).padStart(7)} s  test/${name}\n`
-        yield { type: 'test:stdout', data: { file: name, message } }
-      }
-    }
-    yield event
-  }
+/** The path of a module that defines the tests of all these files. */
+function entryOf(name: string, files: readonly string[]): string {
+  if (files.length === 1) return compiled(files[0]!)
+  const url = (file: string) => JSON.stringify(pathToFileURL(compiled(file)).href)
+  const lines = [
+    `import { pauseAsyncHooks } from ${url('support/async-hooks.ts')}`,
+    ...files.map((file) => `import ${url(file)}`),
+    name.startsWith('system/') ? '' : 'pauseAsyncHooks()',
+  ]
+  const entry = compiled(`${name.replaceAll(/\W+/g, '-')}.${tier ?? 'named'}.ts`)
+  writeFileSync(entry, lines.join('\n'))
+  return entry
 }
 
-// Many tests wait for timers, so two cores can run more than two files. A long test starts several processes.
-const concurrency = Number(options.concurrency ?? (isShortSuite ? 4 : 3))
-await pipeline(
-  run({ files: [...nameByFile.keys()], concurrency, timeout: 1_800_000 }),
-  withFileTimes,
-  new spec(),
-  process.stdout,
-)
+const waiting = [...filesByProcess].filter(([, files]) => files.length > 0)
+const report = new Report({ processCount: waiting.length, listsEachTest: tier === undefined })
+
+/** One `run` for all processes would hold back the events of each until the earlier ones have ended. */
+async function runWaiting(): Promise<void> {
+  for (let next = waiting.shift(); next !== undefined; next = waiting.shift())
+    await report.follow(next[0], run({ files: [entryOf(...next)], timeout: 1_800_000 }))
+}
+
+// Each `run` listens to this process.
+process.setMaxListeners(0)
+// Many tests wait for timers, so two cores can run more than two processes. A long test starts several more.
+const concurrency = Number(options.concurrency ?? (tier === 'quick' ? 5 : 3))
+await Promise.all(Array.from({ length: concurrency }, runWaiting))
+process.exitCode = report.end() ? 0 : 1

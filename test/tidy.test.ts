@@ -2,8 +2,9 @@ import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
-import { describe, test } from 'node:test'
+import { describe } from 'node:test'
 import { tempDir } from './support/temp-dir.ts'
+import { test } from './support/tiers.ts'
 
 const DESIGN_LINES_MAX = 150
 const DESIGNED = [
@@ -120,6 +121,21 @@ describe('the house', () => {
     )
   })
 
+  test('tags tests only in files that import the tiers', () => {
+    assert.deepEqual(
+      modules.filter((path) => / @(?:long|scaled)['"`],/.test(text(path)) && !/tiers\.ts'/.test(text(path))),
+      [],
+    )
+  })
+
+  test('divides tests into tiers only in the test files, where the runner looks for long tests', () => {
+    const helpers = modules.filter((path) => !/\.test\.ts$|^test\/sim\//.test(path))
+    assert.deepEqual(
+      helpers.filter((path) => /from '.*\/tiers\.ts'/.test(text(path))),
+      [],
+    )
+  })
+
   test('keeps promises out of the core', () => {
     const core = sources.filter((path) => /^src\/consensus\/(paxos|detector)\//.test(path))
     assert.ok(core.length >= 10)
@@ -187,7 +203,7 @@ describe('the house', () => {
   test('has no page of more than 2,500 words', () => {
     const wordsIn = (page: string) => text(page).match(/\S*\w\S*/g)?.length ?? 0
     assert.deepEqual(
-      pages.filter((page) => page !== 'CHANGELOG.md' && wordsIn(page) > 2_500),
+      pages.filter((page) => wordsIn(page) > 2_500),
       [],
     )
   })
@@ -321,7 +337,7 @@ function lint(folder: string): LintReport {
 }
 
 describe('the linter', () => {
-  test('looks at every module and sees each kind of violation', (t) => {
+  test('looks at every module and sees each kind of violation @long', (t) => {
     const folder = tempDir(t)
     for (const name of ['src', 'scripts', '.oxlintrc.json', 'tsconfig.json', 'package.json'])
       cpSync(name, join(folder, name), { recursive: true })

@@ -17,10 +17,21 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
-  test:
+  section:
+    name: ${{ matrix.sections }} (Node ${{ matrix.node }})
+    strategy:
+      fail-fast: false
+      matrix:
+        # The oldest and the newest supported version.
+        node: ['20.19', '26']
+        sections: [test work, long, clients, s3 packages]
+        # These sections do not depend on the version.
+        include:
+          - { node: '26', sections: checks api }
+          - { node: '26', sections: simulators }
     # This image has Chrome, Python, Go, Java and Maven.
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 45
     steps:
       - uses: actions/checkout@v4
         with:
@@ -28,9 +39,22 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@v4
         with:
+          node-version: ${{ matrix.node }}
+          cache: npm
+      - run: bash .ci/run ${{ matrix.sections }}
+
+  release-checks:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    strategy:
+      fail-fast: false
+      matrix:
+        sections: [simulators, slow-path, stress]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
           node-version: '20.19'
           cache: npm
-      - if: github.event_name == 'push' || github.event_name == 'pull_request'
-        run: bash .ci/run
-      - if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
-        run: bash .ci/run --all
+      - run: bash .ci/run --all ${{ matrix.sections }}

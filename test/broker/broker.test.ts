@@ -3,12 +3,13 @@ import { randomUUID } from 'node:crypto'
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { networkInterfaces, tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 import { startBroker, type RunningBroker } from '../../src/broker/broker.ts'
 import { Composition } from '../../src/broker/composition.ts'
 import { freePorts } from '../../src/cli/dev/ports.ts'
 import { loadConfig } from '../../src/broker/config/config.ts'
 import { eventually } from '../support/eventually.ts'
+import { test } from '../support/tiers.ts'
 
 /** A broker's settings as its command line would give them. */
 function configOf(folder: string, flags: Record<string, string | boolean> = {}) {
@@ -48,7 +49,7 @@ async function json(response: Response): Promise<Record<string, unknown>> {
   return (await response.json()) as Record<string, unknown>
 }
 
-test('a broker alone is a cluster: it stores, serves, stops, and comes back with everything', async (t) => {
+test('a broker alone is a cluster: it stores, serves, stops, and comes back with everything @long', async (t) => {
   const { folder, start } = scene(t)
   const home = folder()
   const first = await start(home)
@@ -88,7 +89,7 @@ test('a broker that waits for its founders listens, says why it is not ready, an
   await broker.done
 })
 
-test('two founders find each other over HTTP and agree', async (t) => {
+test('two founders find each other over HTTP and agree @long', async (t) => {
   const { folder, start } = scene(t)
   const ports = await freePorts(2, '127.0.0.1', new Set())
   const seeds = ports.map((port, place) => `${place + 1}=127.0.0.1:${port}`).join(',')
@@ -107,7 +108,7 @@ const hasIpv6 = Object.values(networkInterfaces()).some((each) =>
   each?.some(({ address }) => address === '::1'),
 )
 
-test('a broker on an IPv6 address advertises a valid URL', { skip: !hasIpv6 }, async (t) => {
+test('a broker on an IPv6 address advertises a valid URL @long', { skip: !hasIpv6 }, async (t) => {
   const { folder, start } = scene(t)
   const broker = await start(folder(), { 'public.host': '::1' })
   await broker.ready
@@ -131,7 +132,7 @@ test('a broker whose disk fails confirms nothing more and ends with the reason',
   assert.equal(probe.status, 503)
 })
 
-test('a broker that cannot start says why in one sentence and leaves nothing behind', async (t) => {
+test('a broker that cannot start says why in one sentence and leaves nothing behind @long', async (t) => {
   const { folder, start } = scene(t)
   const home = folder()
   const first = await start(home)
@@ -184,7 +185,7 @@ function reports({ publicUrl }: RunningBroker, readiness: RegExp): Promise<void>
   )
 }
 
-test('brokers that were first started alone refuse writes under common seeds, until one gives way', async (t) => {
+test('brokers that were first started alone refuse writes under common seeds, until one gives way @long', async (t) => {
   const { folders, run } = await trio(t)
   for (const id of [1, 2]) {
     const alone = await run(id, [id])
@@ -214,7 +215,7 @@ test('brokers that were first started alone refuse writes under common seeds, un
   await acceptsRecords(await run(2))
 })
 
-test('a founder missing from one seed list is waited for, and all brokers form one cluster', async (t) => {
+test('a founder missing from one seed list is waited for, and all brokers form one cluster @long', async (t) => {
   const { run } = await trio(t)
   const [two, three] = await Promise.all([run(2, [2, 3]), run(3)])
   await reports(two, /Waiting for broker 1 to form/)
@@ -226,7 +227,7 @@ test('a founder missing from one seed list is waited for, and all brokers form o
   )
 })
 
-test('a broker that returns at another address restores the majority while a second one is down', async (t) => {
+test('a broker that returns at another address restores the majority while a second one is down @long', async (t) => {
   const { ports, run } = await trio(t)
   const [one, two, three] = await Promise.all([run(1), run(2), run(3)])
   await Promise.all([one.ready, two.ready, three.ready])
@@ -242,7 +243,7 @@ async function clusterIdOf(broker: RunningBroker): Promise<string> {
   return (await json(await fetch(`${broker.publicUrl}/v1/cluster`)))['id'] as string
 }
 
-test('with clusterId, a single broker refuses an empty folder and the folder of another cluster', async (t) => {
+test('with clusterId, a single broker refuses an empty folder and the folder of another cluster @long', async (t) => {
   const { folder, start } = scene(t)
   const [home, empty] = [folder(), folder()]
   const first = await start(home)
@@ -257,7 +258,7 @@ test('with clusterId, a single broker refuses an empty folder and the folder of 
   assert.equal(await clusterIdOf(await start(home, { clusterId })), clusterId)
 })
 
-test('with clusterId, an empty broker forms no cluster and joins only its own', async (t) => {
+test('with clusterId, an empty broker forms no cluster and joins only its own @long', async (t) => {
   const { folder, start } = scene(t)
   const ports = await freePorts(2, '127.0.0.1', new Set())
   const seeds = `1=127.0.0.1:${ports[0]},2=127.0.0.1:${ports[1]}`

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { brokerId, type BrokerId } from '../../src/base/ids.ts'
 import type { Operation } from '../../src/services/metadata/port/operation.ts'
 import type { Topic } from '../../src/base/topic.ts'
 import { withTopic } from '../replication/with-topic.ts'
 import { TestCluster } from '../support/cluster.ts'
+import { test } from '../support/tiers.ts'
 
 const ids = (...numbers: number[]) => numbers.map(brokerId)
 
@@ -65,7 +65,7 @@ async function holdsWhatIsPlaced(cluster: TestCluster, topic: Topic): Promise<vo
   })
 }
 
-test('a partition moves to other brokers under load, nothing fails and nothing is lost', async (t) => {
+test('a partition moves to other brokers under load, nothing fails and nothing is lost @long', async (t) => {
   const cluster = await grown(t)
   const topic = await cluster.topic()
   const producer = produce(cluster, topic, [1, 2, 3, 4, 5])
@@ -89,7 +89,7 @@ test('a partition moves to other brokers under load, nothing fails and nothing i
   for (const at of [1, 2, 3]) assert.deepEqual(await cluster.finish(cluster.read(at, home)), stored)
 })
 
-test('a caller with a stale topic reads and writes at the current placement', async (t) => {
+test('a caller with a stale topic reads and writes at the current placement @long', async (t) => {
   const cluster = await grown(t)
   const spec = { partitions: 1, replicationFactor: 1, config: {} }
   const { topic } = await cluster.finish(cluster.services(1).directory.create('orders', spec))
@@ -103,7 +103,7 @@ test('a caller with a stale topic reads and writes at the current placement', as
   assert.deepEqual(await cluster.finish(cluster.read(at, topic)), ['before', 'after'])
 })
 
-test('a broker is drained, removed, and the others go on', async (t) => {
+test('a broker is drained, removed, and the others go on @long', async (t) => {
   const cluster = await grown(t)
   const topic = await cluster.topic('orders', {}, 6)
   const producers = topic.partitions.map(({ partition }) => produce(cluster, topic, [1, 3], partition))
@@ -130,7 +130,7 @@ test('a broker is drained, removed, and the others go on', async (t) => {
   assert.deepEqual(voters.map(({ broker }) => Number(broker)).toSorted(), [1, 3, 4])
 })
 
-test('an operation ends although its controller dies in the middle', async (t) => {
+test('an operation ends although its controller dies in the middle @long', async (t) => {
   const cluster = await grown(t)
   const topic = await cluster.topic('orders', {}, 6)
   for (const { partition } of topic.partitions)
@@ -178,7 +178,7 @@ test('a drain whose only target is gone says what it waits for, and goes on when
   assert.deepEqual([state, problem], ['done', undefined])
 })
 
-test('a permanently lost broker is removed by force, and its replicas are rebuilt', async (t) => {
+test('a permanently lost broker is removed by force, and its replicas are rebuilt @long', async (t) => {
   const cluster = await grown(t)
   const topic = await cluster.topic('orders', {}, 4)
   await cluster.finish(cluster.append(1, topic, 'kept'))
@@ -200,7 +200,7 @@ test('a permanently lost broker is removed by force, and its replicas are rebuil
   assert.deepEqual(old.failures, [])
 })
 
-test('a broker that was removed while partitioned learns of it once it reaches a peer, however late', async (t) => {
+test('a broker that was removed while partitioned learns of it once it reaches a peer, however late @long', async (t) => {
   const cluster = await grown(t)
   await cluster.topic('orders', {}, 4)
   cluster.isolate(4)
@@ -214,7 +214,7 @@ test('a broker that was removed while partitioned learns of it once it reaches a
   await cluster.until(() => assert.ok(cluster.broker(4).isRemoved), { withinMs: 60_000 })
 })
 
-test('restarted brokers notify a broker that was removed while down, or let it join as a new one', async (t) => {
+test('restarted brokers notify a broker that was removed while down, or let it join as a new one @long', async (t) => {
   const cluster = await grown(t)
   for (const away of [3, 5]) {
     await cluster.kill(away)
@@ -249,7 +249,7 @@ test('a broker that is alive needs no force, and one that others could not repla
   await cluster.refused(operations.drain(brokerId(9)), 'not-found')
 })
 
-test('a broker is not removed if only a dead broker could take its replicas', async (t) => {
+test('a broker is not removed if only a dead broker could take its replicas @long', async (t) => {
   const { cluster, topic } = await withTopic(t, { size: 4 })
   const { replicas } = topic.partitions[0]!
   const [asked] = replicas as [BrokerId]
@@ -265,7 +265,7 @@ test('a broker is not removed if only a dead broker could take its replicas', as
   assert.equal((await ended(cluster, asked, operation)).state, 'done')
 })
 
-test('a broker that was removed by force joins as a new one by itself when it comes back with another disk', async (t) => {
+test('a broker that was removed by force joins as a new one by itself when it comes back with another disk @long', async (t) => {
   const cluster = await grown(t)
   const topic = await cluster.topic('orders', {}, 4)
   await cluster.finish(cluster.append(1, topic, 'kept'))

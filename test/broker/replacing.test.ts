@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 import type { Operation } from '../../src/services/metadata/port/operation.ts'
 import type { Topic } from '../../src/base/topic.ts'
 import { TestCluster } from '../support/cluster.ts'
+import { test } from '../support/tiers.ts'
 
 const PARTITIONS = 5
 
@@ -93,7 +94,7 @@ test('the controller itself comes back with an empty disk', async (t) => {
   await holdsAll(cluster, topic, lost, 'ab')
 })
 
-test('all disks can be replaced one after the other', async (t) => {
+test('all disks can be replaced one after the other @long', async (t) => {
   const { cluster, topic } = await filledCluster(t)
   for (const id of [1, 2, 3]) {
     await wiped(cluster, id)
@@ -117,7 +118,7 @@ test('another controller goes on with a replacement where one died', async (t) =
   await holdsAll(cluster, topic, lost!, 'ab')
 })
 
-test('a second disk lost in the middle of the replacement of the first is replaced instead', async (t) => {
+test('a second disk lost in the middle of the replacement of the first is replaced instead @long', async (t) => {
   const { cluster, topic } = await filledCluster(t)
   const [lost, other] = cluster.others(controllerOf(cluster))
   await wiped(cluster, lost!)
@@ -129,7 +130,7 @@ test('a second disk lost in the middle of the replacement of the first is replac
   await holdsAll(cluster, topic, lost!, 'ab')
 })
 
-test('the lost disk that turns up again gets the votes back that went to the new one', async (t) => {
+test('the lost disk that turns up again gets the votes back that went to the new one @long', async (t) => {
   const { cluster, topic } = await filledCluster(t)
   const [lost, other] = cluster.others(controllerOf(cluster))
   await cluster.kill(lost!)
@@ -146,7 +147,7 @@ test('the lost disk that turns up again gets the votes back that went to the new
   await holdsAll(cluster, topic, lost!, 'ab')
 })
 
-test('a store waits for its votes while the others have no majority, and gets them when they have', async (t) => {
+test('a store waits for its votes while the others have no majority, and gets them when they have @long', async (t) => {
   const { cluster, topic } = await filledCluster(t)
   const controller = controllerOf(cluster)
   const [lost, other] = cluster.others(controller)

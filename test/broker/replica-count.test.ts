@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 import { brokerId } from '../../src/base/ids.ts'
 import { TestCluster } from '../support/cluster.ts'
 import { ended, hasReplicas, ids, metadataOf, topicOn } from './recovery/scene.ts'
+import { test } from '../support/tiers.ts'
 
 /** Three brokers, of which one was lost and removed by force. */
 async function shrunk(t: TestContext): Promise<TestCluster> {
@@ -16,7 +17,7 @@ async function shrunk(t: TestContext): Promise<TestCluster> {
   return cluster
 }
 
-test('partitions and the metadata get their replicas back when a broker joins', async (t) => {
+test('partitions and the metadata get their replicas back when a broker joins @long', async (t) => {
   const cluster = await shrunk(t)
   const same = { partitions: 10, replicationFactor: 3, config: {} }
   assert.equal((await cluster.finish(cluster.services(1).directory.create('orders', same))).created, false)
@@ -26,7 +27,7 @@ test('partitions and the metadata get their replicas back when a broker joins', 
   assert.deepEqual(cluster.broker(1).control.group.voters, ids(1, 2, 4))
 })
 
-test('the number of replicas that an operator chooses replaces the remembered one', async (t) => {
+test('the number of replicas that an operator chooses replaces the remembered one @long', async (t) => {
   const cluster = await shrunk(t)
   const topic = metadataOf(cluster).topic('orders')!
   await ended(cluster, cluster.services(1).operations.moveReplicas(topic, 0, ids(1)))
@@ -65,7 +66,7 @@ test('a rebalance gives a new broker its share, and needs all brokers', async (t
   await cluster.refused(operations.rebalance(), 'not-enough-brokers')
 })
 
-test('a new broker that is lost while replicas switch to it can be removed', async (t) => {
+test('a new broker that is lost while replicas switch to it can be removed @long', async (t) => {
   const cluster = await TestCluster.start(t)
   await cluster.topic('orders', {}, 8)
   await cluster.open(4)

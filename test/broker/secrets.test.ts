@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { mkdirSync, renameSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 import { connect } from 'node:tls'
 import { warnOfPlaintext } from '../../src/broker/network.ts'
 import { BrokerSecrets, type SecretChange } from '../../src/broker/secrets.ts'
@@ -14,6 +14,7 @@ import { openGateway } from '../api/http/support/open-gateway.ts'
 import { eventually } from '../support/eventually.ts'
 import { tempDir } from '../support/temp-dir.ts'
 import { LOCALHOST, replaceFile, TestCertificates } from '../support/tls/certificates.ts'
+import { test } from '../support/tiers.ts'
 
 function watch(t: TestContext, flags: Record<string, string | boolean>) {
   const { config } = loadConfig({ file: undefined, env: {}, flags: { brokerId: '1', ...flags } })
@@ -58,7 +59,7 @@ test('follows the secret file, keeps the secrets if it is unusable, and never lo
   assert.doesNotMatch(lines.join(''), /abababab|cdcdcdcd/)
 })
 
-test('new connections get a replaced certificate, open ones stay, and a mismatched pair changes nothing', async (t) => {
+test('new connections get a replaced certificate, open ones stay, and a mismatched pair changes nothing @long', async (t) => {
   const files = await TestCertificates.create(tempDir(t))
   const { secrets, logs } = watch(t, tlsFlags('public', files))
   const { port } = await openGateway(t, { tls: secrets.tls.public })

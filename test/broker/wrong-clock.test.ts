@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import type { Topic } from '../../src/base/topic.ts'
 import { withTopic } from '../replication/with-topic.ts'
 import { readAll, type TestCluster } from '../support/cluster.ts'
+import { test } from '../support/tiers.ts'
 
 const MINUTE_MS = 60_000
 const HOUR_MS = 60 * MINUTE_MS
 
-test('a leader whose clock is hours ahead deletes nothing that is new', async (t) => {
+test('a leader whose clock is hours ahead deletes nothing that is new @long', async (t) => {
   const { cluster, topic } = await withTopic(t, {}, { retentionMs: HOUR_MS })
   for (const value of ['a', 'b', 'c']) await cluster.finish(cluster.append(1, topic, value))
   const leader = cluster.leaderOf(topic)
@@ -95,7 +95,7 @@ for (const offsetMs of [YEAR_MS, -YEAR_MS]) {
     assert.match(cluster.broker(1).warnings.join(), /jumped ahead by 365 days/)
   })
 
-  test(`a restart with all clocks a year ${side} deletes nothing early, and dates, search and retention recover`, async (t) => {
+  test(`a restart with all clocks a year ${side} deletes nothing early, and dates, search and retention recover @long`, async (t) => {
     const { cluster, topic } = await withTopic(t, {}, { retentionMs: 30_000 })
     await cluster.finish(cluster.append(1, topic, 'before'))
     await restartAll(cluster, offsetMs)

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 import { WebSocket } from 'ws'
 
 import {
@@ -11,6 +11,7 @@ import {
 import { openGateway } from '../api/http/support/open-gateway.ts'
 import { eventually } from '../support/eventually.ts'
 import { BY_OPERATOR } from '../support/operator.ts'
+import { test } from '../support/tiers.ts'
 
 async function put(client: SynodClient, topic: string, text: string): Promise<void> {
   await client.createTopic(topic, { partitions: 1 })
@@ -33,7 +34,7 @@ async function follow(t: TestContext, client: SynodClient, pattern: string, from
   return { sees: (...wanted: string[]) => until(() => assert.deepEqual(seen.toSorted(), wanted.toSorted())) }
 }
 
-test('a pattern follows topics as they come and go, and loses nothing when its broker stops', async (t) => {
+test('a pattern follows topics as they come and go, and loses nothing when its broker stops @long', async (t) => {
   const first = await openGateway(t)
   const second = await openGateway(t, {}, first.ports)
   const writer = createSynodClient(second.url)
@@ -53,7 +54,7 @@ test('a pattern follows topics as they come and go, and loses nothing when its b
   await sees('orders-eu a', 'orders-us b', 'orders-eu c', 'orders-asia d', 'orders-us again')
 })
 
-test('the cursor of a pattern resumes every topic, also more than a session holds', async (t) => {
+test('the cursor of a pattern resumes every topic, also more than a session holds @long', async (t) => {
   const { url, ports } = await openGateway(t)
   let socketCount = 0
   class CountedSocket extends WebSocket {
@@ -74,7 +75,7 @@ test('the cursor of a pattern resumes every topic, also more than a session hold
   assert.deepEqual(seen.sort(), ['t-1 next', 't-65 next', 't-new next'])
 })
 
-test('a pattern follows the grants of its caller, and must be valid', async (t) => {
+test('a pattern follows the grants of its caller, and must be valid @long', async (t) => {
   const { url, ports } = await openGateway(t)
   const { access } = ports
   const createKey = (grants: string[]) =>

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import {
   EXCHANGE_MS,
   FULL_EXCHANGE_EVERY,
@@ -8,6 +7,7 @@ import {
 } from '../../src/replication/hosting/consistency-checks.ts'
 import type { TestCluster } from '../support/cluster.ts'
 import { withTopic } from './with-topic.ts'
+import { test } from '../support/tiers.ts'
 
 /** Waits until all checks of an idle group are complete, or a difference is resolved. */
 const PERIOD_MS = EXCHANGE_MS * FULL_EXCHANGE_EVERY + RECHECK_MS * (RECHECKS_MAX + 2)
@@ -42,7 +42,7 @@ test('a follower that lost both final Learns of an idle group has caught up with
   assert.deepEqual(await cluster.finish(cluster.read(follower, topic)), ['last'])
 })
 
-test('without the exchange such a follower stays behind', async (t) => {
+test('without the exchange such a follower stays behind @long', async (t) => {
   const { cluster, topic, group, leader, follower, replica } = await withRecord(t)
   for (const broker of cluster.brokers) broker.node.consistencyChecks.stop()
   cluster.network.loses = (_from, to, of, message) =>
@@ -54,7 +54,7 @@ test('without the exchange such a follower stays behind', async (t) => {
   assert.equal(replica(follower).paxos.commit, replica(leader).paxos.commit - 1)
 })
 
-test('a broker whose state machine has diverged stops, and the two that agree continue', async (t) => {
+test('a broker whose state machine has diverged stops, and the two that agree continue @long', async (t) => {
   const { cluster, topic, group, leader, follower, replica } = await withRecord(t)
   await cluster.finish(cluster.append(leader, topic, ['a', 'b']))
   const { machine } = replica(follower)
@@ -77,7 +77,7 @@ test('a broker whose state machine has diverged stops, and the two that agree co
   await cluster.finish(cluster.append(cluster.leaderOf(topic), topic, 'c'))
 })
 
-test('brokers in agreement fall silent', async (t) => {
+test('brokers in agreement fall silent @long', async (t) => {
   const { cluster, topic, leader } = await withRecord(t)
   await cluster.finish(cluster.append(leader, topic, 'a'))
   await cluster.pass(PERIOD_MS)

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 import { groupRange, INDEX_TAG } from '../../src/replication/storage/keys.ts'
 import { flipText, putFlipped } from '../support/flip.ts'
 import { highWatermark, withTopic } from './with-topic.ts'
+import { test } from '../support/tiers.ts'
 
 /** Applied state has reached the index, so that a start reads no entry of it. */
 const SETTLED_MS = 1_000
@@ -52,7 +53,7 @@ test('the repair counter does not fall when a topic is deleted', async (t) => {
   assert.equal(node.registry.repairedCount, 1)
 })
 
-test("a broker without a replica reads from a follower if the leader's copy is damaged", async (t) => {
+test("a broker without a replica reads from a follower if the leader's copy is damaged @long", async (t) => {
   const scene = await withTopic(t, { size: 4 })
   const { cluster, topic } = scene
   const group = topic.partitions[0]!.group
@@ -79,7 +80,7 @@ test('without peers, a damaged record is an error and earlier records are still 
   assert.match(error.message, /The records at offset 1 cannot be read on this broker/)
 })
 
-test('the scrub finds damage in unread entries, and it is repaired', async (t) => {
+test('the scrub finds damage in unread entries, and it is repaired @long', async (t) => {
   const { cluster, id, replica } = await withDamage(t, 'leader')
   await cluster.allReady()
   await cluster.until(() => assert.equal(replica().repairedCount, 1), { withinMs: 120_000 })

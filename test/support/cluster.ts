@@ -14,6 +14,7 @@ import { pauseAsyncHooks } from './async-hooks.ts'
 import { MemoryNetwork } from './memory/network.ts'
 import { emptyDisk, TestBroker, testConfig, type TestDisk } from './test-broker.ts'
 import { turns, VirtualClock } from './virtual-clock.ts'
+import { cleanUpAfter } from './scope.ts'
 
 /** Each polling step advances virtual time by `STEP_MS` and runs `STEP_TURNS` turns of the event loop. */
 const STEP_MS = 5
@@ -43,7 +44,7 @@ export class TestCluster {
     this.#options = options
     this.ids = Array.from({ length: options.size ?? 3 }, (_, place) => place + 1)
     t.after(pauseAsyncHooks())
-    t.after(async () => {
+    cleanUpAfter(t, async () => {
       for (const broker of this.#running.values()) await broker.kill()
     })
   }

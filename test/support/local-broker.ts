@@ -4,14 +4,10 @@ import { join } from 'node:path'
 import { startBroker, type RunningBroker } from '../../src/broker/broker.ts'
 import { loadConfig } from '../../src/broker/config/config.ts'
 import { freePorts } from '../../src/cli/dev/ports.ts'
+import { cleanUpAfter, type Scope } from './scope.ts'
 
 /** Settings by their dotted names, as on the command line. */
 export type BrokerFlags = Readonly<Record<string, string | boolean>>
-
-/** A test, or whatever else runs hooks at its end. */
-export interface Scope {
-  after(hook: () => unknown): void
-}
 
 /** A ready broker in this process, with LevelDB in a temporary folder. It costs about 40 ms of CPU time. */
 export async function startLocalBroker(t: Scope, flags: BrokerFlags = {}): Promise<RunningBroker> {
@@ -20,7 +16,7 @@ export async function startLocalBroker(t: Scope, flags: BrokerFlags = {}): Promi
   const starting = startBroker(
     loadConfig({ file: undefined, env: {}, flags: { ...defaults, ...flags } }).config,
   )
-  t.after(async () => {
+  cleanUpAfter(t, async () => {
     await (await starting.catch(() => undefined))?.stop()
     rmSync(dataFolder, { recursive: true, force: true })
   })

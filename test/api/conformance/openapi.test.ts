@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
-import { test } from 'node:test'
 import { parse } from 'yaml'
 
 import { ERROR_CODES } from '../../../src/base/error-codes.ts'
@@ -13,6 +12,7 @@ import {
   SERVER_FRAMES,
 } from '../../../src/api/http/ws/session/session-frames.ts'
 import { openGateway } from '../http/support/open-gateway.ts'
+import { test } from '../../support/tiers.ts'
 
 interface Operation {
   readonly operationId: string
@@ -37,7 +37,7 @@ const operations = Object.entries(document.paths).flatMap(([path, methods]) =>
   Object.entries(methods).map(([method, operation]) => ({ path, method: method.toUpperCase(), operation })),
 )
 
-test('the checked-in OpenAPI document is up to date', () => {
+test('the checked-in OpenAPI document is up to date @long', () => {
   assert.equal(
     checkedIn,
     toYaml(openapiDocument(ENDPOINTS)),
@@ -76,7 +76,7 @@ test('the document and the server have the same operations', () => {
   assert.deepEqual(operations.map(({ method, path }) => `${method} ${path}`).sort(), [...declared].sort())
 })
 
-test('the server accepts exactly the documented methods', async (t) => {
+test('the server accepts exactly the documented methods @long', async (t) => {
   const { url, ports } = await openGateway(t)
   await ports.log.put(await ports.topics.add('orders'), 0, [{ value: 'x' }])
   const fill = (path: string) =>
@@ -88,7 +88,7 @@ test('the server accepts exactly the documented methods', async (t) => {
   const known = new Set(operations.map(({ method, path }) => `${method} ${path}`))
   for (const path of Object.keys(document.paths)) {
     for (const method of ['GET', 'PUT', 'POST', 'PATCH', 'DELETE']) {
-      const query = path.endsWith('/stream') ? '?follow=false' : ''
+      const query = path.endsWith('/stream') ? '?follow=false' : path.endsWith('/fetch') ? '?wait=0' : ''
       const response = await fetch(
         `${url}${fill(path)}${query}`,
         method === 'GET' ? { method } : { method, body: '{}' },

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { request } from 'node:http'
-import { test } from 'node:test'
 import { gzipSync } from 'node:zlib'
 
 import { SynodError } from '../../../src/base/errors.ts'
@@ -8,6 +7,7 @@ import { answerTo, openGateway, openWithTopic, problem } from './support/open-ga
 import { endpoint, type Endpoint } from '../../../src/api/http/api/endpoint.ts'
 import { createApp } from '../../../src/api/http/app.ts'
 import { ENDPOINTS } from '../../../src/api/http/routes/index.ts'
+import { test } from '../../support/tiers.ts'
 
 test('an unknown path returns 404, and an unknown method 405 with Allow', async (t) => {
   const { api } = await openGateway(t)
@@ -138,7 +138,7 @@ test('other origins are rejected before the request runs', async (t) => {
   assert.equal(ports.log.appends.length, 0)
 })
 
-test('the broker’s own origin is allowed, and local origins with loopback', async (t) => {
+test('the broker’s own origin is allowed, and local origins with loopback @long', async (t) => {
   const { api, call, url, port } = await openGateway(t)
   assert.equal((await call('GET', '/livez', { headers: { Origin: url } })).status, 200)
   const host = `evil.example:${port}`

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import type { IncomingMessage } from 'node:http'
 import { Agent } from 'node:https'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 
 import type { GatewayOptions } from '../../../src/api/http/options.ts'
 import { loadCertificates } from '../../../src/base/listener/certificates.ts'
@@ -13,6 +13,7 @@ import { TestCertificates } from '../../support/tls/certificates.ts'
 import { tlsCall } from '../../support/tls/tls-call.ts'
 import { openWithTopic, rawConnection } from './support/open-gateway.ts'
 import { gate } from './support/test-ports.ts'
+import { test } from '../../support/tiers.ts'
 
 const headOf = (length: number, path = 'records'): string =>
   `POST /v1/topics/t/${path} HTTP/1.1\r\nHost: localhost\r\nContent-Length: ${length}\r\n\r\n`
@@ -64,7 +65,7 @@ test('with the fast path off, Node’s server gets every request', async (t) => 
   assert.deepEqual(parsedByNode, ['POST'])
 })
 
-test('the fast path serves TLS, keys and Idempotency-Key, and notices a revocation', async (t) => {
+test('the fast path serves TLS, keys and Idempotency-Key, and notices a revocation @long', async (t) => {
   const { certFile, keyFile, ca } = await TestCertificates.create(tempDir(t))
   const certificates = loadCertificates('public', { certFile, keyFile, clientCaFile: undefined })
   const tls = { certificates: () => certificates, allowsPlaintext: false, onHandshake() {} }
@@ -108,7 +109,7 @@ test('requests that arrive behind a pending produce are charged, and get their r
   assert.deepEqual([pools.bodies.used, pools.pipelines.used], [0, 0])
 })
 
-test('a slow body goes to Node’s server, which charges its caller and times it out', async (t) => {
+test('a slow body goes to Node’s server, which charges its caller and times it out @long', async (t) => {
   const { connect, pools } = await open(t, { bodyTimeoutMs: 1_000, sweepMs: 20 })
   const { socket, statuses } = await connect()
   socket.write(`${headOf(100_000)}some`)

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import type { Principal } from '../../../src/services/access/principal.ts'
-import { test } from 'node:test'
 import { WebSocket } from 'ws'
 
 import { Gateway } from '../../../src/api/http/gateway.ts'
@@ -8,6 +7,7 @@ import { eventually } from '../../support/eventually.ts'
 import { openPorts, gate } from './support/test-ports.ts'
 import { answerTo, openGateway, openWithTopic, rawConnection } from './support/open-gateway.ts'
 import { SessionClient } from './ws/session-client.ts'
+import { test } from '../../support/tiers.ts'
 
 /** Limits small enough to be reached within a test. */
 const QUICK = {
@@ -146,7 +146,7 @@ test('a declared body is charged at once, and a caller above its share gets 503'
   await eventually(() => assert.equal(gateway.inFlightBytes, 0))
 })
 
-test('a 503 keeps the connection open, unless the body never ends', async (t) => {
+test('a 503 keeps the connection open, unless the body never ends @long', async (t) => {
   const limits = { inFlightBytesMax: 1_000, lingerMs: 100 }
   const { port, ports, gateway } = await openWithTopic(t, { ...QUICK, ...limits })
   const post = (length: number, rest = '') => `${POST}${rest}Content-Length: ${length}\r\n\r\n`
@@ -223,7 +223,7 @@ test('a long poll does not count as stalled', async (t) => {
   assert.match(text, /^HTTP\/1\.1 200 /)
 })
 
-test('an idle connection times out', async (t) => {
+test('an idle connection times out @long', async (t) => {
   const { port } = await openGateway(t, { ...QUICK, keepAliveMs: 30 })
   const text = await answerTo(t, port, 'GET /livez HTTP/1.1\r\nHost: x\r\n\r\n')
   assert.match(text, /^HTTP\/1\.1 200 /)
@@ -295,7 +295,7 @@ test('closing finishes running requests, fails readiness, and leaves nothing ope
   await closing
 })
 
-test('closing waits longer for writes than for other requests, and rejects new produce frames meanwhile', async (t) => {
+test('closing waits longer for writes than for other requests, and rejects new produce frames meanwhile @long', async (t) => {
   const { gateway, ports, port, call } = await openWithTopic(t)
   const { held, release } = gate()
   ports.log.beforeAppend = () => held

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 import { z } from '@hono/zod-openapi'
 
 import { validateBody } from '../../../src/api/http/api/validation.ts'
@@ -9,6 +9,7 @@ import { valueOfBody } from '../../../src/api/http/records/record-draft.ts'
 import { readFrame } from '../../../src/api/http/ws/session/codecs.ts'
 import { upTo } from '../../support/lists.ts'
 import { openWithTopic } from './support/open-gateway.ts'
+import { test } from '../../support/tiers.ts'
 
 const list = (count: number, item: (index: number) => string) => upTo(count).map(item).join(',')
 const FIELDS = list(100_000, (index) => `"k${index}":0`)
@@ -51,7 +52,7 @@ test('values are never parsed, nor are the records of a frame before its rights 
   assert.ok(length < 200, String(length))
 })
 
-test('the largest valid batch and ack are accepted', () => {
+test('the largest valid batch and ack are accepted @long', () => {
   const headers = `{${list(64, (index) => `"h${index}":""`)}}`
   const record = `{"key":"k","keyBase64":null,"value":1,"text":null,"base64":null,"partition":0,"timestamp":null,"headersBase64":{},"headers":${headers}}`
   assert.equal(parseBatch(Buffer.from(`{"records":[${list(1_000, () => record)}]}`)).length, 1_000)

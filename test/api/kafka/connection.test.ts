@@ -7,10 +7,10 @@ import { MessageCodec } from '../../../src/api/kafka/wire/messages.ts'
 import { WireReader } from '../../../src/api/kafka/wire/cursors.ts'
 import type { Ports } from '../../../src/api/service/ports.ts'
 import { eventually } from '../../support/eventually.ts'
-import type { Scope } from '../../support/local-broker.ts'
 import { BY_OPERATOR } from '../../support/operator.ts'
 import { openPorts } from '../http/support/test-ports.ts'
 import { ConnectionClosed, frameOf, WireClient } from './support/wire-client.ts'
+import type { Scope } from '../../support/scope.ts'
 
 const ports = await openPorts({ after })
 await ports.topics.add('wide', 100)

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 
 import type { Caller } from '../../../src/api/service/caller.ts'
 import { fetchDelivery, settleDelivery } from '../../../src/api/service/groups/deliveries.ts'
@@ -18,8 +17,9 @@ import { textRecord } from '../../support/cluster.ts'
 import { BY_OPERATOR } from '../../support/operator.ts'
 import { callerOf, contextOf } from '../http/support/context.ts'
 import { openPorts } from '../http/support/test-ports.ts'
+import { test } from '../../support/tiers.ts'
 
-test('every operation works without a protocol, and authorizes by itself', async (t) => {
+test('every operation works without a protocol, and authorizes by itself @long', async (t) => {
   const ports = await openPorts(t)
   const gateway = contextOf(ports)
   const topic = await ports.topics.add('t')

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { crc32 } from 'node:zlib'
 
 import { eventually } from '../../support/eventually.ts'
@@ -7,6 +6,7 @@ import { pluck } from '../../support/lists.ts'
 import { failWith, gate } from '../http/support/test-ports.ts'
 import { PRODUCE_WAYS, type ProduceWay, type Sent } from './ways.ts'
 import { openScenes, type Scene } from './scene.ts'
+import { test } from '../../support/tiers.ts'
 
 type Produce = (record: Sent['record'], options?: Omit<Sent, 'record'>) => ReturnType<ProduceWay>
 
@@ -141,7 +141,7 @@ const CASES: Readonly<Record<string, (produce: Produce, scene: Scene) => Promise
 }
 
 for (const [wayName, way] of Object.entries(PRODUCE_WAYS))
-  test(`produce by ${wayName}`, async (t) => {
+  test(`produce by ${wayName} @long`, async (t) => {
     // The service waits one second longer than this, and an ingest does not retry.
     const impatient = { produceTimeoutMs: -900 }
     const newScene = await openScenes(t)

@@ -1,6 +1,5 @@
 import { CLUSTER_OWNER } from '../../../src/services/access/owner.ts'
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 
 import { encodeCursor } from '../../../src/api/service/read/cursor.ts'
 import { topicId } from '../../../src/base/ids.ts'
@@ -11,6 +10,7 @@ import { pluck } from '../../support/lists.ts'
 import { gate } from '../http/support/test-ports.ts'
 import { openScenes, type Scene } from './scene.ts'
 import { READ_WAYS, type ReadWay, type Wanted } from './ways.ts'
+import { test } from '../../support/tiers.ts'
 
 interface Case {
   /** The ways that cannot express this case. */
@@ -320,7 +320,7 @@ const CASES: Readonly<Record<string, Case>> = {
 }
 
 for (const [wayName, way] of Object.entries(READ_WAYS))
-  test(`read by ${wayName}`, async (t) => {
+  test(`read by ${wayName} @long`, async (t) => {
     const newScene = await openScenes(t)
     for (const [name, each] of Object.entries(CASES))
       if (each.except?.includes(wayName as keyof typeof READ_WAYS) !== true)
@@ -330,7 +330,7 @@ for (const [wayName, way] of Object.entries(READ_WAYS))
         })
   })
 
-test('every way reads across the gaps that compaction leaves', async (t) => {
+test('every way reads across the gaps that compaction leaves @long', async (t) => {
   const config = { cleanup: 'compact', compactAfterMs: 0, compactWithinMs: 1_000 } as const
   const scene = await (await openScenes(t))(t, 'read', { config })
   const { log, ports, topic, url, headers } = scene

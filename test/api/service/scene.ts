@@ -6,6 +6,7 @@ import type { TopicConfig } from '../../../src/base/topic-settings.ts'
 import { BY_OPERATOR } from '../../support/operator.ts'
 import { openGateway } from '../http/support/open-gateway.ts'
 import { openPorts, WatchedLog } from '../http/support/test-ports.ts'
+import { cleanUpAfter } from '../../support/scope.ts'
 
 export type Scene = Awaited<ReturnType<Awaited<ReturnType<typeof openScenes>>>>
 
@@ -25,7 +26,7 @@ export async function openScenes(suite: TestContext) {
   return async (t: TestContext, right: 'read' | 'produce', { partitions, config, options }: Setup = {}) => {
     const log = new WatchedLog(shared)
     const { gateway, ports, url, logged } = await openGateway(t, options, { ...shared, log })
-    t.after(() => assert.deepEqual(logged, []))
+    cleanUpAfter(t, () => assert.deepEqual(logged, []))
     const topic = await ports.topics.add(`scene-${++count}-topic`, partitions, config)
     const key = await createKey(topic.name, `${right}:${topic.name}*`)
     const revoke = () => ports.access.revokeKey(key.value.id, undefined, BY_OPERATOR)

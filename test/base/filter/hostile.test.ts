@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import fc from 'fast-check'
 
 import { matchesFilter } from '../../../src/base/filter/match.ts'
@@ -7,6 +6,7 @@ import { parseFilter } from '../../../src/base/filter/parse.ts'
 import { Pattern } from '../../../src/base/filter/pattern.ts'
 import { Searchable } from '../../../src/base/filter/searchable.ts'
 import { RECORD_STEPS_MAX, FilterSteps } from '../../../src/base/filter/steps.ts'
+import { scaled, test } from '../../support/tiers.ts'
 
 function run(filter: string, value: string) {
   const parsed = parseFilter(filter)
@@ -15,7 +15,7 @@ function run(filter: string, value: string) {
   return { isMatch: matchesFilter(parsed.terms, record), steps: record.steps.count }
 }
 
-test('a filter that is built to be slow takes steps in proportion to the record', () => {
+test('a filter that is built to be slow takes steps in proportion to the record @long', () => {
   const cases: Record<string, [filter: string, value: (size: number) => string]> = {
     wildcards: [`a:${'*a'.repeat(400)}*b*`, (size) => `{"a":"${'a'.repeat(size)}"}`],
     'a near miss everywhere': [`${'a'.repeat(500)}b${'a'.repeat(500)}`, (size) => 'a'.repeat(size)],
@@ -39,7 +39,7 @@ test('a filter that is built to be slow takes steps in proportion to the record'
     }
 })
 
-test('a record that takes too many steps counts as a match, and an ordinary one of 1 MiB does not', () => {
+test('a record that takes too many steps counts as a match, and an ordinary one of 1 MiB does not @long', () => {
   const filter = Array.from({ length: 15 }, (_, index) => `-a:${index + 2}`).join(' ')
   const { isMatch, steps } = run(`${filter} missing`, `{"a":[${'1,'.repeat(500_000)}1]}`)
   assert.ok(isMatch && steps < RECORD_STEPS_MAX + 1_000, `${steps} steps`)
@@ -47,7 +47,7 @@ test('a record that takes too many steps counts as a match, and an ordinary one 
   assert.equal(run('status:paid total>12 customer:ada', orders).isMatch, false)
 })
 
-test('wildcards find what a regular expression finds', () => {
+test('wildcards find what a regular expression finds @scaled', () => {
   const text = (maxLength: number) => fc.string({ unit: fc.constantFrom('a', 'b'), maxLength })
   fc.assert(
     fc.property(fc.array(text(5), { minLength: 1, maxLength: 4 }), text(12), (parts, value) => {
@@ -56,7 +56,7 @@ test('wildcards find what a regular expression finds', () => {
       if (parts.length > 1)
         assert.equal(pattern.fits(value, new FilterSteps()), new RegExp(`^${source}$`).test(value))
     }),
-    { numRuns: 2_000 },
+    { numRuns: scaled(2_000) },
   )
 })
 

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import fc from 'fast-check'
 import { compileNameRegex, RegexMistake } from '../../../src/base/filter/name-regex.ts'
 import { FilterSteps, TooManySteps } from '../../../src/base/filter/steps.ts'
+import { scaled, test } from '../../support/tiers.ts'
 
 const covers = (regex: string, name: string) => compileNameRegex(regex)(name, new FilterSteps(50_000))
 
-test("a regular expression covers the same names as the runtime's", () => {
+test("a regular expression covers the same names as the runtime's @scaled", () => {
   const atoms = String.raw`a b - . \. \d \D \w \W [a-b] [^a] [\d_-] [^\W] (^) ($)`.split(' ')
   const quantifier = fc.constantFrom('', '', '', '*', '+', '?', '*?', '{2}', '{0,2}', '{1,}')
   const regexOf = (depth: number): fc.Arbitrary<string> => {
@@ -26,7 +26,7 @@ test("a regular expression covers the same names as the runtime's", () => {
   const name = fc.string({ unit: fc.constantFrom('a', 'b', '1', '-', '.', '_'), maxLength: 4 })
   const isSame = (regex: string, text: string) =>
     covers(regex, text) === new RegExp(`^(?:${regex})$`).test(text)
-  fc.assert(fc.property(regexOf(2), name, isSame), { numRuns: 2_000 })
+  fc.assert(fc.property(regexOf(2), name, isSame), { numRuns: scaled(2_000) })
 })
 
 test('it knows the flags and the named classes of RE2', () => {

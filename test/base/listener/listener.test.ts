@@ -5,7 +5,7 @@ import { createServer } from 'node:http'
 import { connect as connectTcp, type Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import { text } from 'node:stream/consumers'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 import { connect, type ConnectionOptions, type TLSSocket } from 'node:tls'
 import { Authority } from '../../../src/cli/tls/authority.ts'
 import { DrainMonitor } from '../../../src/api/http/server/drain-monitor.ts'
@@ -20,6 +20,7 @@ import { eventually } from '../../support/eventually.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { TestCertificates } from '../../support/tls/certificates.ts'
 import { tlsCall } from '../../support/tls/tls-call.ts'
+import { test } from '../../support/tiers.ts'
 
 /** Responds with how it sees the connection. */
 async function openListener(
@@ -81,7 +82,7 @@ async function openListener(
 
 const HELLO_BEGUN = Buffer.from([0x16, 3, 1, 2, 0, 1])
 
-test('asks for a client certificate, but also serves clients without a trusted one', async (t) => {
+test('asks for a client certificate, but also serves clients without a trusted one @long', async (t) => {
   const { url, ca, files } = await openListener(t, { hasClientCa: true })
   const seen = async (client: object) => JSON.parse((await tlsCall(url, { ca, ...client })).text) as unknown
   const subject = { commonName: 'billing', uri: ['spiffe://example.org/billing'] }
@@ -110,7 +111,7 @@ test('negotiates HTTP/1.1 over TLS 1.2 or 1.3, with no weak cipher, costly curve
   assert.match(String(await once(older, 'error')), /no renegotiation/)
 })
 
-test('plain HTTP reaches the handlers only where it is allowed', async (t) => {
+test('plain HTTP reaches the handlers only where it is allowed @long', async (t) => {
   const strict = await openListener(t)
   assert.equal(await (await fetch(`http://127.0.0.1:${strict.port}`)).text(), 'refused')
   const { port, url, ca, outcomes } = await openListener(t, { allowsPlaintext: true })
@@ -120,7 +121,7 @@ test('plain HTTP reaches the handlers only where it is allowed', async (t) => {
   assert.deepEqual(outcomes, ['plaintext', 'completed'])
 })
 
-test('closes connections that begin with garbage, and goes on serving', async (t) => {
+test('closes connections that begin with garbage, and goes on serving @long', async (t) => {
   const { url, ca, stall } = await openListener(t)
   const garbage = Array.from({ length: 60 }, (_, index) => {
     const prefix = [[], [0x16], [...HELLO_BEGUN]][index % 3]!
@@ -194,7 +195,7 @@ test('a client that half-closes after its request gets the response', async (t) 
   assert.match(await text(socket), /late$/)
 })
 
-test('a slow reader is seen to make progress within one large write', async (t) => {
+test('a slow reader is seen to make progress within one large write @long', async (t) => {
   const { http, secure } = await openListener(t)
   const accepted = once(http, 'connection') as Promise<[Socket]>
   const client = await secure()

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { createServer, IncomingMessage, type RequestListener } from 'node:http'
 import { connect, type Socket } from 'node:net'
 import { text } from 'node:stream/consumers'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 import { connect as connectTls } from 'node:tls'
 import { loadCertificates } from '../../../src/base/listener/certificates.ts'
 import { requestClass } from '../../../src/base/listener/http-server.ts'
@@ -14,6 +14,7 @@ import { eventually } from '../../support/eventually.ts'
 import { upTo } from '../../support/lists.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { TestCertificates } from '../../support/tls/certificates.ts'
+import { test } from '../../support/tiers.ts'
 
 const CLIENTS = 12
 const CHUNKS = 10_000
@@ -80,21 +81,21 @@ async function open(t: TestContext, { handle = sendLength, isEncrypted = false }
 const answerOf = async (socket: Socket): Promise<string> => String((await once(socket, 'data'))[0])
 
 for (const isEncrypted of [false, true])
-  test(`tiny chunks are spread over iterations, and none is lost${isEncrypted ? ', with TLS' : ''}`, async (t) => {
+  test(`tiny chunks are spread over iterations, and none is lost${isEncrypted ? ', with TLS' : ''} @long`, async (t) => {
     const { chunks, flood } = await open(t, { isEncrypted })
     for (const answer of await Promise.all((await flood()).map(answerOf)))
       assert.match(answer, /length 10000$/)
     assert.ok(chunks.inIterationMax < 3 * CHUNKS, `${chunks.inIterationMax} in one iteration`)
   })
 
-test('a body that is discarded after its response is paced too', async (t) => {
+test('a body that is discarded after its response is paced too @long', async (t) => {
   const { chunks, flood } = await open(t, { handle: (_request, response) => void response.end() })
   await flood()
   await eventually(() => assert.equal(chunks.count, CLIENTS * CHUNKS))
   assert.ok(chunks.inIterationMax < 3 * CHUNKS, `${chunks.inIterationMax} in one iteration`)
 })
 
-test("a debtor's new connections wait, but a usual request from its address passes them", async (t) => {
+test("a debtor's new connections wait, but a usual request from its address passes them @long", async (t) => {
   const { listener, chunks, dial, flood } = await open(t)
   await flood()
   const [costly, usual] = [dial(), dial()]
@@ -109,7 +110,7 @@ test("a debtor's new connections wait, but a usual request from its address pass
   assert.ok(listener.connections.used <= CLIENTS + 2, 'The bytes are no longer charged.')
 })
 
-test('a timeout is judged only after the connection has had its turn', async (t) => {
+test('a timeout is judged only after the connection has had its turn @long', async (t) => {
   const { served, flood } = await open(t)
   await flood()
   const waiting = served.findLast(({ bytesRead }) => bytesRead === 0)!
@@ -117,7 +118,7 @@ test('a timeout is judged only after the connection has had its turn', async (t)
   assert.ok(waiting.bytesRead > 0)
 })
 
-test('a request that names another caller does not free the connections that have not been read', async (t) => {
+test('a request that names another caller does not free the connections that have not been read @long', async (t) => {
   const { listener, chunks, flood } = await open(t, {
     handle(request, response) {
       listener.placeOf(request.socket).moveTo({ group: 'key:a', caller: '', isAdmin: false })

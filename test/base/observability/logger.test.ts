@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict'
 import { spawn, spawnSync } from 'node:child_process'
 import { closeSync, existsSync, openSync } from 'node:fs'
-import { describe, test } from 'node:test'
+import { describe } from 'node:test'
 import { createLogger, type LogLevel, type Logger } from '../../../src/base/observability/logger.ts'
 import { eventually } from '../../support/eventually.ts'
 import { upTo } from '../../support/lists.ts'
+import { test } from '../../support/tiers.ts'
 
 function collect(level: LogLevel): { log: Logger; lines: () => Record<string, unknown>[] } {
   const texts: string[] = []
@@ -77,7 +78,7 @@ describe('createLogger', () => {
 })
 
 test(
-  'an unwritable log does not stop the broker',
+  'an unwritable log does not stop the broker @long',
   { skip: !existsSync('/dev/full') && 'This system has no disk that is always full.' },
   () => {
     const module = new URL('../../../src/base/observability/logger.js', import.meta.url).href
@@ -95,7 +96,7 @@ test(
   },
 )
 
-test('a reader of the log that is behind gets every line', async () => {
+test('a reader of the log that is behind gets every line @long', async () => {
   const module = new URL('../../../src/base/observability/logger.js', import.meta.url).href
   // Accessing process.stderr makes its pipe non-blocking.
   const script = `void process.stderr.isTTY

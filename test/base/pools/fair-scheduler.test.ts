@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { FairScheduler, noteAccepted } from '../../../src/base/pools/fair-scheduler.ts'
+import { test } from '../../support/tiers.ts'
 
 const nextTurn = () => new Promise((resolve) => setImmediate(resolve))
 
-test('admits work immediately while budget remains, even if it is large', async () => {
+test('admits work immediately while budget remains, even if it is large @long', async () => {
   const turns = new FairScheduler(100)
   assert.equal(turns.enter(60, 'a'), undefined)
   assert.equal(turns.enter(1_000, 'a'), undefined)

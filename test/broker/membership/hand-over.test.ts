@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { TestCluster } from '../../support/cluster.ts'
+import { test } from '../../support/tiers.ts'
 
 function led(cluster: TestCluster, id: number): number {
   return cluster.broker(id).node.registry.led().length
@@ -22,7 +22,7 @@ test('a stopping broker transfers its leaderships evenly, without elections', as
   assert.ok(Math.abs(gained[0]! - gained[1]!) <= 1, `They got ${gained.join(' and ')}.`)
 })
 
-test('no request fails while the brokers stop and start one after the other', async (t) => {
+test('no request fails while the brokers stop and start one after the other @long', async (t) => {
   const cluster = await TestCluster.start(t)
   const topic = await cluster.topic('orders', {}, 3)
   const stored: string[] = []
@@ -128,7 +128,7 @@ test('a broker alone stops at once', async (t) => {
   assert.ok(cluster.clock.nowMs() - startMs < 150)
 })
 
-test('a broker with many leaderships stops in time even if the transfer targets do not respond', async (t) => {
+test('a broker with many leaderships stops in time even if the transfer targets do not respond @long', async (t) => {
   const cluster = await TestCluster.start(t)
   const topic = await cluster.topic('orders', {}, 600)
   const groups = new Set<number>(topic.partitions.map(({ group }) => group))

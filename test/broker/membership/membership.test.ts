@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { ownAddress } from '../../../src/broker/membership/membership.ts'
 import { loadConfig } from '../../../src/broker/config/config.ts'
 import { CONTROLLER_GROUP } from '../../../src/base/ids.ts'
@@ -7,6 +6,7 @@ import { withTopic } from '../../replication/with-topic.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import { copyOf } from '../../support/test-broker.ts'
 import { MemoryIdentityFile } from '../../support/memory/log-store.ts'
+import { test } from '../../support/tiers.ts'
 
 test('empty brokers form a cluster when all of them are there, whatever the order of their starts', async (t) => {
   const cluster = new TestCluster(t)
@@ -28,7 +28,7 @@ test('empty brokers form a cluster when all of them are there, whatever the orde
   }
 })
 
-test('a broker that is killed during bootstrap resumes it', async (t) => {
+test('a broker that is killed during bootstrap resumes it @long', async (t) => {
   // Whatever step of the formation the kill comes after: before it, between its two writes, and after them.
   for (let stepCount = 1; stepCount <= 8; stepCount++) {
     const cluster = new TestCluster(t)
@@ -43,7 +43,7 @@ test('a broker that is killed during bootstrap resumes it', async (t) => {
   }
 })
 
-test('a seed that was down gets the first configuration from any seed, even if the founder lost its disk', async (t) => {
+test('a seed that was down gets the first configuration from any seed, even if the founder lost its disk @long', async (t) => {
   const cluster = new TestCluster(t)
   await cluster.open(3)
   await cluster.pass(1_000)
@@ -70,7 +70,7 @@ test('a broker that comes back is in its cluster without asking the seeds', asyn
   assert.equal(cluster.broker(1).store.identity.clusterId, clusterId)
 })
 
-test('wiped brokers form no new cluster beside one that holds data, and do not vote in it', async (t) => {
+test('wiped brokers form no new cluster beside one that holds data, and do not vote in it @long', async (t) => {
   const { cluster, topic } = await withTopic(t)
   await cluster.finish(cluster.append(1, topic, 'precious'))
   for (const id of cluster.ids) await cluster.kill(id)
@@ -89,7 +89,7 @@ test('wiped brokers form no new cluster beside one that holds data, and do not v
   assert.equal(cluster.broker(3).isReady, false)
 })
 
-test('one wiped broker stays outside while the others have no majority without it', async (t) => {
+test('one wiped broker stays outside while the others have no majority without it @long', async (t) => {
   const { cluster, topic } = await withTopic(t)
   await cluster.finish(cluster.append(2, topic, 'a'))
   await cluster.kill(1)

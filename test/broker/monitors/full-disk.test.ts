@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { withTopic } from '../../replication/with-topic.ts'
 import { TestCluster } from '../../support/cluster.ts'
+import { test } from '../../support/tiers.ts'
 
 const FULL = { freeBytes: 10, full: true }
 const ROOM = { freeBytes: 2 ** 40, full: false }
@@ -14,7 +14,7 @@ function busiestOf(cluster: TestCluster): number {
   return cluster.ids.toSorted((a, b) => led(cluster, b) - led(cluster, a))[0]!
 }
 
-test('a broker whose disk fills hands all its leaderships over, and no write is refused meanwhile', async (t) => {
+test('a broker whose disk fills hands all its leaderships over, and no write is refused meanwhile @long', async (t) => {
   const cluster = await TestCluster.start(t)
   const topic = await cluster.topic('orders', {}, 12)
   const full = busiestOf(cluster)
@@ -53,7 +53,7 @@ test('a broker without room is handed nothing, and leads again when there is roo
   await cluster.until(() => assert.equal(cluster.leaderOf(topic), full))
 })
 
-test('where all disks are full the leaderships stay, writes are refused, and room on one of them is enough', async (t) => {
+test('where all disks are full the leaderships stay, writes are refused, and room on one of them is enough @long', async (t) => {
   const { cluster, topic, leader } = await withTopic(t)
   for (const broker of cluster.brokers) broker.space = FULL
   await cluster.pass(6_000)

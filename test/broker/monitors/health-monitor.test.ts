@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { takeCensus } from '../../../src/broker/monitors/health-monitor.ts'
 import { brokerId } from '../../../src/base/ids.ts'
 import { withTopic } from '../../replication/with-topic.ts'
 import { TestCluster } from '../../support/cluster.ts'
+import { test } from '../../support/tiers.ts'
 
 /** Waits for these log lines of a broker, and checks that no further one follows. */
 async function expectLog(cluster: TestCluster, id: number, about: RegExp, ...lines: string[]) {
@@ -43,7 +43,7 @@ test('a broker logs that its process was paused', async (t) => {
   assert.equal(pauses().length, 1)
 })
 
-test('a dead broker and its replicas are logged once when they go and once when they return', async (t) => {
+test('a dead broker and its replicas are logged once when they go and once when they return @long', async (t) => {
   const { cluster, leader, follower } = await withTopic(t, {}, { minInSync: 3 })
   await cluster.kill(follower)
   const states = [`peer-down ${follower}`, 'partitions-below-min-in-sync', 'partitions-under-replicated']
@@ -59,7 +59,7 @@ test('a dead broker and its replicas are logged once when they go and once when 
   assert.deepEqual(censusAt(cluster, leader), [0, 0, 0, 0])
 })
 
-test('an isolated broker logs that it has neither a controller nor leaders', async (t) => {
+test('an isolated broker logs that it has neither a controller nor leaders @long', async (t) => {
   const { cluster, leader } = await withTopic(t)
   const about = /controller|without-leader/
   cluster.isolate(leader)
@@ -100,7 +100,7 @@ test('a broken link is not taken for a dead broker, and both ends name its direc
   assert.doesNotMatch(cluster.broker(1).changes.join(), /down/)
 })
 
-test('a disk whose syncs take 1.5 s is logged once, and every broker can name it', async (t) => {
+test('a disk whose syncs take 1.5 s is logged once, and every broker can name it @long', async (t) => {
   const { cluster, topic, leader, follower } = await withTopic(t)
   const { journal } = cluster.disk(follower)
   for (let sync = 0; sync < 4; sync++) {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { PeerLost } from '../../../src/replication/transport/transport.ts'
 import { brokerId } from '../../../src/base/ids.ts'
 import { withTopic } from '../../replication/with-topic.ts'
 import { TestCluster } from '../../support/cluster.ts'
+import { test } from '../../support/tiers.ts'
 
 /** For each broker, as broker 1 gathers it: the brokers that it does not hear, and its failed probes. */
 async function gather(cluster: TestCluster) {
@@ -35,7 +35,7 @@ test('a broker behind a broken link reports through a third one, and a dead one 
   ])
 })
 
-test('probes find the direction of a link that drops large packets, and repeated calls do not repeat them', async (t) => {
+test('probes find the direction of a link that drops large packets, and repeated calls do not repeat them @long', async (t) => {
   const cluster = await TestCluster.start(t)
   await cluster.pass(500)
   const { transport } = cluster.broker(2)

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { brokerId } from '../../../src/base/ids.ts'
 import type { Topic } from '../../../src/base/topic.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import { hasReplicas, ids, metadataOf, topicOn } from './scene.ts'
+import { test } from '../../support/tiers.ts'
 
 function recover(cluster: TestCluster, at: number, lost: number[], isDryRun = false) {
   return cluster.services(at).recovery.run({ isDryRun, lost: ids(...lost), by: 'test' })
@@ -18,7 +18,7 @@ async function valuesAfter(cluster: TestCluster, at: number, { name }: Topic): P
   return cluster.finish(cluster.read(at, topic))
 }
 
-test('two of five are lost: only the partitions without a majority are recovered', async (t) => {
+test('two of five are lost: only the partitions without a majority are recovered @long', async (t) => {
   const cluster = await TestCluster.start(t, { size: 5 })
   const hit = await topicOn(cluster, 'hit', 2, 4, 5)
   const healthy = await topicOn(cluster, 'healthy', 1, 3, 4)
@@ -49,7 +49,7 @@ test('two of five are lost: only the partitions without a majority are recovered
   assert.deepEqual(cluster.broker(1).control.group.voters, ids(1, 2, 3))
 })
 
-test('three of five are lost: each group continues with its best copy, also after restarts', async (t) => {
+test('three of five are lost: each group continues with its best copy, also after restarts @long', async (t) => {
   const cluster = await TestCluster.start(t, { size: 5 })
   const first = await topicOn(cluster, 'first', 3, 1, 2, 4, 5)
   const second = await topicOn(cluster, 'second', 3, 1, 2, 4, 5)
@@ -88,7 +88,7 @@ test('a recovery is rejected unless exactly the named brokers are lost, and a ma
   assert.match(await refusal(1, 3), /Broker 2 is missing too/)
 })
 
-test('a broker that another survivor still hears is not lost', async (t) => {
+test('a broker that another survivor still hears is not lost @long', async (t) => {
   const cluster = await TestCluster.start(t)
   cluster.network.cut(brokerId(1), brokerId(3))
   const { message } = await cluster.refused(recover(cluster, 1, [3]), 'no-quorum', { withinMs: 30_000 })
@@ -110,7 +110,7 @@ test('brokers that were only cut off stop when they hear of the recovery, and ha
   assert.deepEqual(await valuesAfter(cluster, 1, topic), ['before', 'after'])
 })
 
-test('no topic is created on stores that are lost, while their brokers wait for new ones', async (t) => {
+test('no topic is created on stores that are lost, while their brokers wait for new ones @long', async (t) => {
   const cluster = await TestCluster.start(t)
   const orders = await topicOn(cluster, 'orders', 1, 2, 3)
   for (const id of [2, 3]) {
@@ -130,7 +130,7 @@ test('no topic is created on stores that are lost, while their brokers wait for 
   assert.deepEqual(await valuesAfter(cluster, 2, await cluster.topic('late')), ['after'])
 })
 
-test('an interrupted recovery is completed by the next one', async (t) => {
+test('an interrupted recovery is completed by the next one @long', async (t) => {
   const cluster = await TestCluster.start(t, { size: 5 })
   const hit = await topicOn(cluster, 'hit', 2, 4, 5)
   for (const id of [4, 5]) await cluster.kill(id)
@@ -150,7 +150,7 @@ test('an interrupted recovery is completed by the next one', async (t) => {
 })
 
 for (const unremoved of [4, 5]) {
-  test(`a recovery that is interrupted before it removes broker ${unremoved} is completed by the next one`, async (t) => {
+  test(`a recovery that is interrupted before it removes broker ${unremoved} is completed by the next one @long`, async (t) => {
     const cluster = await TestCluster.start(t, { size: 5 })
     const hit = await topicOn(cluster, 'hit', 2, 4, 5)
     for (const id of [4, 5]) await cluster.kill(id)

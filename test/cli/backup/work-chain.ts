@@ -7,6 +7,7 @@ import { Partition } from '../../../src/services/log/replica/partition.ts'
 import { kafkaJs } from '../../api/kafka/support/kafka-cluster.ts'
 import { eventually } from '../../support/eventually.ts'
 import type { Site } from './backup-scene.ts'
+import { cleanUpAfter } from '../../support/scope.ts'
 
 export const WITH_KAFKA = { flags: { 'kafka.port': '0' } }
 const CHAIN_TOPICS = ['dead', 'done', 'jobs', 'ledger', 'middle']
@@ -65,7 +66,7 @@ export async function kafkaProducer(t: TestContext, { broker }: Site, transactio
     maxInFlightRequests: 1,
     transactionTimeout: 600_000,
   })
-  t.after(() => producer.disconnect())
+  cleanUpAfter(t, () => producer.disconnect())
   await producer.connect()
   return async (value: string, ...topics: readonly string[]) => {
     const transaction = await producer.transaction()

@@ -3,7 +3,6 @@ import { randomBytes } from 'node:crypto'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { test } from 'node:test'
 
 import { postBatch } from '../../../src/cli/client/calls.ts'
 import { ClusterClient, dataOf } from '../../../src/cli/client/cluster-client.ts'
@@ -12,12 +11,13 @@ import { tail as runTail } from '../../../src/cli/commands/tail.ts'
 import { eventually } from '../../support/eventually.ts'
 import { startLocalBroker } from '../../support/local-broker.ts'
 import { clusterAt, collectOutput, commandsAt, startCommand } from '../run-command.ts'
+import { test } from '../../support/tiers.ts'
 
 const LONG = '{"id":12345678901234567890}'
 const offsetsIn = (lines: string) =>
   Array.from(lines.matchAll(/"offset":(\d+)/g), ([, offset]) => Number(offset))
 
-test('the commands for record keys', async (t) => {
+test('the commands for record keys @long', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'synod-keys-'))
   t.after(() => rmSync(folder, { recursive: true }))
   const clusterSecretFile = join(folder, 'secret')

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { postBatch } from '../../../src/cli/client/calls.ts'
 import { dataOf } from '../../../src/cli/client/cluster-client.ts'
 import { tail, type TailOptions } from '../../../src/cli/commands/tail.ts'
@@ -9,8 +8,9 @@ import { pluck } from '../../support/lists.ts'
 import { NO_QUORUM } from '../faulty-proxy.ts'
 import { clusterAt, collectOutput, commandsAt, DEAD_URL } from '../run-command.ts'
 import { startTopicBroker } from '../topic-scene.ts'
+import { test } from '../../support/tiers.ts'
 
-test('synod tail', async (t) => {
+test('synod tail @long', async (t) => {
   const openTopic = await startTopicBroker(t)
   const scene = async (inner: typeof t, counts: readonly number[]) => {
     const topic = await openTopic(inner, counts)

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
-import { test } from 'node:test'
 import { promisify } from 'node:util'
 import { growthPercent, maySemiSpaceDouble } from '../../../src/cli/process/garbage-collection.ts'
+import { test } from '../../support/tiers.ts'
 
 const MIB = 2 ** 20
 const MODULE = new URL('../../../src/cli/process/garbage-collection.js', import.meta.url)
@@ -27,7 +27,7 @@ test('the young generation grows beyond 4 MiB only while it costs time, and only
   assert.deepEqual([largestMib(0.01, 1_024), largestMib(0.1, 1_024), largestMib(0.1, 256)], [4, 32, 8])
 })
 
-test('V8 grows the young generation of a process that is busy collecting it', async () => {
+test('V8 grows the young generation of a process that is busy collecting it @long', async () => {
   const program = `
     import { setImmediate } from 'node:timers/promises'
     import { getHeapSpaceStatistics } from 'node:v8'

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { pluck } from '../../support/lists.ts'
 import { CASES } from './cases.ts'
 import type { Deeds } from './deeds.ts'
 import { runScript, type ScriptRun } from './run-script.ts'
+import { test } from '../../support/tiers.ts'
 
 /** More than any script here needs, and never waited for. */
 const LONG_MS = 60_000
@@ -60,7 +60,7 @@ test('a failed case keeps its message, and later cases still count', async () =>
   assert.equal(result.cases.find(({ name }) => name === 'page')?.detail, 'One is missing.')
 })
 
-test('a hanging script is killed with its children, and its unreported cases fail', async () => {
+test('a hanging script is killed with its children, and its unreported cases fail @long', async () => {
   // The child keeps the output open, so the run ends only if the child is killed too.
   const result = await run(
     `
@@ -74,7 +74,7 @@ test('a hanging script is killed with its children, and its unreported cases fai
   assert.deepEqual(result.faults, [`It said nothing for ${HANG_MS} ms.`])
 })
 
-test('a script that skips a case, repeats one or reports one too many fails', async () => {
+test('a script that skips a case, repeats one or reports one too many fails @long', async () => {
   const skipping = await run(`pass(cases.filter((name) => name !== 'batch'))`)
   assert.deepEqual(failed(skipping), CASES.slice(2))
   assert.deepEqual(skipping.faults, ["It reported 'page' where 'batch' was due."])
@@ -84,7 +84,7 @@ test('a script that skips a case, repeats one or reports one too many fails', as
   assert.deepEqual([failed(more), more.faults], [[], ["It reported 'extra' where 'the end' was due."]])
 })
 
-test('a script that ends early or with another exit code than 0 fails', async () => {
+test('a script that ends early or with another exit code than 0 fails @long', async () => {
   const early = await run('pass(cases.slice(0, -1))')
   assert.deepEqual([failed(early), early.faults], [[CASES.at(-1)], []])
   const late = await run('pass(cases); process.exitCode = 3')
@@ -98,7 +98,7 @@ test('a script that ends early or with another exit code than 0 fails', async ()
   assert.deepEqual(failed(missing), [...CASES])
 })
 
-test('a line that violates the protocol fails the script', async () => {
+test('a line that violates the protocol fails the script @long', async () => {
   for (const line of ['hello', '{"case":"create"}', '{"case":"create","ok":false}', 'null']) {
     const result = await run(`console.log(${JSON.stringify(line)}); pass(cases)`)
     assert.deepEqual(result.faults, [`It wrote a line that is none of the contract: ${line}`])
@@ -106,7 +106,7 @@ test('a line that violates the protocol fails the script', async () => {
   }
 })
 
-test('actions run in order and are confirmed, and an unknown or failing one ends the script', async () => {
+test('actions run in order and are confirmed, and an unknown or failing one ends the script @long', async () => {
   const deeds = new RecordedDeeds()
   const conversation = `
     const answers = require('node:readline').createInterface({ input: process.stdin })[Symbol.asyncIterator]()

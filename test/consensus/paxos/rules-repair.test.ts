@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { crc32 } from 'node:zlib'
 import { NO_BALLOT } from '../../../src/consensus/paxos/ballot.ts'
 import { DAMAGED_CHOSEN_MAX } from '../../../src/consensus/paxos/repair/damage.ts'
@@ -11,6 +10,7 @@ import { pluck } from '../../support/lists.ts'
 import { acceptAfter, chunkFrom, kinds, only, promiseOf, pullFrom, syncAfter, viewOf } from './fixtures.ts'
 import { ballot, damagedIn, LoneReplica, logOf } from './lone-replica.ts'
 import { configurationOf } from './virtual-cluster.ts'
+import { test } from '../../support/tiers.ts'
 
 const A = ballot(1, 1)
 const B = ballot(2, 3)
@@ -318,7 +318,7 @@ test('a candidate repeats its Prepare after a non-voting promise', () => {
   assert.ok(kinds(replica.sentTo(2)).includes('prepare'))
 })
 
-test(`at most ${DAMAGED_CHOSEN_MAX} damaged committed entries are tracked`, () => {
+test(`at most ${DAMAGED_CHOSEN_MAX} damaged committed entries are tracked @long`, () => {
   const values = Array.from({ length: DAMAGED_CHOSEN_MAX + 1 }, (_, place) => [`${place}`, A] as const)
   const log = logOf(...values)
   const replica = new LoneReplica({ state: AT_A, log, commit: log.length })

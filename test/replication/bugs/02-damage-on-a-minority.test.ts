@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { DamagedStoreError } from '../../../src/replication/storage/storage-errors.ts'
 import { flipText, putFlipped, recordsOf } from '../../support/flip.ts'
 import { assertStored, cutPower, electedAmong, openFixture, paxosOf } from './fixture.ts'
+import { test } from '../../support/tiers.ts'
 
 /*
  * nats-server #7549 and #7556: bit flips on a minority destroyed the majority's data. A damaged node could become the
  * leader, and it deleted data that it considered orphaned.
  */
-test('bug 2: a bit flip in an entry on the leader loses no data and is repaired from the followers', async (t) => {
+test('bug 2: a bit flip in an entry on the leader loses no data and is repaired from the followers @long', async (t) => {
   const fixture = await openFixture(t)
   const { cluster, topic, leader } = fixture
   const values = ['first', 'second', 'third']

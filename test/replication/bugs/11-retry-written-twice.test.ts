@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { producer } from '../entries.ts'
 import { assertStored, cutPower, openFixture, paxosOf } from './fixture.ts'
+import { test } from '../../support/tiers.ts'
 
 /*
  * redpanda #3039, #3038, #5355: an idempotent producer retried after a timeout, and its records were stored twice. This
  * test kills the leader at each step between storing and responding.
  */
-test('bug 11: a retry with the same sequence number is stored once, whenever the leader dies during the first attempt', async (t) => {
+test('bug 11: a retry with the same sequence number is stored once, whenever the leader dies during the first attempt @long', async (t) => {
   const fixture = await openFixture(t)
   const { cluster, topic } = fixture
   const values: string[] = []

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { DetectedCluster } from '../../consensus/paxos/detected-cluster.ts'
 import { seeded } from '../../support/random.ts'
+import { test } from '../../support/tiers.ts'
 
 const GROUP_COUNT = 1_000
 const STEP_MS = 20
@@ -12,7 +12,7 @@ const LED_WITHIN_MS = 3_000
  * tikv #16429, #16368, #18886; cockroach PR #104057: idle groups without their own heartbeats held no election, or kept
  * rejecting votes, when their leader lost its followers at different times.
  */
-test('bug 12: a thousand idle groups elect new leaders within 3 s when their leader is cut off peer by peer', () => {
+test('bug 12: a thousand idle groups elect new leaders within 3 s when their leader is cut off peer by peer @long', () => {
   const brokers = new DetectedCluster(3, seeded(12), GROUP_COUNT)
   brokers.run(3_000, STEP_MS)
   for (const group of brokers.groups) {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import type { Effect } from '../../../src/consensus/paxos/effects.ts'
 import { brokerId } from '../../../src/base/ids.ts'
 import { VirtualCluster, type Letter, type VirtualReplica } from '../../consensus/paxos/virtual-cluster.ts'
 import { seeded } from '../../support/random.ts'
+import { test } from '../../support/tiers.ts'
 
 const STEP_MS = 5
 const TRANSFER_EVERY_MS = 1_500
@@ -91,7 +91,7 @@ class LoadedCluster {
  * redpanda #2606, hashicorp/raft #487 and #581, raft-rs #234, openraft #2088: a transfer under load left no leader, or
  * a stale TimeoutNow created two.
  */
-test('bug 13: writes continue during repeated transfers with lost and stale messages', () => {
+test('bug 13: writes continue during repeated transfers with lost and stale messages @long', () => {
   const loaded = new LoadedCluster()
   for (let turn = 0; turn < TRANSFERS; turn++) {
     loaded.transfer()

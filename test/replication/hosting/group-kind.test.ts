@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 import { BY_OPERATOR } from '../../support/operator.ts'
 import type { FeatureLevel } from '../../../src/base/feature-level.ts'
 import { SERVICES } from '../../../src/broker/services.ts'
@@ -7,6 +7,7 @@ import { brokerId } from '../../../src/base/ids.ts'
 import { TestCluster, type ClusterOptions } from '../../support/cluster.ts'
 import { PausableKeyValue } from '../../support/memory/pausable-key-value.ts'
 import { COUNTER_TOPIC, CounterGroup, counterService, type CounterPort } from './counter.ts'
+import { test } from '../../support/tiers.ts'
 
 // This is the one line that a real service adds to the list.
 ;(SERVICES as unknown[]).push(counterService)
@@ -25,7 +26,7 @@ async function withCounter(t: TestContext, options?: ClusterOptions) {
   return { cluster, services, topic, replicas, add, hosted, reaches }
 }
 
-test('another state machine works from any broker, and moves when a broker is drained', async (t) => {
+test('another state machine works from any broker, and moves when a broker is drained @long', async (t) => {
   const { cluster, services, replicas, add, hosted, reaches } = await withCounter(t, { size: 4 })
   for (const id of cluster.ids) assert.equal(await add(id), id)
   for (const service of services) assert.equal(await cluster.finish(service.get()), 4)
@@ -36,7 +37,7 @@ test('another state machine works from any broker, and moves when a broker is dr
   await reaches(spare, 5)
 })
 
-test('it survives the loss of its leader, which catches up from a checkpoint', async (t) => {
+test('it survives the loss of its leader, which catches up from a checkpoint @long', async (t) => {
   const { cluster, add, hosted, reaches } = await withCounter(t)
   await add(1)
   const leader = cluster.ids.find((id) => hosted(id)?.replica.isLeader)!
@@ -91,7 +92,7 @@ test('an internal topic needs its feature level, and an unknown one is never tak
   assert.throws(() => cluster.broker(1).node.hosting.kindOf(unknown), /_synod.newer.*upgrade this broker/)
 })
 
-test('an internal topic shrinks and grows with the cluster', async (t) => {
+test('an internal topic shrinks and grows with the cluster @long', async (t) => {
   const { cluster, topic, add, reaches } = await withCounter(t)
   const { operations } = cluster.services(1)
   const isOn = (...ids: number[]) =>
@@ -123,7 +124,7 @@ test('brokers that ask for different numbers of partitions get the same internal
   assert.equal(new Set(topics.map(({ id, partitions }) => `${id}/${partitions.length}`)).size, 1)
 })
 
-test('an internal topic grows onto another broker if its new broker dies', async (t) => {
+test('an internal topic grows onto another broker if its new broker dies @long', async (t) => {
   const { cluster, topic } = await withCounter(t)
   const { operations } = cluster.services(1)
   const { metadata } = cluster.broker(1).node

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { initialState } from '../../../src/consensus/paxos/state.ts'
 import { groupId } from '../../../src/base/ids.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import { withTopic } from '../with-topic.ts'
+import { test } from '../../support/tiers.ts'
 
 /** Long enough that no applied state reaches the index before a kill. */
 const LAZY = { indexDelayMs: 60_000 }
 
-test('brokers that are killed come back with every record', async (t) => {
+test('brokers that are killed come back with every record @long', async (t) => {
   for (const tuning of [{}, LAZY]) {
     const { cluster, topic } = await withTopic(t, { tuning })
     await cluster.finish(cluster.append(1, topic, ['a', 'b']))
@@ -23,7 +23,7 @@ test('brokers that are killed come back with every record', async (t) => {
   }
 })
 
-test('a broker that is killed right after a topic was deleted starts again without it', async (t) => {
+test('a broker that is killed right after a topic was deleted starts again without it @long', async (t) => {
   for (const isKnown of [false, true]) {
     const { cluster, topic } = await withTopic(t, { tuning: isKnown ? { indexDelayMs: 2_000 } : LAZY })
     if (isKnown) await cluster.pass(3_000)
@@ -43,7 +43,7 @@ test('a broker that is killed right after a topic was deleted starts again witho
   }
 })
 
-test('a broker catches up with topics that were created and deleted while it was down', async (t) => {
+test('a broker catches up with topics that were created and deleted while it was down @long', async (t) => {
   const cluster = await TestCluster.start(t)
   const before = await cluster.topic('before')
   const away = cluster.others(cluster.leaderOf(before))[0]!

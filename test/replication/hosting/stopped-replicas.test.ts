@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 import type { Topic } from '../../../src/base/topic.ts'
 import { ENTRY_BYTES_MAX } from '../../../src/replication/replica/proposals.ts'
 import { ENTRY_KIND, type Entry } from '../../../src/replication/replica/state-machine.ts'
@@ -8,6 +8,7 @@ import { Metadata } from '../../../src/services/metadata/machine/metadata.ts'
 import { TestCluster, type ClusterOptions } from '../../support/cluster.ts'
 import { PausableKeyValue } from '../../support/memory/pausable-key-value.ts'
 import { BY_OPERATOR } from '../../support/operator.ts'
+import { test } from '../../support/tiers.ts'
 
 /** Makes machines throw after they have applied the record 'poison'. Returns the repair of that bug. */
 function poison(t: TestContext, machine: Pick<RecordMachine, 'apply'> = RecordMachine.prototype): () => void {
@@ -52,7 +53,7 @@ async function restartAll(cluster: TestCluster, withoutIndex: readonly number[] 
   await cluster.allReady()
 }
 
-test('an entry that throws stops only its partition, also after a restart, and a repaired version loses nothing', async (t) => {
+test('an entry that throws stops only its partition, also after a restart, and a repaired version loses nothing @long', async (t) => {
   const { cluster, topic } = await started(t, { tuning: { unappliedBytesMax: 0 } })
   const other = await cluster.topic('other')
   const repair = poison(t)
@@ -117,7 +118,7 @@ test('a failure in the metadata still ends the broker', async (t) => {
   await assert.rejects(cluster.topic(), /A planted bug/)
 })
 
-test('a replica whose state a majority contradicts stops, although its log is the same', async (t) => {
+test('a replica whose state a majority contradicts stops, although its log is the same @long', async (t) => {
   const { cluster, topic, group } = await started(t)
   const corrupt = (id: number, offset: number) =>
     (cluster.broker(id).partition(group)!.replica.machine as RecordMachine).transactions.addGapsBelow(offset)
@@ -130,7 +131,7 @@ test('a replica whose state a majority contradicts stops, although its log is th
   await cluster.finish(cluster.append(odd, topic, 'works'))
 })
 
-test('replicas that all differ are reported and go on', async (t) => {
+test('replicas that all differ are reported and go on @long', async (t) => {
   const { cluster, topic, group } = await started(t)
   for (const { id, node } of cluster.brokers)
     (node.registry.replica(group)!.machine as RecordMachine).transactions.addGapsBelow(id)

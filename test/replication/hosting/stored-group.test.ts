@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { loadGroup } from '../../../src/replication/hosting/stored-group.ts'
 import { RecordMachine } from '../../../src/services/log/records/record-machine.ts'
 import { MemoryKeyValue } from '../../support/memory/key-value.ts'
@@ -10,11 +9,12 @@ import { PausableKeyValue } from '../../support/memory/pausable-key-value.ts'
 import { slot } from '../../../src/base/ids.ts'
 import { key } from '../entries.ts'
 import { withTopic } from '../with-topic.ts'
+import { test } from '../../support/tiers.ts'
 
 /** Recovery keeps no unapplied entries in memory. */
 const TUNING = { unappliedBytesMax: 0 }
 
-test('brokers that have lost their indexes apply their logs from the disk, and know all they knew', async (t) => {
+test('brokers that have lost their indexes apply their logs from the disk, and know all they knew @long', async (t) => {
   const { cluster, topic } = await withTopic(t, { tuning: TUNING })
   const values = Array.from({ length: 20 }, (_, at) => `value ${at}`)
   for (const [at, value] of values.entries())
@@ -41,7 +41,7 @@ test('brokers that have lost their indexes apply their logs from the disk, and k
   }
 })
 
-test('of small records, too, few are in memory at once', async (t) => {
+test('of small records, too, few are in memory at once @long', async (t) => {
   const disk = memoryDisk()
   const before = await openMemoryStore(disk, new TestHost().options())
   await before.recover()

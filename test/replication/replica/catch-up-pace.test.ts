@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { crc32 } from 'node:zlib'
 import { chainEntry, FIRST_CHAIN } from '../../../src/consensus/paxos/entry.ts'
 import type { Message } from '../../../src/consensus/paxos/messages.ts'
@@ -12,6 +11,7 @@ import { ballot } from '../../consensus/paxos/lone-replica.ts'
 import { PausableKeyValue } from '../../support/memory/pausable-key-value.ts'
 import { turns, VirtualClock } from '../../support/virtual-clock.ts'
 import { openReplica } from '../lone-replica.ts'
+import { test } from '../../support/tiers.ts'
 
 type SyncRequest = Extract<Message, { kind: 'syncRequest' }>
 
@@ -59,7 +59,7 @@ function* chunks(): Generator<Extract<Message, { kind: 'syncChunk' }>, never> {
   }
 }
 
-test('a replica that catches up faster than its disk writes waits for the disk, and arrives', async () => {
+test('a replica that catches up faster than its disk writes waits for the disk, and arrives @long', async () => {
   const journal = new SlowKeyValue()
   const { clock, store, replica, sent, failures } = await openReplica({ voterCount: 3, journal })
   journal.slowBy(clock)

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import type { Idempotency } from '../../../src/services/log/port/record.ts'
 import { brokerId } from '../../../src/base/ids.ts'
 import { leadersAmong, withTopic } from '../with-topic.ts'
+import { test } from '../../support/tiers.ts'
 
 /** Leaderships move while records are sent without waiting for answers, through every kind of broker. */
 async function sendWhileItMoves(
@@ -31,12 +31,12 @@ async function sendWhileItMoves(
   return { sent, stored: await cluster.finish(cluster.read(cluster.leaderOf(topic), topic)) }
 }
 
-test('records that are sent without waiting for answers stay in order while the leadership moves', async (t) => {
+test('records that are sent without waiting for answers stay in order while the leadership moves @long', async (t) => {
   const { sent, stored } = await sendWhileItMoves(t)
   assert.deepEqual(stored, sent)
 })
 
-test('a numbered producer that does not wait for answers meets no gap while the leadership moves', async (t) => {
+test('a numbered producer that does not wait for answers meets no gap while the leadership moves @long', async (t) => {
   const { sent, stored } = await sendWhileItMoves(t, (seq) => ({ kind: 'producer', id: 'p', epoch: 0, seq }))
   assert.deepEqual(stored, sent)
 })

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { setMaxListeners } from 'node:events'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 import { SynodError } from '../../../src/base/errors.ts'
 import { LinkShares } from '../../../src/replication/routing/link-shares.ts'
 import { OUTSTANDING_REQUESTS_MAX } from '../../../src/replication/transport/limits.ts'
@@ -10,6 +10,7 @@ import { watchRequests } from '../../services/groups/service/scene.ts'
 import { readAll } from '../../support/cluster.ts'
 import { turns } from '../../support/virtual-clock.ts'
 import { withTopic } from '../with-topic.ts'
+import { test } from '../../support/tiers.ts'
 
 const key = (name: string): Holder => ({ group: name, caller: name, isAdmin: false })
 
@@ -20,7 +21,7 @@ async function withoutReplica(t: TestContext) {
   return { cluster, topic, leader, remote }
 }
 
-test('readers at a broker without the replica share one wait, and each keeps its own limits', async (t) => {
+test('readers at a broker without the replica share one wait, and each keeps its own limits @long', async (t) => {
   const { cluster, topic, leader, remote } = await withoutReplica(t)
   const seen = watchRequests(cluster)
   const wait = { fromOffset: 1, waitMs: 60_000 }
@@ -71,7 +72,7 @@ test('a reader polls while there is no room for its wait', async (t) => {
   assert.deepEqual(await cluster.finish(waiting, { withinMs: 2_000 }), ['second'])
 })
 
-test('a caller that fills its share of a link leaves room for other callers and for the controller', async (t) => {
+test('a caller that fills its share of a link leaves room for other callers and for the controller @long', async (t) => {
   const { cluster, topic, remote } = await withoutReplica(t)
   const { log, controller: calls } = cluster.services(remote)
   const flood = Array.from({ length: OUTSTANDING_REQUESTS_MAX }, () =>

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { setImmediate as turn } from 'node:timers/promises'
 import fc from 'fast-check'
 import { JournaledStore } from '../../../src/replication/storage/journaled-store.ts'
@@ -14,6 +13,7 @@ import type { Write } from '../../../src/consensus/paxos/effects.ts'
 import { groupId, slot, type GroupId } from '../../../src/base/ids.ts'
 import { crashingFiles, type CrashingFiles } from './crashing-disk.ts'
 import { bodiesOf, persist, rowsWithTag, SampleLog, TestHost } from './samples.ts'
+import { test } from '../../support/tiers.ts'
 
 type Loss = 'nothing' | 'end' | 'holes' | 'unsettled' | 'folder'
 type Command =
@@ -308,7 +308,7 @@ function textOf(rows: ReadonlyMap<string, string>): string {
 }
 
 test(
-  'recovers exactly what was durable, whatever a power cut takes of the index',
+  'recovers exactly what was durable, whatever a power cut takes of the index @long',
   { timeout: 120_000 },
   async () => {
     const numRuns = Number(process.env['STORAGE_RUNS'] ?? 150)

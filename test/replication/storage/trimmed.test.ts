@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { encodeRows } from '../../../src/replication/storage/index/checkpoint-rows.ts'
 import { INDEX_TAG, tagRange } from '../../../src/replication/storage/keys.ts'
 import { openLevelStore } from '../../../src/replication/storage/leveldb/level-log-store.ts'
@@ -12,6 +11,7 @@ import { folderBytes } from '../../support/folder-bytes.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { applied, bodiesOf, BROKER, GROUP, persist, rowsWithTag, startStore } from './samples.ts'
 import { persistAll, TrimmedLog } from './trimmed-log.ts'
+import { test } from '../../support/tiers.ts'
 
 const MEBIBYTE = 1024 * 1024
 const TUNING = { indexSettleBytes: 300, sweepCountMin: 1, sweepBytesMin: 1, sweepShareMin: 0 }
@@ -191,7 +191,7 @@ test('rows come back from parts, however small these are', () => {
   assert.deepEqual([...encodeRows([])], [])
 })
 
-test('reclaims the disk space of a trimmed log', { timeout: 60_000 }, async (t) => {
+test('reclaims the disk space of a trimmed log @long', { timeout: 60_000 }, async (t) => {
   const folder = tempDir(t)
   const failures: Error[] = []
   const store = await openLevelStore(folder, { brokerId: BROKER, onFailure: (error) => failures.push(error) })

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { SynodError } from '../../../src/base/errors.ts'
 import { IncomingRequests } from '../../../src/replication/transport/incoming-requests.ts'
 import {
@@ -13,6 +12,7 @@ import { OUTSTANDING_REQUESTS_MAX, QUEUE_BYTES_MAX } from '../../../src/replicat
 import { brokerId } from '../../../src/base/ids.ts'
 import { eventually } from '../../support/eventually.ts'
 import { LONE_CONTEXT, sendOnRawLane, startBroker } from '../../support/http-cluster.ts'
+import { test } from '../../support/tiers.ts'
 
 function requestFrame(id: number, deadlineMs = 60_000): EncodedFrame {
   return encodeFrame(1, FRAME.REQUEST, { id, deadlineMs, kind: 'wait', body: Buffer.from('x') })
@@ -82,7 +82,7 @@ test('a request id that runs already is rejected', () => {
   requests.close()
 })
 
-test('the lane closes when small responses overflow the queue of a peer that does not read', async (t) => {
+test('the lane closes when small responses overflow the queue of a peer that does not read @long', async (t) => {
   const two = await startBroker(t, 2)
   const refusal = new SynodError('no-leader', 'There is no leader.', { facts: { why: 'x'.repeat(60_000) } })
   const count = QUEUE_BYTES_MAX.fwd / 50_000

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 import { SynodError } from '../../../src/base/errors.ts'
 import { OUTSTANDING_REQUESTS_MAX, QUEUE_BYTES_MAX } from '../../../src/replication/transport/limits.ts'
 import { PendingRequests } from '../../../src/replication/transport/pending-requests.ts'
@@ -8,6 +8,7 @@ import { brokerId, groupId } from '../../../src/base/ids.ts'
 import { eventually, within } from '../../support/eventually.ts'
 import { LONE_CONTEXT, introduce, peersAt, startBroker, type TestBroker } from '../../support/http-cluster.ts'
 import { tcpProxy } from '../../support/tcp-proxy.ts'
+import { test } from '../../support/tiers.ts'
 
 const TWO = brokerId(2)
 const ECHO: PeerRequest = { kind: 'echo', group: groupId(9), body: Buffer.from('hello') }
@@ -83,7 +84,7 @@ test('many requests at once, large and small, each get their own response', asyn
     assert.ok(Buffer.alloc(size, size).equals(answers[index] ?? Buffer.alloc(1)))
 })
 
-test('a full queue rejects large responses but still delivers small ones', async (t) => {
+test('a full queue rejects large responses but still delivers small ones @long', async (t) => {
   const [one, two] = await pair(t)
   await firstAnswer(one)
   const page = Buffer.alloc(QUEUE_BYTES_MAX.fwd / 4)

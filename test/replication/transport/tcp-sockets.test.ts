@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict'
 import { connect, type Socket } from 'node:net'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 import { LANES } from '../../../src/replication/transport/limits.ts'
 import { eventually } from '../../support/eventually.ts'
 import { startBroker } from '../../support/http-cluster.ts'
+import { test } from '../../support/tiers.ts'
 
 /** Opens idle connections. */
 function connectMany(t: TestContext, port: number, count: number): Socket[] {
@@ -26,7 +27,7 @@ function nonsense(port: number): Promise<string> {
   })
 }
 
-test('silent connections give way to new ones, and are freed even if the client never closes', async (t) => {
+test('silent connections give way to new ones, and are freed even if the client never closes @long', async (t) => {
   const one = await startBroker(t, 1, { connectionsMax: 20 })
   const [connections] = one.transport.pools
   connectMany(t, one.transport.port, 25)

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { crc32 } from 'node:zlib'
 import fc from 'fast-check'
 import { fixedSecrets } from '../../../src/base/cluster-secrets.ts'
@@ -9,6 +8,7 @@ import { slot } from '../../../src/base/ids.ts'
 import { arbitraryMessage, comparable, MESSAGE_KINDS } from '../../consensus/paxos/arbitrary-messages.ts'
 import { startBroker, TEST_SECRET } from '../../support/http-cluster.ts'
 import { SAMPLE_BALLOT } from '../../consensus/paxos/sample-messages.ts'
+import { test } from '../../support/tiers.ts'
 
 const BEARER = { authorization: `Bearer ${TEST_SECRET.toString('hex')}` }
 
@@ -27,7 +27,7 @@ async function post(
   return [response.status, (await response.json()) as Record<string, unknown>]
 }
 
-test('a message of every kind comes back from JSON as it was', () => {
+test('a message of every kind comes back from JSON as it was @long', () => {
   for (const kind of MESSAGE_KINDS) {
     fc.assert(
       fc.property(arbitraryMessage(kind), (message) => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { hash } from 'node:crypto'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 import { CLUSTER_SECRET } from '../../../src/services/access/principal.ts'
 import { KINDS_MAX, RefusalWindow, WINDOW_MS } from '../../../src/services/access/audit/refusal-window.ts'
 import type { AuditEvent } from '../../../src/services/access/audit/events.ts'
@@ -9,6 +9,7 @@ import { AUDIT_TOPIC } from '../../../src/base/topic.ts'
 import { continueAlone } from '../../broker/recovery/continue-alone.ts'
 import { readAll, TestCluster } from '../../support/cluster.ts'
 import { VirtualClock } from '../../support/virtual-clock.ts'
+import { test } from '../../support/tiers.ts'
 
 const BY = { principal: CLUSTER_SECRET }
 const KEY = { name: 'ops', grants: ['admin'], limits: {} }
@@ -42,7 +43,7 @@ async function scene(t: TestContext) {
   return { cluster, key, audit, record, drained, topic: topic(1)!, stored, targets }
 }
 
-test('with full disks, keys can still be changed; events wait, and the excess is counted', async (t) => {
+test('with full disks, keys can still be changed; events wait, and the excess is counted @long', async (t) => {
   const { cluster, key, audit, record, drained, stored, targets } = await scene(t)
   for (const broker of cluster.brokers) broker.space = { freeBytes: 10, full: true }
   await cluster.pass(6_000)
@@ -60,7 +61,7 @@ test('with full disks, keys can still be changed; events wait, and the excess is
   assert.deepEqual([event, count], ['events-lost', 7])
 })
 
-test('a flood of events neither fills the buffer between appends, nor displaces changes during an outage', async (t) => {
+test('a flood of events neither fills the buffer between appends, nor displaces changes during an outage @long', async (t) => {
   const { cluster, audit, record, drained, stored } = await scene(t)
   const flood = (count: number) => {
     for (let index = 0; index < count; index++)
@@ -110,7 +111,7 @@ test('neither strangers nor a caller’s own other refusals hide a refusal', () 
   assert.deepEqual([summary?.event, summary?.count], ['getTopic', 1_000 - KINDS_MAX.perSource])
 })
 
-test('an append whose reply is lost is stored once, even if more events have arrived', async (t) => {
+test('an append whose reply is lost is stored once, even if more events have arrived @long', async (t) => {
   const { cluster, record, drained, targets } = await scene(t)
   const { log } = cluster.services(1)
   const append = log.append.bind(log)
@@ -126,7 +127,7 @@ test('an append whose reply is lost is stored once, even if more events have arr
   assert.deepEqual(await targets(1), ['first', 'a', 'b'])
 })
 
-test('records an unsafe recovery and the replacement of a store once each', async (t) => {
+test('records an unsafe recovery and the replacement of a store once each @long', async (t) => {
   const { cluster, drained, stored } = await scene(t)
   const recoveries = async (id: number) =>
     (await stored(id)).slice(1).map(({ event, target }) => `${event} ${target}`)

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { describe, test } from 'node:test'
+import { describe } from 'node:test'
 import fc from 'fast-check'
 import { covers, GRANT, intersect, may, patternsOf } from '../../../src/services/access/grants.ts'
 import { bytesOfPattern, patternOfKey } from '../../../src/services/access/key-patterns.ts'
@@ -10,6 +10,7 @@ import {
   REQUIREMENTS,
   type Requirement,
 } from '../../../src/services/access/requirements.ts'
+import { scaled, test } from '../../support/tiers.ts'
 
 const RIGHTS = ['read', 'produce'] as const
 const TOPICS = ['a', 'ab', '_synod.a']
@@ -62,7 +63,7 @@ describe('key grants', () => {
     )
   })
 
-  test('a token allows exactly what both it and its key allow', () => {
+  test('a token allows exactly what both it and its key allow @scaled', () => {
     assert.deepEqual(intersect(['read:orders-*/ada'], ['read:orders-eu']), ['read:orders-eu/ada'])
     fc.assert(
       fc.property(grants, grants, (token, key) => {
@@ -71,7 +72,7 @@ describe('key grants', () => {
           (each) => modelAllows(common, each) === (modelAllows(token, each) && modelAllows(key, each)),
         )
       }),
-      { numRuns: 500 },
+      { numRuns: scaled(500) },
     )
   })
 

@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict'
-import { describe, test, type TestContext } from 'node:test'
+import { describe, type TestContext } from 'node:test'
 import { ANONYMOUS, type Principal } from '../../../src/services/access/principal.ts'
 import { sleep } from '../../../src/base/time/clock.ts'
 import { BY_OPERATOR } from '../../support/operator.ts'
 import { SUPPORTED_LEVELS } from '../../../src/base/feature-level.ts'
 import { TestCluster, type ClusterOptions } from '../../support/cluster.ts'
+import { test } from '../../support/tiers.ts'
 
 const ADMIN = { name: 'ops', grants: ['admin'], limits: {} }
 const TOPIC = { partitions: 1, replicationFactor: undefined, config: {} }
@@ -104,7 +105,7 @@ describe('a revocation', () => {
     await cluster.refused(identify(follower, text), 'no-leader')
   })
 
-  test('reaches a broker through a checkpoint', async (t) => {
+  test('reaches a broker through a checkpoint @long', async (t) => {
     const options = { config: { overrides: { checkpointEntries: 2 } } }
     const { cluster, controller, follower, identify, createKey, revoke } = await start(t, options)
     const revoked = await createKey()

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { UNKNOWN_CALLER, type Principal } from '../../../src/services/access/principal.ts'
 import { locateTicket, TICKET_LIFETIME_MS, TicketStore } from '../../../src/services/access/tickets.ts'
 import { brokerId } from '../../../src/base/ids.ts'
 import { upTo } from '../../support/lists.ts'
+import { test } from '../../support/tiers.ts'
 
 const LARGE = { kind: 'token', keyId: 'k', grants: ['x'.repeat(100_000)], expiresAtMs: 1 } as const
 
@@ -25,7 +25,7 @@ test('a ticket works once, and only within its lifetime', () => {
   assert.equal(works(late), false)
 })
 
-test('a user who hoards tickets loses only its own oldest ones', () => {
+test('a user who hoards tickets loses only its own oldest ones @long', () => {
   const { create, works } = setUp()
   const other = create('ada')
   const hoard = upTo(500).map(() => create('mallory', LARGE))
@@ -33,7 +33,7 @@ test('a user who hoards tickets loses only its own oldest ones', () => {
   assert.ok(works(other))
 })
 
-test('all tickets together stay within their memory', () => {
+test('all tickets together stay within their memory @long', () => {
   const { create, works } = setUp()
   const kept = upTo(500)
     .map((n) => create(`user-${n}`, LARGE))

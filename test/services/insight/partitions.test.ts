@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { brokerId, groupId } from '../../../src/base/ids.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import { withTopic } from '../../replication/with-topic.ts'
+import { test } from '../../support/tiers.ts'
 
 test('every broker reports the state that the partition leaders have', async (t) => {
   const cluster = await TestCluster.start(t, { size: 4 })
@@ -31,7 +31,7 @@ test('a broker without a replica finds the leader while the preferred leader is 
   assert.deepEqual([state.role, Number(state.answeredBy)], ['leader', cluster.leaderOf(topic)])
 })
 
-test('a broker without a replica finds the leader after the previous one lost its replica', async (t) => {
+test('a broker without a replica finds the leader after the previous one lost its replica @long', async (t) => {
   const { cluster, topic } = await withTopic(t, { size: 5 })
   const [{ replicas, group }] = topic.partitions as [(typeof topic.partitions)[number]]
   const [asked, other] = cluster.ids.filter((id) => replicas.every((broker) => Number(broker) !== id))

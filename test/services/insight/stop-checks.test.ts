@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { brokerId, CONTROLLER_GROUP } from '../../../src/base/ids.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import { turns } from '../../support/virtual-clock.ts'
+import { test } from '../../support/tiers.ts'
 
 /** Waits until broker 1 gives this result: safe, the metadata, the internal topics, and each impact on a partition. */
 async function expectCheck(cluster: TestCluster, broker: number, expected: string) {
@@ -34,7 +34,7 @@ test('one of three brokers may stop, but not while another one is shutting down 
   await expectCheck(cluster, 1, 'false, unknown, unknown, 3 unknown')
 })
 
-test('a single replica and minInSync make a stop unsafe, and the check predicts which writes fail', async (t) => {
+test('a single replica and minInSync make a stop unsafe, and the check predicts which writes fail @long', async (t) => {
   const cluster = await TestCluster.start(t, { size: 5 })
   const create = async (name: string, replicationFactor: number, config = {}) =>
     (

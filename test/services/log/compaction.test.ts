@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import type { Topic } from '../../../src/base/topic.ts'
 import { timeSpan } from '../../../src/services/insight/time-search.ts'
 import { LatestOffsets } from '../../../src/services/log/compaction/latest-offsets.ts'
@@ -7,6 +6,7 @@ import { keyHash } from '../../../src/services/log/port/key-hash.ts'
 import { partitionOn, withTopic } from '../../replication/with-topic.ts'
 import type { TestCluster } from '../../support/cluster.ts'
 import { keysAt, write } from './keyed-records.ts'
+import { test } from '../../support/tiers.ts'
 
 const MIB = 1024 * 1024
 const CHUNK = 'x'.repeat(64 * 1024)
@@ -58,7 +58,7 @@ test('records younger than compactAfterMs stay, and survivors are found by their
   assert.deepEqual([firstMs <= appendedAtMs - 4_000, lastMs], [true, appendedAtMs])
 })
 
-test('a log that has doubled is compacted, and a replica that missed it gets the survivors', async (t) => {
+test('a log that has doubled is compacted, and a replica that missed it gets the survivors @long', async (t) => {
   const { cluster, topic, leader, follower } = await withTopic(
     t,
     {},
@@ -84,7 +84,7 @@ test('an erasure removes only earlier records of its key, and rewrites no partit
   assert.equal(await keysAt(cluster, follower, topic), '1:b 2:b 4:a')
 })
 
-test('retention by size neither counts the copies of a round, nor keeps its survivors for ever', async (t) => {
+test('retention by size neither counts the copies of a round, nor keeps its survivors for ever @long', async (t) => {
   const { cluster, topic, leader } = await withTopic(t, {}, { retentionBytes: 2 * MIB })
   const partition = partitionOn(cluster, leader, topic)
   await write(cluster, topic, 'gone=1')
@@ -102,7 +102,7 @@ test('retention by size neither counts the copies of a round, nor keeps its surv
   }
 })
 
-test('compact-delete expires survivors, and a later round frees them', async (t) => {
+test('compact-delete expires survivors, and a later round frees them @long', async (t) => {
   const { cluster, topic, leader } = await withTopic(
     t,
     {},

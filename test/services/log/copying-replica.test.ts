@@ -1,11 +1,12 @@
 // A replica that holds only the beginning of a log must not present it as the whole log.
 import assert from 'node:assert/strict'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 
 import { brokerId } from '../../../src/base/ids.ts'
 import { BY_OPERATOR } from '../../support/operator.ts'
 import type { TestCluster } from '../../support/cluster.ts'
 import { highWatermark, withTopic } from '../../replication/with-topic.ts'
+import { test } from '../../support/tiers.ts'
 
 const COUNT = 200
 const LATEST = { kind: 'latest' } as const
@@ -44,7 +45,7 @@ async function restartedVoter(t: TestContext) {
 }
 
 for (const [name, scene] of Object.entries({ 'a learner': learner, 'a restarted voter': restartedVoter })) {
-  test(`${name} that is still copying gets positions and sizes from the leader`, async (t) => {
+  test(`${name} that is still copying gets positions and sizes from the leader @long`, async (t) => {
     const { cluster, topic, copier } = await scene(t)
     const [{ log }, { statistics }] = [cluster.services(copier), cluster.ports(copier)]
     assert.equal(await cluster.finish(log.resolve(topic, 0, LATEST)), COUNT)
@@ -54,7 +55,7 @@ for (const [name, scene] of Object.entries({ 'a learner': learner, 'a restarted 
     assert.ok(highWatermark(cluster, copier, topic)! < COUNT)
   })
 
-  test(`${name} that is cut off while copying does not say where the log ends`, async (t) => {
+  test(`${name} that is cut off while copying does not say where the log ends @long`, async (t) => {
     const { cluster, topic, copier } = await scene(t)
     const [{ log }, { statistics }] = [cluster.services(copier), cluster.ports(copier)]
     cluster.isolate(copier)

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 
 import { OwnWritesLog } from '../../../src/services/log/own-writes.ts'
 import { highWatermark, withTopic } from '../../replication/with-topic.ts'
+import { test } from '../../support/tiers.ts'
 
 /** A cut-off follower that has record 0, and has acknowledged record 1 without learning of its commit. */
 async function behindItsReceipt(t: TestContext) {
@@ -27,7 +28,7 @@ async function behindItsReceipt(t: TestContext) {
   return { cluster, topic, log, read }
 }
 
-test('a follower asks the leader for what it acknowledged, except for a subscription', async (t) => {
+test('a follower asks the leader for what it acknowledged, except for a subscription @long', async (t) => {
   const { cluster, topic, log, read } = await behindItsReceipt(t)
   cluster.network.healAll()
   const asked = Promise.all([read(0), read(0, true), log.resolve(topic, 0, { kind: 'latest' })])

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { TestCluster } from '../../support/cluster.ts'
 import { key, producer } from '../../replication/entries.ts'
 import { highWatermark, partitionOn, withTopic } from '../../replication/with-topic.ts'
+import { test } from '../../support/tiers.ts'
 
 test('a record that is appended through any broker is read on every broker, under one offset', async (t) => {
   const { cluster, topic, leader } = await withTopic(t)
@@ -101,7 +101,7 @@ test('a follower that is behind has the leader answer, and only the leader says 
   assert.deepEqual((await cluster.refused(beyond, 'offset-out-of-range')).facts, { highWatermark: 3 })
 })
 
-test('only a read at a partitioned replica is marked as leaderless', async (t) => {
+test('only a read at a partitioned replica is marked as leaderless @long', async (t) => {
   const { cluster, topic, leader, followers } = await withTopic(t)
   await cluster.finish(cluster.append(leader, topic, 'a'))
   const [cutOff, other] = followers as [number, number]

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { MEMORY_BYTES_MIN, memoryShares } from '../../../src/broker/config/memory.ts'
 import { READERS_MAX } from '../../../src/services/log/replica/waiting-readers.ts'
 import { readAll, TestCluster } from '../../support/cluster.ts'
 import { partitionOn, withTopic } from '../../replication/with-topic.ts'
+import { test } from '../../support/tiers.ts'
 
 function oneBroker(limits: { batchCacheBytes: number; appendQueueBytesMax?: number }) {
   const memory = { ...memoryShares(MEMORY_BYTES_MIN), appendQueueBytesMax: 1_000_000, ...limits }
@@ -70,7 +70,7 @@ test('readers at the tail of one broker share the same batch', async (t) => {
   assert.equal(first!.batches[0], second!.batches[0])
 })
 
-test('a partition rejects readers above its limit as overloaded, until the waiting ones are served', async (t) => {
+test('a partition rejects readers above its limit as overloaded, until the waiting ones are served @long', async (t) => {
   const { cluster, topic } = await withTopic(t, { size: 1 })
   const partition = partitionOn(cluster, 1, topic)
   const bounds = { ...readAll(topic), waitMs: 60_000 }

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import fc from 'fast-check'
 import { initialState, type Checkpoint } from '../../../src/consensus/paxos/state.ts'
 import { CHECKPOINTS_MAX, withCheckpoint } from '../../../src/consensus/paxos/trim/trim.ts'
 import { nextRetentionStep, type RetainedExtent } from '../../../src/services/log/retention/retention.ts'
 import { slot } from '../../../src/base/ids.ts'
+import { test } from '../../support/tiers.ts'
 
 const MEBIBYTE = 1024 * 1024
 const BOUND_BYTES = 30 * MEBIBYTE
@@ -114,7 +114,7 @@ test('under any writes and manual trims, the log stays within twice its retentio
   fc.assert(keepsItsBounds(withCheckpoint))
 })
 
-test('the bound fails if new checkpoints displace the oldest ones', () => {
+test('the bound fails if new checkpoints displace the oldest ones @long', () => {
   const last = (_: Checkpoint, checkpoints: readonly Checkpoint[], own: Checkpoint) =>
     [...checkpoints, own].slice(-CHECKPOINTS_MAX)
   assert.throws(() => fc.assert(keepsItsBounds(last), { numRuns: 1_000 }))

@@ -1,11 +1,11 @@
 // Rounds of compaction and erasure, and moves, on disks and in topics that are nearly full.
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import type { Topic } from '../../../src/base/topic.ts'
 import { keyHash } from '../../../src/services/log/port/key-hash.ts'
 import { partitionOn, withTopic } from '../../replication/with-topic.ts'
 import type { TestCluster } from '../../support/cluster.ts'
 import { keysAt, write } from './keyed-records.ts'
+import { test } from '../../support/tiers.ts'
 
 const MIB = 1024 * 1024
 const RESERVE = 512 * MIB
@@ -40,7 +40,7 @@ function conditionsOf(cluster: TestCluster, id: number): string[] {
     .map(({ name, message }) => `${name}: ${message}`)
 }
 
-test('an erasure that does not fit on a follower writes nothing, says why, and runs when it fits', async (t) => {
+test('an erasure that does not fit on a follower writes nothing, says why, and runs when it fits @long', async (t) => {
   const { cluster, topic, leader, follower } = await withTopic(t)
   await fill(cluster, topic, 12)
   setRoom(cluster, follower, MARGIN + MIB)
@@ -58,7 +58,7 @@ test('an erasure that does not fit on a follower writes nothing, says why, and r
   assert.deepEqual(conditionsOf(cluster, leader), [])
 })
 
-test('a waiting erasure that its caller no longer asks about is dropped', async (t) => {
+test('a waiting erasure that its caller no longer asks about is dropped @long', async (t) => {
   const { cluster, topic, leader } = await withTopic(t, { size: 1 })
   await fill(cluster, topic, 2)
   setRoom(cluster, leader, MIB)
@@ -68,7 +68,7 @@ test('a waiting erasure that its caller no longer asks about is dropped', async 
   assert.equal(await keysAt(cluster, leader, topic), '0:k0 1:k1')
 })
 
-test('the reservations of several leaders add up, and hold back records only to let a round end', async (t) => {
+test('the reservations of several leaders add up, and hold back records only to let a round end @long', async (t) => {
   const { cluster } = await withTopic(t)
   setRoom(cluster, 3, 150 * MIB)
   const reserve = (at: number, name: string, bytes: number) =>
@@ -90,7 +90,7 @@ test('the reservations of several leaders add up, and hold back records only to 
   await cluster.until(() => assert.ok(!cluster.broker(3).disk.isFull), { withinMs: 35_000 })
 })
 
-test('a new leader finishes the copy of its predecessor, although no second one would fit', async (t) => {
+test('a new leader finishes the copy of its predecessor, although no second one would fit @long', async (t) => {
   const { cluster, topic, leader, follower } = await withTopic(t)
   await fill(cluster, topic, 16)
   const before = logBytes(cluster, topic)
@@ -105,7 +105,7 @@ test('a new leader finishes the copy of its predecessor, although no second one 
   assert.ok(logBytes(cluster, topic, follower) < 2 * before)
 })
 
-test('a round starts over when the settings have changed, so it removes nothing by the old ones', async (t) => {
+test('a round starts over when the settings have changed, so it removes nothing by the old ones @long', async (t) => {
   const { cluster, topic, leader } = await withTopic(t, {}, { cleanup: 'compact' })
   await write(cluster, topic, 'replaced=1', 'replaced=2')
   await fill(cluster, topic, 8)
@@ -151,7 +151,7 @@ test('a partition does not move to a disk that cannot hold it', async (t) => {
 
 const SMALL = { cleanup: 'compact', onFull: 'reject', retentionBytes: MIB } as const
 
-test('a topic that rejects records is compacted before it is full of replaced ones', async (t) => {
+test('a topic that rejects records is compacted before it is full of replaced ones @long', async (t) => {
   const { cluster, topic } = await withTopic(t, { size: 1 }, SMALL)
   for (let at = 0; at < 20; at++) {
     await write(cluster, topic, `k${at % 5}=${CHUNK}`)

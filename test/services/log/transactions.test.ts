@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { randomInt } from 'node:crypto'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 import fc from 'fast-check'
 import type { TopicConfig } from '../../../src/base/topic-settings.ts'
 import type { KeyIndex } from '../../../src/services/log/keys/key-index.ts'
@@ -18,6 +18,7 @@ import { ABORTED_COUNT } from '../../../src/services/log/records/partition-trans
 import { partitionOn, withTopic } from '../../replication/with-topic.ts'
 import { readAll, textRecord, type ClusterOptions } from '../../support/cluster.ts'
 import { ModelPartition } from './transaction-model.ts'
+import { test } from '../../support/tiers.ts'
 
 const ONE = { producerId: 1, serial: 1 }
 const TWO = { producerId: 2, serial: 1 }
@@ -77,7 +78,7 @@ async function open(t: TestContext, config: Partial<TopicConfig> = {}, options: 
   }
 }
 
-test('every way to read agrees with a list of records, also after trims, rounds and restarts', async (t) => {
+test('every way to read agrees with a list of records, also after trims, rounds and restarts @long', async (t) => {
   const scene = await open(t, { keyIndex: true }, ALONE)
   const { cluster, topic, partition } = scene
   const model = new ModelPartition()
@@ -320,7 +321,7 @@ test('the leader removes aborted records when there are many', async (t) => {
   )
 })
 
-test('retention waits at an open transaction, and a replica that is reset learns what was aborted', async (t) => {
+test('retention waits at an open transaction, and a replica that is reset learns what was aborted @long', async (t) => {
   const { cluster, topic, write, end, offsets, partition, leader, follower } = await open(t, {
     retentionMs: 3_000,
     maxLagMs: 500,
@@ -344,7 +345,7 @@ test('retention waits at an open transaction, and a replica that is reset learns
   assert.deepEqual(await offsets({ fromOffset: 1 }, absent), [2])
 })
 
-test('a long batch takes one slot, is read in parts from memory and from disk, and can be trimmed anywhere', async (t) => {
+test('a long batch takes one slot, is read in parts from memory and from disk, and can be trimmed anywhere @long', async (t) => {
   const { cluster, topic, append, read, offsets, partition, follower } = await open(t)
   const records = Array.from({ length: 4_500 }, (_, n) => textRecord(String(n)))
   const slots = partition().replica.paxos.lastSlot

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import type { TopicConfig } from '../../../src/base/topic-settings.ts'
 import type { Topic } from '../../../src/base/topic.ts'
 import { BY_OPERATOR } from '../../support/operator.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import { partitionOn, withTopic } from '../../replication/with-topic.ts'
+import { test } from '../../support/tiers.ts'
 
 const MEBIBYTE = 1024 * 1024
 const CHUNK = 'x'.repeat(64 * 1024)
@@ -34,7 +34,7 @@ function assertSameStart(cluster: TestCluster, topic: Topic): void {
   assert.equal(new Set(starts).size, 1, `Logs begin at ${starts.join(', ')}.`)
 }
 
-test('all replicas trim the oldest records above retentionBytes', async (t) => {
+test('all replicas trim the oldest records above retentionBytes @long', async (t) => {
   const { cluster, topic } = await withTopic(t, { tuning: TUNING }, { retentionBytes: MEBIBYTE })
   await appendChunks(cluster, topic, 80)
   await cluster.until(() => {
@@ -58,7 +58,7 @@ test('all replicas trim the oldest records above retentionBytes', async (t) => {
   )
 })
 
-test('expired records are trimmed, and an empty log costs nothing', async (t) => {
+test('expired records are trimmed, and an empty log costs nothing @long', async (t) => {
   const { cluster, topic } = await withTopic(t, { tuning: TUNING }, { retentionMs: 3_000 })
   for (const value of ['a', 'b', 'c']) await cluster.finish(cluster.append(1, topic, value))
   assert.equal(partitionOn(cluster, 1, topic).logStart, 0)
@@ -75,7 +75,7 @@ test('expired records are trimmed, and an empty log costs nothing', async (t) =>
   )
 })
 
-test('expired records are trimmed under constant writes', async (t) => {
+test('expired records are trimmed under constant writes @long', async (t) => {
   const { cluster, topic } = await withTopic(t, { tuning: TUNING }, { retentionMs: 9_000 })
   for (let second = 1; second <= 40; second++) {
     await cluster.finish(cluster.append(1, topic, `second ${second}`))
@@ -131,7 +131,7 @@ test('a manual trim survives a restart', async (t) => {
   })
 })
 
-test('a broker that was away for longer than records are kept goes on from a checkpoint', async (t) => {
+test('a broker that was away for longer than records are kept goes on from a checkpoint @long', async (t) => {
   const { cluster, topic } = await withTopic(t, { tuning: TUNING }, { retentionBytes: MEBIBYTE })
   const idempotency = { kind: 'producer', id: 'p', epoch: 1, seq: 0 } as const
   const leader = cluster.leaderOf(topic)
@@ -160,7 +160,7 @@ test('a broker that was away for longer than records are kept goes on from a che
   assert.deepEqual([again.duplicate, again.baseOffset], [true, 0])
 })
 
-test('a reader at a trimmed offset gets an error and is never moved silently', async (t) => {
+test('a reader at a trimmed offset gets an error and is never moved silently @long', async (t) => {
   const { cluster, topic } = await withTopic(t)
   await cluster.finish(cluster.append(1, topic, ['a', 'b']))
   const leader = cluster.leaderOf(topic)
@@ -220,7 +220,7 @@ async function freedUpTo(cluster: TestCluster, topic: Topic, offset: number, byt
   })
 }
 
-test('retentionBytes on an existing topic frees the surplus without further writes, each time it is lowered', async (t) => {
+test('retentionBytes on an existing topic frees the surplus without further writes, each time it is lowered @long', async (t) => {
   const { cluster, topic } = await withTopic(t, { tuning: TUNING })
   await appendChunks(cluster, topic, 64)
   await configure(cluster, topic, { retentionBytes: 3.5 * MEBIBYTE })
@@ -229,7 +229,7 @@ test('retentionBytes on an existing topic frees the surplus without further writ
   await freedUpTo(cluster, topic, 48, MEBIBYTE)
 })
 
-test('a log that is too large is cut by a leader that did not see the setting change', async (t) => {
+test('a log that is too large is cut by a leader that did not see the setting change @long', async (t) => {
   const { cluster, topic } = await withTopic(t, { tuning: TUNING })
   await appendChunks(cluster, topic, 64)
   for (const { store } of cluster.brokers) t.mock.method(store, 'findBytes', () => new Promise(() => {}))
@@ -239,7 +239,7 @@ test('a log that is too large is cut by a leader that did not see the setting ch
   await freedUpTo(cluster, topic, 48, MEBIBYTE)
 })
 
-test('retentionMs on an existing topic frees the expired records at once, and keeps the others', async (t) => {
+test('retentionMs on an existing topic frees the expired records at once, and keeps the others @long', async (t) => {
   const { cluster, topic } = await withTopic(t, { tuning: TUNING })
   await appendChunks(cluster, topic, 8)
   await cluster.pass(61_000)
@@ -270,7 +270,7 @@ test('a manual trim frees its records, and their producers are still known after
   })
 })
 
-test('after a cut, checkpoints take over and the log is no longer replayed', async (t) => {
+test('after a cut, checkpoints take over and the log is no longer replayed @long', async (t) => {
   const { cluster, topic, leader } = await withTopic(t, { tuning: TUNING })
   await appendChunks(cluster, topic, 64)
   await configure(cluster, topic, { retentionBytes: 3 * MEBIBYTE })

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import type { StateMachine } from '../../../src/replication/replica/state-machine.ts'
 import { KeyBacklogs } from '../../../src/services/groups/machine/key-backlogs.ts'
 import { OpenRecords } from '../../../src/services/groups/machine/open-records.ts'
@@ -10,6 +9,7 @@ import { GROUPS } from './groups.ts'
 import { METADATA } from './metadata.ts'
 import { RECORDS } from './records.ts'
 import { TRANSACTIONS } from './transactions.ts'
+import { test } from '../../support/tiers.ts'
 
 const FIRST_SEED = Number(process.env['FIRST_SEED'] ?? 1)
 const ENTRY_COUNT = 150
@@ -24,7 +24,7 @@ function testMachine<Machine extends StateMachine<Result>, Result>(
     assert.deepEqual(kinds.sort(), subject.kinds.toSorted())
   })
 
-  test(`no mixture of commands breaks the machine of ${name}`, () => {
+  test(`no mixture of commands breaks the machine of ${name} @long`, () => {
     for (let count = 0; count < Number(process.env['SEEDS'] ?? seedCount); count++)
       runContract(subject, FIRST_SEED + count, ENTRY_COUNT)
   })
@@ -49,14 +49,14 @@ function firstFailure<Machine extends StateMachine<Result>, Result>(
   return 'No run fails.'
 }
 
-test('the suite finds a size that overflows after a restore to a high offset', (t) => {
+test('the suite finds a size that overflows after a restore to a high offset @long', (t) => {
   const { max } = STRETCH_BYTES
   t.after(() => (STRETCH_BYTES.max = max))
   STRETCH_BYTES.max = Infinity
   assert.match(firstFailure(RECORDS), /A u64 must be/)
 })
 
-test('the suite finds a refill that overwrites a record from restored progress', (t) => {
+test('the suite finds a refill that overwrites a record from restored progress @long', (t) => {
   const { refill } = KeyBacklogs.prototype
   t.mock.method(
     KeyBacklogs.prototype,

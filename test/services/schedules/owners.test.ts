@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 import type { KeySpec } from '../../../src/services/access/keys.ts'
 import { keyOwner } from '../../../src/services/access/owner.ts'
 import { encodeScheduled } from '../../../src/services/schedules/port/scheduled-record.ts'
 import { TestCluster, textRecord } from '../../support/cluster.ts'
 import { BY_OPERATOR } from '../../support/operator.ts'
+import { test } from '../../support/tiers.ts'
 
 async function scene(t: TestContext) {
   const cluster = await TestCluster.start(t)
@@ -50,7 +51,7 @@ async function scene(t: TestContext) {
   }
 }
 
-test('firings keep to the limit of their owner, in order, and delay no other owner', async (t) => {
+test('firings keep to the limit of their owner, in order, and delay no other owner @long', async (t) => {
   const { key, list, valuesAfter } = await scene(t)
   const [limited, other] = [await key({ limits: { produceBytesPerSecond: 100 } }), await key()]
   for (const name of 'abcd') await limited.put(name, { bytes: 1_000 })
@@ -64,7 +65,7 @@ test('firings keep to the limit of their owner, in order, and delay no other own
   assert.equal((await list()).problem, undefined)
 })
 
-test('a schedule stops while its owner may not produce its key, and is reported and kept', async (t) => {
+test('a schedule stops while its owner may not produce its key, and is reported and kept @long', async (t) => {
   const { cluster, key, list, valuesAfter } = await scene(t)
   const owner = await key()
   await owner.put('first', { key: 'ada' })

@@ -1,6 +1,6 @@
 import { CLUSTER_OWNER } from '../../../src/services/access/owner.ts'
 import assert from 'node:assert/strict'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 import { SynodError } from '../../../src/base/errors.ts'
 import { CONTROLLER_GROUP } from '../../../src/base/ids.ts'
 import { SCHEDULES_TOPIC, type Topic } from '../../../src/base/topic.ts'
@@ -13,6 +13,7 @@ import { continueAlone } from '../../broker/recovery/continue-alone.ts'
 import { TestCluster, textRecord } from '../../support/cluster.ts'
 import { upTo } from '../../support/lists.ts'
 import { BY_OPERATOR } from '../../support/operator.ts'
+import { test } from '../../support/tiers.ts'
 
 const HOLDER = { group: 'test', caller: '', isAdmin: false }
 const MINUTE_MS = 60_000
@@ -48,7 +49,7 @@ async function scene(t: TestContext) {
   }
 }
 
-test('after an outage, each record is appended once, and a recurring one makes up for one turn', async (t) => {
+test('after an outage, each record is appended once, and a recurring one makes up for one turn @long', async (t) => {
   const { cluster, put, values, list, node } = await scene(t)
   await put('each minute', { delayMs: 5_000, recurrence: { cron: '* * * * *', timeZone: 'UTC' } })
   await put('once', { delayMs: 10_000 })
@@ -108,7 +109,7 @@ test('a new leader aborts the firing that its predecessor left open, long before
   assert.deepEqual(await values(), ['a'])
 })
 
-test('a caller that keeps changing its due schedule aborts no firing', async (t) => {
+test('a caller that keeps changing its due schedule aborts no firing @long', async (t) => {
   const { cluster, topic, put, ports, values } = await scene(t)
   for (const at of upTo(20)) await put(`s${at}`, { delayMs: 2_000 })
   const writes = t.mock.method(ShardLog.prototype, 'write')
@@ -151,7 +152,7 @@ test('a change wins against a firing that is stuck', async (t) => {
   assert.deepEqual(await values(), [])
 })
 
-test('a topic without a majority delays no other, and its broker reports it', async (t) => {
+test('a topic without a majority delays no other, and its broker reports it @long', async (t) => {
   const { cluster, put, values, list, ports } = await scene(t)
   const spec = {
     partitions: 1,

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { createMetrics } from '../../../src/base/observability/metrics.ts'
 import { notLeader } from '../../../src/replication/errors.ts'
 import type { TestBroker } from '../../support/test-broker.ts'
 import { HOLDER, transactionScene } from './scene.ts'
+import { test } from '../../support/tiers.ts'
 
 test('the topic of transactions is created by the first one, and not by a question', async (t) => {
   const { cluster, port, init } = await transactionScene(t)
@@ -46,7 +46,7 @@ test('a new coordinator finishes a commit whose markers were stuck, and its prod
   assert.deepEqual(await read(1, at), ['a'])
 })
 
-test('a timeout goes on at the next coordinator, and the metrics count it', async (t) => {
+test('a timeout goes on at the next coordinator, and the metrics count it @long', async (t) => {
   const { cluster, topic, port, participants, init, write, read, coordinatorOf } = await transactionScene(t)
   const producer = await init('a', 12_000)
   await write(await cluster.finish(port().enlist(producer, participants)), 'lost')

@@ -1,6 +1,5 @@
 import { CLUSTER_OWNER, ownerKey } from '../../../src/services/access/owner.ts'
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { IncompatibleVersionError } from '../../../src/base/feature-level.ts'
 import { groupId } from '../../../src/base/ids.ts'
 import { ENTRY_KIND } from '../../../src/replication/replica/state-machine.ts'
@@ -21,6 +20,7 @@ import {
   type ProducerEpoch,
   TRANSACTION_SHARDS,
 } from '../../../src/services/transactions/port/transactions.ts'
+import { test } from '../../support/tiers.ts'
 
 const ACCOUNT: Account = ['key', 'ada']
 const [owner, sender] = [CLUSTER_OWNER, ownerKey(CLUSTER_OWNER)]
@@ -146,7 +146,7 @@ test('a transaction without a key leaves no row', () => {
   assert.equal(shard.machine.idCount, 0)
 })
 
-test('a caller that fills its room leaves some for the others, and then loses only its own idle ids', () => {
+test('a caller that fills its room leaves some for the others, and then loses only its own idle ids @long', () => {
   const shard = new TestShard()
   const longId = (number: number) => `k${number}`.padEnd(TRANSACTION_LIMITS.idBytes)
   const neighbour = accepted(shard.init('ka', undefined, ['key', 'bob']))

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict'
 import { createHmac } from 'node:crypto'
-import { test } from 'node:test'
 import { textRecord } from '../../support/cluster.ts'
 import { within } from '../../support/eventually.ts'
 import { isSignedBy, startReceiver } from './receiver.ts'
 import { startWebhookBroker } from './scene.ts'
+import { test } from '../../support/tiers.ts'
 
 const TRACE = '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01'
 const numbered = (count: number) => Array.from({ length: count }, (_, value) => ({ value }))
 
-test('what a receiver gets', async (t) => {
+test('what a receiver gets @long', async (t) => {
   const { broker, api, hooked } = await startWebhookBroker(t)
 
   await t.test('the value as it was stored, signed, with the key, the trace and CloudEvents', async () => {
@@ -124,7 +124,7 @@ test('what a receiver gets', async (t) => {
   })
 })
 
-test('when requests fail', async (t) => {
+test('when requests fail @long', async (t) => {
   const { api, hooked, measures } = await startWebhookBroker(t)
 
   await t.test(
@@ -243,7 +243,7 @@ test('when requests fail', async (t) => {
   })
 })
 
-test('deleting a webhook or its topic cancels its requests, and leaves nothing running', async (t) => {
+test('deleting a webhook or its topic cancels its requests, and leaves nothing running @long', async (t) => {
   const { api, hooked, measures } = await startWebhookBroker(t)
   for (const what of ['path', 'topic'] as const) {
     const scene = await hooked({ config: { timeoutMs: 120_000 } }, () => {})
@@ -268,7 +268,7 @@ test('a broker without webhooks has no worker, and creates no shards for them', 
   assert.equal(broker.ports.topics.known('_synod.groups'), undefined)
 })
 
-test('the hanging webhooks of one caller hold at most half of the room, and catch up afterwards', async (t) => {
+test('the hanging webhooks of one caller hold at most half of the room, and catch up afterwards @long', async (t) => {
   const { api, scene, metric } = await startWebhookBroker(t, { memory: '128MiB' })
   const { topic } = await scene([40])
   const keyWith = async (name: string) =>
@@ -310,7 +310,7 @@ test('the hanging webhooks of one caller hold at most half of the room, and catc
   )
 })
 
-test('a webhook is slowed to the present limit on read bytes of its owner', async (t) => {
+test('a webhook is slowed to the present limit on read bytes of its owner @long', async (t) => {
   const { api, scene, hooked } = await startWebhookBroker(t)
   const newKey = async (name: string) =>
     (

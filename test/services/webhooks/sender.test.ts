@@ -2,12 +2,13 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { ClientRequest } from 'node:http'
 import { createServer, type AddressInfo, type Socket } from 'node:net'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 import { SYSTEM_CLOCK } from '../../../src/base/time/clock.ts'
 import { Destinations, type DestinationOptions } from '../../../src/services/webhooks/destinations.ts'
 import { WebhookSender } from '../../../src/services/webhooks/sender.ts'
 import { within } from '../../support/eventually.ts'
 import { startReceiver } from './receiver.ts'
+import { test } from '../../support/tiers.ts'
 
 const NOW_MS = Date.parse('2030-01-01T00:00:00Z')
 const BEARER = 'Bearer 0123456/89abcdef'
@@ -148,7 +149,7 @@ test('a failure shows neither control characters nor the credentials that the re
   )
 })
 
-test('connections are reused, but few stay idle', async (t) => {
+test('connections are reused, but few stay idle @long', async (t) => {
   const sockets = new Set<Socket>()
   const receiver = await startReceiver(t, (_, { socket }) => (sockets.add(socket!), 204))
   const resolve = () => Promise.resolve(['127.0.0.1'])

@@ -1,13 +1,7 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { test } from '../../support/tiers.ts'
 import { NO_MUTANT } from '../harness/mutant.ts'
-import {
-  seedsFrom,
-  SKIPPED_WITH_FEW_SEEDS,
-  testDeterminism,
-  testRegressionSeeds,
-  testSeeds,
-} from '../harness/seed-tests.ts'
+import { seedsFrom, testDeterminism, testRegressionSeeds, testSeeds } from '../harness/seed-tests.ts'
 import { FAULTS } from './faults/faults.ts'
 import { LOST_MAJORITY } from './mutants/operation-mutants.ts'
 import { runBrokers } from './world.ts'
@@ -29,19 +23,15 @@ async function runAndCollect(seed: number) {
 
 testSeeds(runAndCollect, 1_000)
 
-test(
-  'the first seeds inject every kind of fault and absence, and store records',
-  { skip: SKIPPED_WITH_FEW_SEEDS },
-  () => {
-    const absences = ['down', 'isolated', 'stalled', 'paused', 'links']
-    const outcomes = ['trim', 'retention', 'repair']
-    for (const name of [...FAULTS.map((fault) => fault.name), ...absences, ...outcomes])
-      assert.ok(injected.has(name), `No seed injected '${name}'.`)
-    assert.ok(storedCount > 600, `Only ${storedCount} records were stored.`)
-  },
-)
+test('the first seeds inject every kind of fault and absence, and store records @long', () => {
+  const absences = ['down', 'isolated', 'stalled', 'paused', 'links']
+  const outcomes = ['trim', 'retention', 'repair']
+  for (const name of [...FAULTS.map((fault) => fault.name), ...absences, ...outcomes])
+    assert.ok(injected.has(name), `No seed injected '${name}'.`)
+  assert.ok(storedCount > 600, `Only ${storedCount} records were stored.`)
+})
 
-test('a broker rejoins after each kind of data loss', { skip: SKIPPED_WITH_FEW_SEEDS }, async () => {
+test('a broker rejoins after each kind of data loss @long', async () => {
   for (const dataLoss of ['wipe', 'truncate', 'restore'] as const) {
     const faulty = {
       ...NO_MUTANT,
@@ -58,7 +48,7 @@ test('a broker rejoins after each kind of data loss', { skip: SKIPPED_WITH_FEW_S
   }
 })
 
-test('a cluster is whole again after a lost majority, however the lost brokers return', async () => {
+test('a cluster is whole again after a lost majority, however the lost brokers return @long', async () => {
   for (const lostMajority of ['empty-before', 'empty-after', 'with-old-disks'] as const) {
     const swarm = { ...LOST_MAJORITY, lostMajority, firstHeartbeatMs: 3_000 }
     const { violation, injected: faults } = await runBrokers(1, { mutant: { ...NO_MUTANT, swarm } })

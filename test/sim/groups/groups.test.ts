@@ -1,12 +1,7 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { test } from '../../support/tiers.ts'
 import { NO_MUTANT } from '../harness/mutant.ts'
-import {
-  SKIPPED_WITH_FEW_SEEDS,
-  testDeterminism,
-  testRegressionSeeds,
-  testSeeds,
-} from '../harness/seed-tests.ts'
+import { testDeterminism, testRegressionSeeds, testSeeds } from '../harness/seed-tests.ts'
 import { GROUP_FAULTS } from './faults.ts'
 import { CALM } from './mutants/mutant.ts'
 import { runGroups } from './run-groups.ts'
@@ -25,52 +20,48 @@ testSeeds(runAndCollect, SEED_COUNT)
 testRegressionSeeds(runGroups, 'test/sim/groups/seeds.txt')
 testDeterminism(runGroups, 1)
 
-test(
-  'the first seeds reach every kind of group, fault and outcome',
-  { skip: SKIPPED_WITH_FEW_SEEDS },
-  async (t) => {
-    const expected = [
-      STYLES,
-      GROUP_FAULTS.map(({ name }) => name),
-      ADMIN_ACTIONS.map((action) => `administrator: ${action}`),
-      [
-        'crash a worker',
-        'crash a member',
-        'hang',
-        'hang up',
-        'lose a response',
-        'repeat a request',
-        'extend',
-        'drain',
-      ],
-      [
-        'delivery expired',
-        'member expired',
-        'member removed',
-        'records lost',
-        'dead letter',
-        'duplicate output',
-      ],
-      [
-        'selection: prefix',
-        'selection: filter',
-        'gap passed',
-        'open record vanished',
-        'leased record vanished',
-      ],
-      ['released', 'lease', 'unconfirmed', 'seek', 'failed', 'fenced'].map((reason) => `revoked: ${reason}`),
-    ]
-    const missing = () => expected.flat().filter((name) => !occurred.has(name))
-    // Any change to the code changes which seeds reach a rare outcome.
-    for (let seed = SEED_COUNT + 1; seed <= 200 && missing().length > 0; seed++) {
-      t.diagnostic(`seed ${seed} runs for ${missing().join(', ')}`)
-      await runAndCollect(seed)
-    }
-    assert.deepEqual(missing(), [])
-  },
-)
+test('the first seeds reach every kind of group, fault and outcome @long', async (t) => {
+  const expected = [
+    STYLES,
+    GROUP_FAULTS.map(({ name }) => name),
+    ADMIN_ACTIONS.map((action) => `administrator: ${action}`),
+    [
+      'crash a worker',
+      'crash a member',
+      'hang',
+      'hang up',
+      'lose a response',
+      'repeat a request',
+      'extend',
+      'drain',
+    ],
+    [
+      'delivery expired',
+      'member expired',
+      'member removed',
+      'records lost',
+      'dead letter',
+      'duplicate output',
+    ],
+    [
+      'selection: prefix',
+      'selection: filter',
+      'gap passed',
+      'open record vanished',
+      'leased record vanished',
+    ],
+    ['released', 'lease', 'unconfirmed', 'seek', 'failed', 'fenced'].map((reason) => `revoked: ${reason}`),
+  ]
+  const missing = () => expected.flat().filter((name) => !occurred.has(name))
+  // Any change to the code changes which seeds reach a rare outcome.
+  for (let seed = SEED_COUNT + 1; seed <= 200 && missing().length > 0; seed++) {
+    t.diagnostic(`seed ${seed} runs for ${missing().join(', ')}`)
+    await runAndCollect(seed)
+  }
+  assert.deepEqual(missing(), [])
+})
 
-test('healthy clients lose no lease and repeat no work while their coordinator keeps moving', async () => {
+test('healthy clients lose no lease and repeat no work while their coordinator keeps moving @long', async () => {
   const styles = ['queue', 'members', 'borrowers'] as const
   const swarm = {
     ...CALM,

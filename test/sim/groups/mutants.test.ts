@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { GROUP_RULES } from '../harness/judge.ts'
 import { NO_MUTANT } from '../harness/mutant.ts'
-import { seedsFrom, SKIPPED_WITH_FEW_SEEDS } from '../harness/seed-tests.ts'
+import { seedsFrom } from '../harness/seed-tests.ts'
 import { GAP_MUTANTS } from './mutants/gap-mutants.ts'
 import { HOST_MUTANTS } from './mutants/host-mutants.ts'
 import { MACHINE_MUTANTS } from './mutants/machine-mutants.ts'
@@ -20,21 +20,17 @@ test('each guarantee has a mutant', () => {
 })
 
 for (const mutant of MUTANTS)
-  test(
-    `${mutant.rule} catches ${mutant.name}: ${mutant.about}`,
-    { skip: SKIPPED_WITH_FEW_SEEDS },
-    async (t) => {
-      for (const seed of seedsFrom(mutant.firstSeed ?? 1, SEEDS_MAX)) {
-        const { violation } = await runGroups(seed, { mutant })
-        if (violation?.rule !== mutant.rule) continue
-        const control = await runGroups(seed, { mutant: { ...NO_MUTANT, swarm: mutant.swarm } })
-        assert.equal(
-          control.violation?.message,
-          undefined,
-          `Seed ${seed} also fails without the mutant: ${control.violation?.message}`,
-        )
-        return t.diagnostic(`seed ${seed}`)
-      }
-      assert.fail(`None of ${SEEDS_MAX} seeds catches ${mutant.name}.`)
-    },
-  )
+  test(`${mutant.rule} catches ${mutant.name}: ${mutant.about}`, async (t) => {
+    for (const seed of seedsFrom(mutant.firstSeed ?? 1, SEEDS_MAX)) {
+      const { violation } = await runGroups(seed, { mutant })
+      if (violation?.rule !== mutant.rule) continue
+      const control = await runGroups(seed, { mutant: { ...NO_MUTANT, swarm: mutant.swarm } })
+      assert.equal(
+        control.violation?.message,
+        undefined,
+        `Seed ${seed} also fails without the mutant: ${control.violation?.message}`,
+      )
+      return t.diagnostic(`seed ${seed}`)
+    }
+    assert.fail(`None of ${SEEDS_MAX} seeds catches ${mutant.name}.`)
+  })

@@ -1,19 +1,15 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
-import { test } from 'node:test'
+import { IS_QUICK_TIER, test } from '../../support/tiers.ts'
 import type { SharedMutant } from './mutant.ts'
 import type { RunOptions, RunResult } from './runner.ts'
 
 type Simulate = (seed: number, options?: RunOptions<SharedMutant>) => Promise<RunResult>
 
-/** `few`, in `npm test`, runs one seed in 200 and skips the other tests. `all` runs every seed, and the default about a tenth. */
+/** The quick tier runs one seed in 400. Other runs take about a tenth, or with `all` every seed. */
 const { SIM_SEEDS } = process.env
-const areFew = SIM_SEEDS === 'few'
 /** In CI, the simulators get only idle CPU time until the other tests have ended. */
 const timeout = 1_800_000
-
-export const SKIPPED_WITH_FEW_SEEDS = areFew ? 'skipped with SIM_SEEDS=few' : false
-const LONG = { skip: SKIPPED_WITH_FEW_SEEDS, timeout }
 
 export function seedsFrom(first: number, count: number): number[] {
   return Array.from({ length: count }, (_, index) => first + index)
@@ -30,28 +26,32 @@ export async function assertPasses(simulate: Simulate, seeds: readonly number[])
 
 export function testSeeds(simulate: Simulate, count: number): void {
   const some = Math.min(count, Math.max(40, Math.ceil(count / 10)))
-  const seeds = seedsFrom(1, areFew ? Math.ceil(count / 200) : SIM_SEEDS === 'all' ? count : some)
+  const seeds = seedsFrom(1, IS_QUICK_TIER ? Math.ceil(count / 400) : SIM_SEEDS === 'all' ? count : some)
   test(`seeds 1 to ${seeds.at(-1)} violate no rule`, { timeout }, () => assertPasses(simulate, seeds))
 }
 
 /** `path` is relative to the repository root, because the build does not copy text files. */
 export function testRegressionSeeds(simulate: Simulate, path: string): void {
-  test('seeds that failed in the past violate no rule', LONG, () =>
+  test('seeds that failed in the past violate no rule @long', { timeout }, () =>
     assertPasses(simulate, readFileSync(path, 'utf8').match(/^\d+/gm)!.map(Number)),
   )
 }
 
 export function testDeterminism(simulate: Simulate, seedCount = 5): void {
-  test('the same seed gives the same trace, and a different seed a different one', LONG, async () => {
-    for (const seed of seedsFrom(1, seedCount)) {
-      const first = await simulate(seed)
-      const second = await simulate(seed)
-      const other = await simulate(seed + 1000)
-      assert.equal(second.hash, first.hash, `seed ${seed}`)
-      assert.equal(second.eventCount, first.eventCount)
-      assert.notEqual(other.hash, first.hash)
-    }
-  })
+  test(
+    'the same seed gives the same trace, and a different seed a different one @long',
+    { timeout },
+    async () => {
+      for (const seed of seedsFrom(1, seedCount)) {
+        const first = await simulate(seed)
+        const second = await simulate(seed)
+        const other = await simulate(seed + 1000)
+        assert.equal(second.hash, first.hash, `seed ${seed}`)
+        assert.equal(second.eventCount, first.eventCount)
+        assert.notEqual(other.hash, first.hash)
+      }
+    },
+  )
 }
 
 /** Any change to the code changes which seeds catch a mutant, so `seedsMax` must be far above the usual need. */
@@ -62,7 +62,7 @@ export function testMutants(
   cleanCount = 20,
 ): void {
   for (const mutant of mutants) {
-    test(`catches ${mutant.name}: ${mutant.about}`, LONG, async (t) => {
+    test(`catches ${mutant.name}: ${mutant.about} @long`, { timeout }, async (t) => {
       for (const seed of seedsFrom(1, seedsMax)) {
         const { violation } = await simulate(seed, { mutant })
         // An exception ends the run even if its rule is disabled, but then it does not count.
@@ -72,7 +72,7 @@ export function testMutants(
       assert.fail(`None of ${seedsMax} seeds catches ${mutant.name}.`)
     })
   }
-  test('the first seeds pass after the mutants are removed', LONG, () =>
+  test('the first seeds pass after the mutants are removed @long', { timeout }, () =>
     assertPasses(simulate, seedsFrom(1, cleanCount)),
   )
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { seedsFrom, SKIPPED_WITH_FEW_SEEDS } from '../harness/seed-tests.ts'
+import { seedsFrom } from '../harness/seed-tests.ts'
 import { MUTANTS } from './mutants/mutants.ts'
 import { simulate } from './simulate.ts'
 
@@ -8,7 +8,7 @@ import { simulate } from './simulate.ts'
 const SEEDS_MAX = 200
 
 for (const { install, ...withoutBug } of MUTANTS)
-  test(`catches ${withoutBug.name}: ${withoutBug.about}`, { skip: SKIPPED_WITH_FEW_SEEDS }, async (t) => {
+  test(`catches ${withoutBug.name}: ${withoutBug.about}`, async (t) => {
     for (const seed of seedsFrom(1, SEEDS_MAX)) {
       const { violation } = await simulate(seed, { mutant: { ...withoutBug, install: install! } })
       if (violation === undefined || withoutBug.symptom?.test(violation.message) === false) continue

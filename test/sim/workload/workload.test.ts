@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { test } from '../../support/tiers.ts'
 import { Meetings } from '../../workload/meetings.ts'
-import { SKIPPED_WITH_FEW_SEEDS, testDeterminism, testSeeds } from '../harness/seed-tests.ts'
+import { testDeterminism, testSeeds } from '../harness/seed-tests.ts'
 import { simulate } from './simulate.ts'
 
 const meetings = new Meetings()
@@ -17,7 +17,7 @@ async function simulateAndCount(seed: number) {
 testSeeds(simulateAndCount, 400)
 testDeterminism(simulate, 1)
 
-test('every possible pair of features meets', { skip: SKIPPED_WITH_FEW_SEEDS }, async (t) => {
+test('every possible pair of features meets @long', async (t) => {
   // Any change to the code changes which seeds bring a rare pair together.
   while (lastSeed < 300 && meetings.missing.length > 0) await simulateAndCount(lastSeed + 1)
   t.diagnostic(`\n${meetings.toString()}`)

@@ -87,3 +87,13 @@ describe('synod', () => {
     )
   })
 })
+
+test('npm start on Windows says that it needs WSL', () => {
+  const asWindows = "data:text/javascript,Object.defineProperty(process, 'platform', { value: 'win32' })"
+  const { status, stderr } = spawnSync(process.execPath, ['--import', asWindows, 'scripts/bundle.mjs'], {
+    encoding: 'utf8',
+    env: { npm_lifecycle_event: 'start' },
+  })
+  assert.equal(status, 1)
+  assert.match(stderr, /^Brokers run on .* inside WSL\. Run wsl --install/)
+})

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { startDev } from '../../support/dev-cluster.ts'
 import { within } from '../../support/eventually.ts'
 import { busiestLeader, call, createTopic, json, topicOf } from '../api.ts'
 import { assertStored } from '../assert-stored.ts'
 import { acknowledgedBeyond, startProducers } from '../producers.ts'
+import { test } from '../../support/tiers.ts'
 
 const PARTITIONS = 3
 
@@ -28,7 +28,7 @@ test('Loses, repeats and reorders nothing when the leader is killed in the middl
   await assertStored(cluster, 'orders', PARTITIONS, producers)
 })
 
-test('Keeps everything that was acknowledged when all brokers are killed at once and started again', async (t) => {
+test('Keeps everything that was acknowledged when all brokers are killed at once and started again @long', async (t) => {
   const first = await startDev(t, { args: ['--no-restart'] })
   const url = first.brokers()[0]!.url
   await call(url, '/v1/topics/orders', json('PUT', { partitions: PARTITIONS }))

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 
 import { fields, openCluster, openGateway, openWithTopic, problem } from '../support/open-gateway.ts'
 import type { ErrorCode } from '../../../../src/base/errors.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { SUPPORTED_LEVELS } from '../../../../src/base/feature-level.ts'
 import { VERSION } from '../../../../src/base/version.ts'
+import { test } from '../../../support/tiers.ts'
 
 const { Request, Response } = globalThis
 
-test('PUT creates a topic and is idempotent', async (t) => {
+test('PUT creates a topic and is idempotent @long', async (t) => {
   const { api } = await openCluster(t)
   const spec = { partitions: 3, config: { closed: false, retentionMs: null } }
   const { body, headers } = await api.put('/v1/topics/orders').send(spec).expect(201)
@@ -144,7 +144,7 @@ test('the Paxos state is shown with broker ids as strings', async (t) => {
   await api.get('/v1/topics/t/partitions/0/paxos').expect(fields(state))
 })
 
-test('a partition’s leader is moved to another replica', async (t) => {
+test('a partition’s leader is moved to another replica @long', async (t) => {
   const { api, ports } = await openCluster(t)
   await ports.topics.add('orders', 3)
   const path = '/v1/topics/orders/partitions/1/leader'
@@ -163,7 +163,7 @@ test('a partition’s leader is moved to another replica', async (t) => {
   await refuse('partition-not-found', '{"broker":"2"}', '/v1/topics/orders/partitions/7/leader')
 })
 
-test('the cluster and its brokers are shown', async (t) => {
+test('the cluster and its brokers are shown @long', async (t) => {
   const { api, ports } = await openCluster(t)
   const id = ports.cluster.clusterId
   await api.get('/v1/cluster').expect({
@@ -212,7 +212,7 @@ test('probes and metrics respond', async (t) => {
   await api.get('/metrics').expect('synod_up 1\n')
 })
 
-test('the API documents are served, with the broker’s version', async (t) => {
+test('the API documents are served, with the broker’s version @long', async (t) => {
   const { api } = await openGateway(t)
   await api.get('/openapi.json').expect(fields({ openapi: '3.1.0' }))
   await api.get('/asyncapi.json').expect(fields({ asyncapi: '3.0.0' }))

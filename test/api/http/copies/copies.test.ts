@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { COPY_BYTES_MAX, COPY_OFFSET_MAX, COPY_TYPE } from '../../../../src/services/log/port/copy.ts'
 import { contentOf, EARLIER_MS, RESTORING, segment } from '../../../services/log/copies/copying.ts'
 import { Random } from '../../../support/random.ts'
 import { fields, openGateway, problem } from '../support/open-gateway.ts'
+import { test } from '../../../support/tiers.ts'
 
 const copyPath = (topic: string) => `/v1/topics/${topic}/partitions/0/copy`
 const sending = (...body: Buffer[]) => ({ headers: { 'content-type': COPY_TYPE }, body: Buffer.concat(body) })
 
-test('pages of a copy restore a partition, also in a body that is larger than a batch', async (t) => {
+test('pages of a copy restore a partition, also in a body that is larger than a batch @long', async (t) => {
   const { api, call, ports } = await openGateway(t)
   const source = await ports.topics.add('source')
   const target = await ports.topics.add('restored', 1, RESTORING)
@@ -74,7 +74,7 @@ test('a topic with an origin rejects produces and transactions, and any other to
   await refused('topic-not-restoring', 'POST', copyPath('restored'), sending(segment(1, 2, [1])))
 })
 
-test('an invalid copy stores nothing, and its problem names the fault', async (t) => {
+test('an invalid copy stores nothing, and its problem names the fault @long', async (t) => {
   const { api, refused, ports } = await openGateway(t)
   await ports.topics.add('restored', 1, RESTORING)
   const good = segment(0, 10, [1])
@@ -111,7 +111,7 @@ test('an invalid copy stores nothing, and its problem names the fault', async (t
   await api.get(`${copyPath('restored')}/bounds`).expect(fields({ end: 0 }))
 })
 
-test('whatever a damaged copy stores can be read', async (t) => {
+test('whatever a damaged copy stores can be read @long', async (t) => {
   const { api, call, ports, logged } = await openGateway(t)
   const topic = await ports.topics.add('restored', 1, { ...RESTORING, keyIndex: true })
   const random = new Random(7)
@@ -139,7 +139,7 @@ test('whatever a damaged copy stores can be read', async (t) => {
   assert.deepEqual(logged, [])
 })
 
-test('the pages of group copies have every group, and each restores as it is', async (t) => {
+test('the pages of group copies have every group, and each restores as it is @long', async (t) => {
   const { api, refused, ports } = await openGateway(t)
   const source = await ports.topics.add('source')
   await ports.topics.add('restored', 1, RESTORING)
@@ -171,7 +171,7 @@ test('the pages of group copies have every group, and each restores as it is', a
   await refused('batch-too-large', 'PUT', path, { body: Buffer.from(`[${'[],'.repeat(1e6)}1]`) })
 })
 
-test('restored keys accept their old secrets, and one request closes an open cluster with all of them', async (t) => {
+test('restored keys accept their old secrets, and one request closes an open cluster with all of them @long', async (t) => {
   const [source, target] = [await openGateway(t), await openGateway(t)]
   await source.api
     .patch('/v1/keys/anonymous')

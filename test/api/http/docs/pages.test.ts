@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict'
 import { request, type IncomingMessage } from 'node:http'
 import { text as textOf } from 'node:stream/consumers'
-import { describe, test } from 'node:test'
+import { describe } from 'node:test'
 
 import { ERROR_CODES } from '../../../../src/base/error-codes.ts'
 import { fields, openGateway, problem } from '../support/open-gateway.ts'
+import { test } from '../../../support/tiers.ts'
 
 const PAGES = [
   '/',
@@ -23,7 +24,7 @@ async function textAt(url: string, headers: Record<string, string>): Promise<str
 }
 
 describe('documentation pages', () => {
-  test('exist as HTML, Markdown and JSON', async (t) => {
+  test('exist as HTML, Markdown and JSON @long', async (t) => {
     const { api } = await openGateway(t, { console: 'off' })
     for (const page of PAGES)
       for (const type of ['text/html', 'text/markdown', 'application/json']) {

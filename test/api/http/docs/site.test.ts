@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { readdirSync, readFileSync } from 'node:fs'
-import { test } from 'node:test'
 
 import { rankDocs, type SearchEntry } from '../../../../console/shell/rank-docs.ts'
 import { ERROR_CODES } from '../../../../src/base/error-codes.ts'
 import { operationsOf, type ApiDocument } from '../../../../console/docs/openapi.ts'
 import { VERSION } from '../../../../src/base/version.ts'
 import { openGateway } from '../support/open-gateway.ts'
+import { test } from '../../../support/tiers.ts'
 
 const PAGE_BYTES_MAX = 150_000
 const WITH_PROGRAMS = /^(?:produce(?:Record|Batch)|ingest|subscribe|openSession|fetch)/
@@ -18,7 +18,7 @@ function textOf(html: string): string {
     .replaceAll(/&(lt|gt|quot|#39|amp);/g, (_, name: keyof typeof entities) => entities[name])
 }
 
-test('the documentation', async (t) => {
+test('the documentation @long', async (t) => {
   const { url } = await openGateway(t)
   const get = (path: string, accept = 'text/html') => fetch(url + path, { headers: { accept } })
   const linksOf = (html: string) =>

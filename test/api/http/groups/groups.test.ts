@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 
 import { pluck } from '../../../support/lists.ts'
 import { fields, problem } from '../support/open-gateway.ts'
 import { idsOf, PARKING_QUEUE, QUEUE, startGroupBroker } from './group-broker.ts'
+import { test } from '../../../support/tiers.ts'
 
-test('administering groups', async (t) => {
+test('administering groups @long', async (t) => {
   const { api, scene } = await startGroupBroker(t, { autoCreateGroups: false })
 
   await t.test(

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { WebSocket } from 'ws'
 
 import { eventually } from '../../../support/eventually.ts'
 import { upTo } from '../../../support/lists.ts'
 import { fields, problem } from '../support/open-gateway.ts'
 import { idsOf, PARKING_QUEUE, QUEUE, startGroupBroker } from './group-broker.ts'
+import { test } from '../../../support/tiers.ts'
 
 const HOUR_MS = 3_600_000
 const valuesOf = (items: Record<string, unknown>[], name: string) => items.map((item) => item[name])
 
-test('the unfinished records of a group', async (t) => {
+test('the unfinished records of a group @long', async (t) => {
   const { api, scene, url } = await startGroupBroker(t)
   const list = async (group: string, query: string) =>
     (await api.get(`${group}/records?${query}`).expect(200)).body

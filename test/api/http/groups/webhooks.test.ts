@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 
 import { isSignedBy, startReceiver } from '../../../services/webhooks/receiver.ts'
 import { startWebhookBroker } from '../../../services/webhooks/scene.ts'
 import { within } from '../../../support/eventually.ts'
 import { fields, problem } from '../support/open-gateway.ts'
+import { test } from '../../../support/tiers.ts'
 
 const SECRET = `whsec_${Buffer.alloc(24, 7).toString('base64')}`
 
-test('the routes of webhooks', async (t) => {
+test('the routes of webhooks @long', async (t) => {
   const { api, url: brokerUrl, scene, hooked } = await startWebhookBroker(t)
 
   await t.test(
@@ -147,7 +147,7 @@ test('the routes of webhooks', async (t) => {
   })
 })
 
-test('a webhook needs the rights to read and to manage its whole topic, and its secrets stay hidden', async (t) => {
+test('a webhook needs the rights to read and to manage its whole topic, and its secrets stay hidden @long', async (t) => {
   const { api, scene } = await startWebhookBroker(t)
   const { name, topic } = await scene([1])
   const receiver = await startReceiver(t, () => 500)

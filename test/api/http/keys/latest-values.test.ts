@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { openGateway, type OpenGateway } from '../support/open-gateway.ts'
 import { startWithSession } from '../ws/session-client.ts'
+import { test } from '../../../support/tiers.ts'
 
 interface Table {
   readonly records: { key: string; text: string }[]
@@ -29,7 +29,7 @@ async function topicOf({ call, refused, ports }: OpenGateway, name: string, part
   }
 }
 
-test('latest values over HTTP', async (t) => {
+test('latest values over HTTP @long', async (t) => {
   const gateway = await openGateway(t)
   const { call, refused, ports } = gateway
 

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { gzipSync } from 'node:zlib'
 
 import { SynodError, type ErrorCode } from '../../../../src/base/errors.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { openWithTopic, rawConnection, type OpenGateway } from '../support/open-gateway.ts'
+import { test } from '../../../support/tiers.ts'
 
 const LINES = '/v1/topics/t/lines'
 const GZIP = { 'Content-Encoding': 'gzip' }
@@ -61,7 +61,7 @@ test('the elements of a compressed array are kept byte for byte, with the reques
   assert.deepEqual([read.text, read.headers.get('traceparent')], [value, TRACE])
 })
 
-test('lines keep their order per key, and those without a key stay together', async (t) => {
+test('lines keep their order per key, and those without a key stay together @long', async (t) => {
   const opened = await openWithTopic(t, { partitions: 3 })
   const body = numbered(3_500).replaceAll('"host":"h0",', '')
   await opened.call('POST', `${LINES}?key=/host`, sent(body))
@@ -114,7 +114,7 @@ test('the pieces of a line do not repeat a key that would fill most of each', as
   )
 })
 
-test('a retry with the Idempotency-Key stores only what is missing, whatever its compression and trace', async (t) => {
+test('a retry with the Idempotency-Key stores only what is missing, whatever its compression and trace @long', async (t) => {
   const opened = await openWithTopic(t, { partitions: 3 })
   const { call, refused, ports } = opened
   const [path, body, key] = [`${LINES}?key=/host`, `${numbered(2_500)}\nplain`, { 'Idempotency-Key': 'k' }]
@@ -161,7 +161,7 @@ test('every error that may pass is a 503, and says whether lines were stored', a
   assert.deepEqual([status, stored, sideEffects, retryAfterMs], [503, 0, 'none', 1_000])
 })
 
-test('a request that is rejected for its own fault stores nothing', async (t) => {
+test('a request that is rejected for its own fault stores nothing @long', async (t) => {
   const { refused, call, ports } = await openWithTopic(t)
   await refused('batch-too-large', 'POST', LINES, sent('a\n'.repeat(250_001)))
   await refused('batch-too-large', 'POST', LINES, sent('a\n'.repeat(3_000), { 'ce-id': 'x'.repeat(8_000) }))
@@ -190,7 +190,7 @@ test('a request that is rejected for its own fault stores nothing', async (t) =>
   assert.equal(ports.log.appends.length, 0)
 })
 
-test('the broker stops between two batches when the connection breaks', async (t) => {
+test('the broker stops between two batches when the connection breaks @long', async (t) => {
   const { port, call, ports, gateway } = await openWithTopic(t)
   const { socket } = await rawConnection(t, port)
   ports.log.beforeAppend = async () => {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 
 import { contextOf } from '../../../../src/api/http/records/inherited-headers.ts'
 import { openWithTopic, type OpenGateway } from '../support/open-gateway.ts'
+import { test } from '../../../support/tiers.ts'
 
 const TOPIC = '/v1/topics/t'
 const trace = (span: number) => `00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b${span}-01`
@@ -121,7 +121,7 @@ test('inherited headers count towards the limits of a record', async (t) => {
   await refused('record-too-large', 'POST', `${TOPIC}/records`, { headers: CONTEXT, body: 'a' })
 })
 
-test('the copies in a batch need room in the write queue', async (t) => {
+test('the copies in a batch need room in the write queue @long', async (t) => {
   const { api, ports } = await openWithTopic(t, { storingBytesMax: 1_000_000 })
   const records = Array.from({ length: 1_000 }, () => ({ text: 'a' }))
   const post = () => api.post(`${TOPIC}/batches`).set('ce-id', 'x'.repeat(2_000)).send({ records })

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { crc32 } from 'node:zlib'
 
 import { brokerId } from '../../../../src/base/ids.ts'
 import { pluck } from '../../../support/lists.ts'
 import { failWith } from '../support/test-ports.ts'
 import { fields, openGateway, openWithTopic } from '../support/open-gateway.ts'
+import { test } from '../../../support/tiers.ts'
 
 const RECORDS = '/v1/topics/t/records'
 const FORM_TYPE = { 'Content-Type': 'application/x-www-form-urlencoded' }
@@ -195,7 +195,7 @@ test('the broker’s limit on records applies to the body', async (t) => {
   await refused('record-too-large', 'POST', RECORDS, { body: 'x'.repeat(2_001) })
 })
 
-test('errors of the log are passed on, with their retry delay', async (t) => {
+test('errors of the log are passed on, with their retry delay @long', async (t) => {
   const { call, refused, ports } = await openWithTopic(t)
   ports.log.beforeAppend = failWith('no-leader', 'Partition 0 has no leader.', { retryAfterMs: 1_500 })
   const answer = await call('POST', RECORDS, { body: 'x' })

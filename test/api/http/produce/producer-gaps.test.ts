@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { pluck } from '../../../support/lists.ts'
 import { openWithTopic, problem } from '../support/open-gateway.ts'
 import { openSession, startWithSession } from '../ws/session-client.ts'
+import { test } from '../../../support/tiers.ts'
 
 const OUTPUT = { 'Producer-Id': 'p', 'Producer-Epoch': '3', 'Producer-Seq': '0', 'Producer-Gaps': 'true' }
 const SENT = { kind: 'producer', id: 'p', epoch: 3, seq: 0, gaps: true }
 const BATCHES = '/v1/topics/t/batches'
 const SPREAD = { records: [{ partition: 0 }, { partition: 1 }] }
 
-test('with Producer-Gaps, a batch may span partitions, and each part has the same number', async (t) => {
+test('with Producer-Gaps, a batch may span partitions, and each part has the same number @long', async (t) => {
   const { api, ports } = await openWithTopic(t, { partitions: 2 })
   await api.post(BATCHES).set(OUTPUT).send(SPREAD).expect(201)
   assert.deepEqual(pluck(ports.log.appends, 'idempotency'), [SENT, SENT])
@@ -20,7 +20,7 @@ test('with Producer-Gaps, a batch may span partitions, and each part has the sam
     .expect(problem('invalid-parameter'))
 })
 
-test('an output without a key goes to the same partition on every attempt, at any broker', async (t) => {
+test('an output without a key goes to the same partition on every attempt, at any broker @long', async (t) => {
   const brokers = [await openWithTopic(t, { partitions: 50 }), await openWithTopic(t, { partitions: 50 })]
   for (const isQueue of [false, true]) {
     const partitions = new Set<number>()

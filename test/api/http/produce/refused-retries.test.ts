@@ -1,12 +1,12 @@
 // Guarantee 2: a final error must not deny a write that an earlier attempt has stored.
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 
 import { SynodError } from '../../../../src/base/errors.ts'
 import type { TopicConfig } from '../../../../src/base/topic-settings.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { openGateway, type ProblemBody } from '../support/open-gateway.ts'
 import { openIngest } from '../support/open-ingest.ts'
+import { test } from '../../../support/tiers.ts'
 
 const TEXT = 'x'.repeat(2_000)
 const JSON_TYPE = { 'content-type': 'application/json' }
@@ -73,7 +73,7 @@ const CHANGES: Readonly<Record<string, readonly [Partial<TopicConfig>, readonly 
   'transactions-disabled': [{ transactions: false }, ['a schedule', 'a transaction']],
 }
 
-test('the retry of a stored write gets its receipt, although the topic now refuses new ones', async (t) => {
+test('the retry of a stored write gets its receipt, although the topic now refuses new ones @long', async (t) => {
   const opened = await openGateway(t)
   const { topics } = opened.ports
   const send = (name: string, topic: string, id: string) => {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 
 import type { TopicConfig } from '../../../../src/base/topic-settings.ts'
 import {
@@ -11,6 +11,7 @@ import { eventually } from '../../../support/eventually.ts'
 import { pluck, upTo } from '../../../support/lists.ts'
 import { fields, openGateway, problem } from '../support/open-gateway.ts'
 import { openPorts, type TestPorts } from '../support/test-ports.ts'
+import { test } from '../../../support/tiers.ts'
 
 const PAST = '2020-01-01T00:00:00.000Z'
 const TRACEPARENT = '00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01'
@@ -49,7 +50,7 @@ test('a cluster that never schedules has no topic for it', async (t) => {
   assert.equal(ports.topics.known('_synod.schedules'), undefined)
 })
 
-test('schedules', async (suite) => {
+test('schedules @long', async (suite) => {
   const ports = await openPorts(suite)
 
   await suite.test(

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 
 import { SynodError } from '../../../../src/base/errors.ts'
 import { openWithTopic } from '../support/open-gateway.ts'
+import { test } from '../../../support/tiers.ts'
 
 const READS = [
   '/v1/topics/t/partitions/0/records',
@@ -33,7 +33,7 @@ test('every read endpoint passes on the required consistency for each partition'
   }
 })
 
-test('an invalid consistency or Read-After is rejected', async (t) => {
+test('an invalid consistency or Read-After is rejected @long', async (t) => {
   const { refused } = await openWithTopic(t)
   for (const path of READS) {
     await refused('invalid-parameter', 'GET', withQuery(path, 'consistency=strong'))

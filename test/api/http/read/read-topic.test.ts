@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 
 import { eventually } from '../../../support/eventually.ts'
 import { openGateway, openWithTopic, type OpenGateway } from '../support/open-gateway.ts'
+import { test } from '../../../support/tiers.ts'
 
 interface Page {
   readonly records: { readonly partition: number; readonly offset: number; readonly text?: string }[]
@@ -20,7 +20,7 @@ function places({ records }: Page): string[] {
   return records.map(({ partition, offset }) => `${partition}@${offset}`)
 }
 
-test('pages over all partitions show each record once, in order within its partition', async (t) => {
+test('pages over all partitions show each record once, in order within its partition @long', async (t) => {
   const gateway = await openGateway(t)
   const topic = await gateway.ports.topics.add('t', 12)
   for (let partition = 0; partition < 12; partition++)
@@ -91,7 +91,7 @@ test('no page from a partial copy is up to date, or names a high watermark', asy
   }
 })
 
-test('a shutdown or a disconnect ends a long poll', async (t) => {
+test('a shutdown or a disconnect ends a long poll @long', async (t) => {
   const { url, call, gateway, ports, logged } = await openWithTopic(t, { partitions: 2 })
   const gone = new AbortController()
   const left = fetch(`${url}${RECORDS}?wait=60s`, { signal: gone.signal })

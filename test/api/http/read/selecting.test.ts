@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { test } from 'node:test'
 import { WebSocket } from 'ws'
 
 import { decodeCursor } from '../../../../src/api/service/read/cursor.ts'
@@ -12,6 +11,7 @@ import { BY_OPERATOR } from '../../../support/operator.ts'
 import { openGateway, problem } from '../support/open-gateway.ts'
 import { gate } from '../support/test-ports.ts'
 import { PLENTY, SessionClient, subscribe } from '../ws/session-client.ts'
+import { test } from '../../../support/tiers.ts'
 
 interface Page {
   readonly records: { readonly offset: number; readonly text: string }[]
@@ -22,7 +22,7 @@ interface Page {
 
 const MIB = 1024 * 1024
 
-test('selecting and reading backwards', async (t) => {
+test('selecting and reading backwards @long', async (t) => {
   const { api, ports, url, gateway } = await openGateway(t)
   const { log } = ports
   const put = (topic: Topic, keys: readonly string[], partition = 0) =>

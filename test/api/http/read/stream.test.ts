@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 import type { Timers } from '../../../../src/base/time/clock.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { pluck, upTo } from '../../../support/lists.ts'
@@ -9,6 +9,7 @@ import { openGateway } from '../support/open-gateway.ts'
 import { failWith } from '../support/test-ports.ts'
 import { countedBatch, storedRecord } from '../support/batches.ts'
 import { VirtualTimers } from '../support/virtual-timers.ts'
+import { test } from '../../../support/tiers.ts'
 
 const text = (value: string) => [{ value: Buffer.from(value) }]
 
@@ -62,7 +63,7 @@ test('follows from the latest record by default, and the headers come at once', 
   )
 })
 
-test('follow=false begins at the earliest record and ends at what was readable then', async (t) => {
+test('follow=false begins at the earliest record and ends at what was readable then @long', async (t) => {
   const server = await startStreams(t)
   const topic = await server.ports.topics.add('t', 2)
   for (let index = 0; index < 250; index++) await server.ports.log.put(topic, index % 2, text(`${index}`))
@@ -160,7 +161,7 @@ test('answers HEAD with the headers alone', async (t) => {
   assert.equal(server.ports.log.waitingCount, 0)
 })
 
-test('100 streams cost one encoding of a batch', async (t) => {
+test('100 streams cost one encoding of a batch @long', async (t) => {
   const server = await startStreams(t)
   const topic = await server.ports.topics.add('t')
   const all = await Promise.all(Array.from({ length: 100 }, () => tail(t, `${server.url}/t/stream`)))
@@ -181,7 +182,7 @@ async function deafClient(t: TestContext, server: { port: number }): Promise<Soc
   return socket
 }
 
-test('stops reading the log for a client that does not read, and goes on when it does', async (t) => {
+test('stops reading the log for a client that does not read, and goes on when it does @long', async (t) => {
   const server = await startStreams(t)
   const topic = await server.ports.topics.add('t')
   const value = Buffer.alloc(64 * 1024, 'x')

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import fc from 'fast-check'
 
 import { SynodError } from '../../../../src/base/errors.ts'
 import { BATCH_RECORDS_MAX } from '../../../../src/api/service/produce/record-limits.ts'
 import { parseBatch, parseRecord } from '../../../../src/api/http/records/batch-body.ts'
 import { JSON_DEPTH_MAX } from '../../../../src/base/codec/json-syntax.ts'
+import { test } from '../../../support/tiers.ts'
 
 function parse(text: string) {
   return parseBatch(Buffer.from(text))
@@ -71,7 +71,7 @@ test('any base64 of any bytes comes back as those bytes', () => {
   )
 })
 
-test('any JSON value comes back as its own source', () => {
+test('any JSON value comes back as its own source @long', () => {
   fc.assert(
     fc.property(fc.array(fc.json({ maxDepth: 5 }), { minLength: 1, maxLength: 5 }), (values) => {
       const placed = parse(`{"records":[${values.map((value) => `{"value":${value}}`).join(',')}]}`)

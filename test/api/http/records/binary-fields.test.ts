@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { eventually } from '../../../support/eventually.ts'
 import { openGateway, openWithTopic, rawConnection } from '../support/open-gateway.ts'
 import { openSession, PLENTY } from '../ws/session-client.ts'
 import { startSubscribeServer } from '../ws/subscribe-server.ts'
+import { test } from '../../../support/tiers.ts'
 
 const RECORD = {
   keyBase64: '+/8=',
@@ -21,7 +21,7 @@ const lineOf = (record: object) => ({
   headers: { 'Content-Type': 'application/x-ndjson' },
 })
 
-test('binary keys and headers survive every HTTP produce and read', async (t) => {
+test('binary keys and headers survive every HTTP produce and read @long', async (t) => {
   const { call, ports, port } = await openGateway(t)
   await ports.topics.add('_t')
   await call('POST', '/v1/topics/_t/batches', batchOf(RECORD))

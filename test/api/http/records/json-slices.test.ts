@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import fc from 'fast-check'
 
 import { parseBatch } from '../../../../src/api/http/records/batch-body.ts'
 import { JSON_DEPTH_MAX } from '../../../../src/base/codec/json-syntax.ts'
 import { isJson, parseJson } from '../../../../src/api/http/records/json-slices.ts'
+import { scaled, test } from '../../../support/tiers.ts'
 
 /** JSON text with blanks anywhere between its tokens. */
 const spaced = fc
@@ -58,7 +58,7 @@ test('slicing handles escapes, brackets inside strings, and a repeated name', ()
   )
 })
 
-test('the syntax check agrees with JSON.parse', () => {
+test('the syntax check agrees with JSON.parse @scaled', () => {
   const edges = [
     '-',
     '-0',
@@ -78,11 +78,11 @@ test('the syntax check agrees with JSON.parse', () => {
   ]
   fc.assert(
     fc.property(damaged(spaced), (text) => isJson(Buffer.from(text)) === isAcceptedByNode(text)),
-    { numRuns: 5_000, examples: edges.map((text) => [text]) },
+    { numRuns: scaled(5_000), examples: edges.map((text) => [text]) },
   )
 })
 
-test('a batch is malformed exactly if JSON.parse rejects it', () => {
+test('a batch is malformed exactly if JSON.parse rejects it @scaled', () => {
   const batches = spaced.map((value) => `{"records":[{"key":"k","value":${value}},{"value":null}]}`)
   fc.assert(
     fc.property(damaged(batches), (text) => {
@@ -95,7 +95,7 @@ test('a batch is malformed exactly if JSON.parse rejects it', () => {
       }
       assert.equal(code !== 'malformed-json', isAcceptedByNode(text))
     }),
-    { numRuns: 3_000 },
+    { numRuns: scaled(3_000) },
   )
 })
 

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 
 import { partitionOfKey } from '../../../../src/api/service/produce/plan.ts'
 import { StickyPartitioner } from '../../../../src/api/service/resources/sticky-partitioner.ts'
 import { openPorts } from '../support/test-ports.ts'
 import { findPartition } from '../../../../src/api/service/topics.ts'
+import { test } from '../../../support/tiers.ts'
 
-test('the default partitioner is zlib’s crc32 of the key’s UTF-8', async (t) => {
+test('the default partitioner is zlib’s crc32 of the key’s UTF-8 @long', async (t) => {
   const topic = await (await openPorts(t)).topics.add('t', 7)
   // Known answers: crc32("123456789") is 0xcbf43926.
   assert.equal(partitionOfKey(topic, '123456789'), 0xcbf43926 % 7)
@@ -14,7 +14,7 @@ test('the default partitioner is zlib’s crc32 of the key’s UTF-8', async (t)
   assert.equal(partitionOfKey(topic, 'é'), 0xe048d3e % 7)
 })
 
-test('concurrent requests share a partition, and sequential ones rotate', async (t) => {
+test('concurrent requests share a partition, and sequential ones rotate @long', async (t) => {
   const topic = await (await openPorts(t)).topics.add('t', 3)
   const waiting: (() => void)[] = []
   let isIdle = false

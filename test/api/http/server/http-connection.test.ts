@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { getEventListeners } from 'node:events'
-import { test } from 'node:test'
 
 import { PENDING_RESPONSES_MAX } from '../../../../src/api/http/server/http-connection.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { answerTo, openGateway, openWithTopic, rawConnection } from '../support/open-gateway.ts'
+import { test } from '../../../support/tiers.ts'
 
 const WAIT = 'GET /v1/topics/t/partitions/0/records?from=latest&wait=60s HTTP/1.1\r\nHost: x\r\n\r\n'
 const PRODUCE = 'POST /v1/topics/t/records HTTP/1.1\r\nHost: x\r\nContent-Length: 5\r\n\r\nhello'
@@ -133,7 +133,7 @@ test('pipelined requests are served in turn, but produce requests share an fsync
   assert.equal(readingMost, 1)
 })
 
-test('a connection with too many pipelined requests is closed', async (t) => {
+test('a connection with too many pipelined requests is closed @long', async (t) => {
   const { port, url } = await openWithTopic(t)
   const patient = await rawConnection(t, port)
   patient.socket.write(WAIT.repeat(PENDING_RESPONSES_MAX))

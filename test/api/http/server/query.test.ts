@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import fc from 'fast-check'
 
 import { parseQuery } from '../../../../src/api/http/server/request.ts'
 import { durationParameter, integerParameter } from '../../../../src/api/http/api/parameters.ts'
+import { test } from '../../../support/tiers.ts'
 
-test('any value survives encoding', () => {
+test('any value survives encoding @long', () => {
   fc.assert(
     fc.property(
       fc.string({ unit: 'binary' }).filter((text) => !/\p{Surrogate}/u.test(text)),

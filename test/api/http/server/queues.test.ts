@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { within } from '../../../support/eventually.ts'
 import { openPorts, gate } from '../support/test-ports.ts'
 import { openGateway } from '../support/open-gateway.ts'
+import { test } from '../../../support/tiers.ts'
 
 const RUNNING_MAX = 16
 
@@ -11,7 +11,7 @@ for (const [path, queue] of [
   ['/v1/topics?stats=true', 'statistics'],
   ['/v1/brokers/1/stop-check', 'stop-checks'],
 ] as const)
-  test(`a flood of requests for ${path} waits in a queue`, async (t) => {
+  test(`a flood of requests for ${path} waits in a queue @long`, async (t) => {
     const { held, release } = gate()
     let startedCount = 0
     const fail = async (): Promise<never> => {

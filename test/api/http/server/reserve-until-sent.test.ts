@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 
 import { eventually, within } from '../../../support/eventually.ts'
 import { openWithTopic, problem, rawConnection } from '../support/open-gateway.ts'
+import { test } from '../../../support/tiers.ts'
 
 const PAGE = '/v1/topics/t/partitions/0/records'
 const MIB = 1024 * 1024
@@ -19,7 +19,7 @@ test('responses above the budget are rejected, and sent responses release it', a
     await api.get(path).expect(problem('overloaded', { retryable: true }))
 })
 
-test('clients that do not read hold the budget until they disconnect', async (t) => {
+test('clients that do not read hold the budget until they disconnect @long', async (t) => {
   const { call, ports, port, topic } = await openWithTopic(t, { responseBytesMax: 8 * MIB })
   await ports.log.put(topic, 0, [{ value: 'x'.repeat(3 * MIB) }])
   const request = `GET ${PAGE}?maxBytes=${4 * MIB} HTTP/1.1\r\nHost: x\r\n\r\n`

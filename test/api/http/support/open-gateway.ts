@@ -10,6 +10,7 @@ import { eventually } from '../../../support/eventually.ts'
 import { checkAgainstDocument } from './document-check.ts'
 import type { ErrorCode } from '../../../../src/base/errors.ts'
 import { HTTP_STATUS } from '../../../../src/api/http/problem.ts'
+import { cleanUpAfter } from '../../../support/scope.ts'
 
 export interface Answer {
   readonly status: number
@@ -64,7 +65,7 @@ export async function openGateway(
   givenPorts?: TestPorts,
 ): Promise<OpenGateway> {
   // The gateway closes before its broker does.
-  t.after(() => gateway.close({ drainMs: 0 }))
+  cleanUpAfter(t, () => gateway.close({ drainMs: 0 }))
   const ports = givenPorts ?? (await openPorts(t))
   const logged: Readonly<Record<string, unknown>>[] = []
   const gateway = new Gateway(ports, {
@@ -138,7 +139,7 @@ export async function rawConnection(
   socket.on('data', (chunk: Buffer) => (text += chunk.toString('latin1')))
   socket.on('error', () => undefined)
   const closed = new Promise<void>((resolve) => socket.once('close', () => resolve()))
-  t.after(() => socket.destroy())
+  cleanUpAfter(t, () => socket.destroy())
   await new Promise<void>((resolve) => socket.once('connect', () => resolve()))
   return { socket, received: () => text, closed }
 }

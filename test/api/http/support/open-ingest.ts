@@ -1,6 +1,7 @@
 import { request, type ClientRequest, type IncomingMessage } from 'node:http'
 import type { TestContext } from 'node:test'
 import type { Readable } from 'node:stream'
+import { cleanUpAfter } from '../../../support/scope.ts'
 
 /** A line of the answer, as far as tests look at it. */
 export interface IngestLine {
@@ -46,7 +47,7 @@ export function openIngest(
       headers: { 'Content-Type': 'application/x-ndjson', ...options.headers },
       agent: false,
     })
-    t.after(() => sent.destroy())
+    cleanUpAfter(t, () => sent.destroy())
     sent.on('error', reject)
     sent.on('response', (response) => resolve(opened(sent, response, options.isPaused === true)))
     sent.flushHeaders()

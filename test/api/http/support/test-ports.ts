@@ -6,8 +6,9 @@ import type { Topic } from '../../../../src/base/topic.ts'
 import type { AppendRequest, Log, ReadRequest, ReadResult } from '../../../../src/services/log/port/log.ts'
 import type { RecordDraft } from '../../../../src/services/log/port/record.ts'
 import { textRecord } from '../../../support/cluster.ts'
-import { startLocalCluster, type Scope } from '../../../support/local-broker.ts'
+import { startLocalCluster } from '../../../support/local-broker.ts'
 import { BY_OPERATOR } from '../../../support/operator.ts'
+import type { Scope } from '../../../support/scope.ts'
 
 export type TestPorts = Awaited<ReturnType<typeof openPorts>>
 

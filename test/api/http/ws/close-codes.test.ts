@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { readFile } from 'node:fs/promises'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 import type { Socket } from 'node:net'
 import { SynodError, type ErrorCode } from '../../../../src/base/errors.ts'
 import { CLOSE_CODE } from '../../../../src/api/http/ws/socket/close-code.ts'
@@ -18,6 +18,7 @@ import {
   UNFINISHED_BYTES,
   type SubscribeServer,
 } from './subscribe-server.ts'
+import { test } from '../../../support/tiers.ts'
 
 /** Makes all further reads of these partitions fail. */
 function losePartitions(
@@ -159,7 +160,7 @@ test('rule 7: a client that exceeds the budget for partial frames is closed with
   await eventually(() => assert.equal(server.pools.frames.used, 0))
 })
 
-test('a complete message releases its budget, whether it was fragmented or not', async (t) => {
+test('a complete message releases its budget, whether it was fragmented or not @long', async (t) => {
   const { server } = await startWithTopic(t)
   const [client] = await sessions(t, server, 1)
   for (let round = 0; round < 30; round++) {

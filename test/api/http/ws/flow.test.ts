@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import fc from 'fast-check'
 import type { Chunk } from '../../../../src/api/service/read/chunk.ts'
 import type { WebSocketConnection } from '../../../../src/api/http/ws/socket/connection.ts'
 import { Flow } from '../../../../src/api/http/ws/socket/flow.ts'
 import { turns } from '../../../support/virtual-clock.ts'
 import { countedBatch, storedRecord } from '../support/batches.ts'
+import { scaled, test } from '../../../support/tiers.ts'
 
 /** A log's end that grows when the test says so. */
 class FakeFollower {
@@ -100,7 +100,7 @@ const steps = fc.array(
   { maxLength: 30 },
 )
 
-test('No reachable state has lag, credit, an idle socket with room, and nothing sent', async () => {
+test('No reachable state has lag, credit, an idle socket with room, and nothing sent @scaled', async () => {
   await fc.assert(
     fc.asyncProperty(steps, async (plan) => {
       const follower = new FakeFollower()
@@ -159,6 +159,6 @@ test('No reachable state has lag, credit, an idle socket with room, and nothing 
       connection.drain()
       await running
     }),
-    { numRuns: 300, endOnFailure: true },
+    { numRuns: scaled(300), endOnFailure: true },
   )
 })

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import type { Socket } from 'node:net'
-import { test } from 'node:test'
 import type { WebSocket } from 'ws'
 import { UNKNOWN_CALLER } from '../../../../src/services/access/principal.ts'
 import { headerLength, writeHeader } from '../../../../src/api/http/ws/socket/frame.ts'
@@ -13,6 +12,7 @@ import { VirtualTimers } from '../support/virtual-timers.ts'
 import { openWithTopic } from '../support/open-gateway.ts'
 import { startWithSession } from './session-client.ts'
 import { startWithTopic } from './subscribe-server.ts'
+import { test } from '../../../support/tiers.ts'
 
 /** Makes the frames that `send` writes arrive together. */
 function inOneWrite(webSocket: WebSocket, send: () => void): void {
@@ -22,7 +22,7 @@ function inOneWrite(webSocket: WebSocket, send: () => void): void {
   socket.uncork()
 }
 
-test('a flood of frames from a caller without limits is spread over event loop iterations, in order', async (t) => {
+test('a flood of frames from a caller without limits is spread over event loop iterations, in order @long', async (t) => {
   const { client } = await startWithSession(t)
   const pay = t.mock.method(Meter.prototype, 'pay')
   let [seenCount, mostPerIteration] = [0, 0]
@@ -47,7 +47,7 @@ test('a flood of frames from a caller without limits is spread over event loop i
   assert.ok(mostPerIteration > 0 && mostPerIteration < 1_200, String(mostPerIteration))
 })
 
-test('frames that wait for their turn still count when the client closes', async (t) => {
+test('frames that wait for their turn still count when the client closes @long', async (t) => {
   const { client, log, topic } = await startWithSession(t)
   inOneWrite(client.socket, () => {
     for (let count = 0; count < 2_000; count++) client.send({ type: 'ping' })
@@ -95,7 +95,7 @@ test('a simple subscription is charged for pings, pongs and the messages that it
   )
 })
 
-test('reads and writes of many partitions count as several requests', async (t) => {
+test('reads and writes of many partitions count as several requests @long', async (t) => {
   const { api } = await openWithTopic(t, { partitions: 60 })
   const pay = t.mock.method(Meter.prototype, 'pay')
   await api

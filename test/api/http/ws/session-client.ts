@@ -7,6 +7,7 @@ import { SERVER_FRAMES } from '../../../../src/api/http/ws/session/session-frame
 import { eventually } from '../../../support/eventually.ts'
 import { asTextFrame, decodeBinary, encodeBinary } from './binary-frames.ts'
 import { startWithTopic, type SubscribeServer, type TopicSetup } from './subscribe-server.ts'
+import { cleanUpAfter } from '../../../support/scope.ts'
 
 type Shapes = { [Name in keyof typeof SERVER_FRAMES]: z.infer<(typeof SERVER_FRAMES)[Name]> }
 export type AnyServerFrame = Shapes[keyof Shapes]
@@ -92,7 +93,7 @@ export async function openSession(
   path = '/v1/ws',
 ): Promise<SessionClient> {
   const socket = new WebSocket(`ws://127.0.0.1:${server.port}${path}`, protocols)
-  t.after(() => socket.terminate())
+  cleanUpAfter(t, () => socket.terminate())
   const client = new SessionClient(socket)
   await once(socket, 'open')
   return client

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { SynodError } from '../../../../src/base/errors.ts'
 import { SUBSCRIPTIONS_MAX } from '../../../../src/api/http/ws/session/subscription-table.ts'
 import { eventually, within } from '../../../support/eventually.ts'
@@ -9,11 +8,12 @@ import { gate } from '../support/test-ports.ts'
 import { VirtualTimers } from '../support/virtual-timers.ts'
 import { openSession, startWithSession, subscribe } from './session-client.ts'
 import { startSubscribeServer, startWithTopic } from './subscribe-server.ts'
+import { test } from '../../../support/tiers.ts'
 
 const MIB = 1024 * 1024
 
 for (const protocol of ['synod.v1.json', 'synod.v1.bin']) {
-  test(`rule 4: a slow session buffers about 1 MiB, and others miss nothing (${protocol})`, async (t) => {
+  test(`rule 4: a slow session buffers about 1 MiB, and others miss nothing (${protocol}) @long`, async (t) => {
     const { server, log, topic } = await startWithTopic(t, { timers: new VirtualTimers() })
     const slow = await openSession(t, server, [protocol])
     const quick = await openSession(t, server, [protocol])
@@ -40,7 +40,7 @@ for (const protocol of ['synod.v1.json', 'synod.v1.bin']) {
   })
 }
 
-test('rule 4: the buffer of a slow session does not grow with its number of subscriptions', async (t) => {
+test('rule 4: the buffer of a slow session does not grow with its number of subscriptions @long', async (t) => {
   const { server, log, topic, client } = await startWithSession(t, { timers: new VirtualTimers() })
   for (const sid of upTo(SUBSCRIPTIONS_MAX)) client.send(subscribe(`${sid}`))
   await eventually(() => assert.equal(client.of('subscribed').length, SUBSCRIPTIONS_MAX))
@@ -125,7 +125,7 @@ test('rule 7: a client that closes with 1000 is answered with it, and its subscr
   await eventually(() => assert.equal(log.waitingCount, 0))
 })
 
-test('64 subscriptions of one session each get all records, and one that ended makes room for another', async (t) => {
+test('64 subscriptions of one session each get all records, and one that ended makes room for another @long', async (t) => {
   const { server, log, topic } = await startWithTopic(t)
   for (const protocol of ['synod.v1.json', 'synod.v1.bin']) {
     const client = await openSession(t, server, [protocol])

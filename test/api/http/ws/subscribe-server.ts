@@ -9,6 +9,7 @@ import { UpgradeHandler } from '../../../../src/api/http/ws/subscribe.ts'
 import { contextOf } from '../support/context.ts'
 import { openPorts } from '../support/test-ports.ts'
 import { accountOf } from '../support/accounts.ts'
+import { cleanUpAfter } from '../../../support/scope.ts'
 
 export const SESSION_FRAME_BYTES = 256 * 1024
 export const SESSION_BUDGET_BYTES = 512 * 1024
@@ -51,7 +52,7 @@ export async function startSubscribeServer(t: TestContext, more: Setup = {}) {
   server.listen(0, '127.0.0.1')
   await once(server, 'listening')
   const { port } = server.address() as AddressInfo
-  t.after(async () => {
+  cleanUpAfter(t, async () => {
     const closing = upgrade.subscribers.closeAll()
     // Clients that never answer a close frame would be waited for.
     for (const socket of sockets) socket.destroy()
@@ -68,7 +69,7 @@ export async function startSubscribeServer(t: TestContext, more: Setup = {}) {
     waitingBytes: () => Math.max(0, ...[...sockets].map((socket) => socket.writableLength)),
     async subscribe(pathAndQuery: string, headers: Record<string, string> = {}) {
       const socket = new WebSocket(`ws://127.0.0.1:${port}/v1/topics/${pathAndQuery}`, { headers })
-      t.after(() => socket.terminate())
+      cleanUpAfter(t, () => socket.terminate())
       const received = receive(socket)
       await once(socket, 'open')
       return received

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import type { IncomingMessage } from 'node:http'
 import { connect } from 'node:net'
-import { test } from 'node:test'
 import { WebSocket } from 'ws'
 import { SynodError } from '../../../../src/base/errors.ts'
 import { brokerId } from '../../../../src/base/ids.ts'
@@ -12,6 +11,7 @@ import { announceBroker2, failWith } from '../support/test-ports.ts'
 import { countedBatch, storedRecord } from '../support/batches.ts'
 import { VirtualTimers } from '../support/virtual-timers.ts'
 import { refusal, startSubscribeServer, startWithTopic, type Received } from './subscribe-server.ts'
+import { test } from '../../../support/tiers.ts'
 
 const text = (value: string) => [{ value: Buffer.from(value) }]
 
@@ -42,7 +42,7 @@ test('sends one JSON record per text frame, and names the broker in the 101 resp
   await eventually(() => assert.deepEqual(pluck(later.records(), 'offset'), [1]))
 })
 
-test('latest means the moment before the socket is open', async (t) => {
+test('latest means the moment before the socket is open @long', async (t) => {
   const { server, log, topic } = await startWithTopic(t)
   for (let round = 0; round < 20; round++) {
     const received = await server.subscribe('t/subscribe')
@@ -73,7 +73,7 @@ test('arrays and values come as asked for', async (t) => {
   ])
 })
 
-test('a reader that resumes at partition@offset gets every record once, whatever broke in between', async (t) => {
+test('a reader that resumes at partition@offset gets every record once, whatever broke in between @long', async (t) => {
   const { server, log, topic } = await startWithTopic(t, { partitions: 3 })
   let produced = 0
   const produce = async (count: number): Promise<void> => {
@@ -100,7 +100,7 @@ test('a reader that resumes at partition@offset gets every record once, whatever
   assertGapless(last, Object.fromEntries(next))
 })
 
-test('100 subscribers cost one encoding of each batch', async (t) => {
+test('100 subscribers cost one encoding of each batch @long', async (t) => {
   const { server, log, topic } = await startWithTopic(t)
   const all = await Promise.all(Array.from({ length: 100 }, () => server.subscribe('t/subscribe')))
   await eventually(() => assert.equal(log.waitingCount, 100))
@@ -198,7 +198,7 @@ test('waits a moment for a leader at the handshake, then says that there is none
   assert.ok(log.reads.length > 2)
 })
 
-test('reports why a subscription ended, and whether to reconnect, by frame and close code', async (t) => {
+test('reports why a subscription ended, and whether to reconnect, by frame and close code @long', async (t) => {
   for (const [error, code] of [
     [new SynodError('topic-deleted', 'It was deleted.'), 4507],
     [new SynodError('offset-trimmed', 'It was trimmed.', { facts: { logStart: 9 } }), 4507],

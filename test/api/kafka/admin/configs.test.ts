@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { produceRulesOf } from '../../../../src/api/kafka/admin/topic-config.ts'
 import { KAFKA_ERROR } from '../../../../src/api/kafka/wire/errors.ts'
 import type { TopicConfig } from '../../../../src/base/topic-settings.ts'
 import { BY_OPERATOR } from '../../../support/operator.ts'
 import { client, cluster, other } from './cluster.ts'
+import { test } from '../../../support/tiers.ts'
 
 const [TOPIC, BROKER] = [2, 4]
 const [SET, DELETE, APPEND, SUBTRACT] = [0, 1, 2, 3]
@@ -115,7 +115,7 @@ test('lists grow and shrink, and an invalid edit changes nothing', async () => {
   assert.equal(await edit('missing', 'flush.ms', '1'), KAFKA_ERROR.UNKNOWN_TOPIC_OR_PARTITION)
 })
 
-test('concurrent edits at different brokers all hold', async () => {
+test('concurrent edits at different brokers all hold @long', async () => {
   await cluster.topic('busy')
   const names = ['flush.ms', 'segment.ms', 'flush.messages', 'segment.jitter.ms', 'file.delete.delay.ms']
   const codes = names.map(async (name, index) =>

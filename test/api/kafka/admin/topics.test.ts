@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { KAFKA_ERROR } from '../../../../src/api/kafka/wire/errors.ts'
 import type { Request, Sparse } from '../../../../src/api/kafka/wire/messages.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { startKafkaCluster } from '../support/kafka-cluster.ts'
 import { client, cluster } from './cluster.ts'
+import { test } from '../../../support/tiers.ts'
 
 type Asked = Sparse<Request<'CreateTopics'>['topics'][number]>
 
@@ -34,7 +34,7 @@ test('kafkajs creates, grows and deletes a topic', async (t) => {
   assert.ok(!(await admin.listTopics()).includes('orders'))
 })
 
-test('every broker knows a change before its response is sent', async () => {
+test('every broker knows a change before its response is sent @long', async () => {
   const everywhere = () => cluster.brokers.map(({ ports }) => ports.topics.known('seen')?.partitions.length)
   for (const index of [0, 1, 2]) {
     const at = await cluster.connect(index)
@@ -203,7 +203,7 @@ test('user interfaces get the sizes of a broker’s replicas, the quorum, and an
   assert.deepEqual((await client.call('DescribeUserScramCredentials', { users: null })).results, [])
 })
 
-test('a reassignment moves replicas, is listed while it waits, and can be cancelled', async (t) => {
+test('a reassignment moves replicas, is listed while it waits, and can be cancelled @long', async (t) => {
   const own = await startKafkaCluster(t, 3)
   const at = await own.connect()
   const placed = () => own.ports.topics.known('moved')!.partitions[0]!.replicas

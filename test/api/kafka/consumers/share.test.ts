@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { KAFKA_ERROR } from '../../../../src/api/kafka/wire/errors.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { produceTo, recordBatch } from '../support/record-batches.ts'
 import { client, cluster, configure } from './cluster.ts'
 import { ACK, acksOf, WireSharer, type WireTopic } from './wire-consumers.ts'
+import { test } from '../../../support/tiers.ts'
 
 const LONG = { maxWaitMs: 20_000 }
 
@@ -66,7 +66,7 @@ test('a share group begins at the end, and its members accept, release, reject a
   )
 })
 
-test('a session has epochs, and gives its records back when it or its connection ends', async () => {
+test('a session has epochs, and gives its records back when it or its connection ends @long', async () => {
   const { topic, sharer } = await scene('sessions')
   await produce(topic, 'ab')
   assert.equal(
@@ -87,7 +87,7 @@ test('a session has epochs, and gives its records back when it or its connection
   assert.equal((await heir).records, 'b#2')
 })
 
-test('a fetch takes only its partitions, waits in several topics, and keeps to its limit', async () => {
+test('a fetch takes only its partitions, waits in several topics, and keeps to its limit @long', async () => {
   const { topic, sharer, status } = await scene('several', 2)
   const other = await cluster.topic('several-other')
   await sharer.join(topic, other)

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { LAYOUTS } from '../../../../src/api/kafka/wire/generated/layouts.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { client, cluster, orders } from './cluster.ts'
 import { errorName, subscription, WireMember } from './wire-member.ts'
+import { test } from '../../../support/tiers.ts'
 
 let connectionCount = 0
 /** Members take turns at the brokers, so most of them are not at their coordinator. */
@@ -14,7 +14,7 @@ async function describe(groupId: string) {
   return (await client.call('DescribeGroups', { groups: [groupId] })).groups[0]!
 }
 
-test('members at different brokers go through a rebalance, and the old generation commits nothing afterwards', async () => {
+test('members at different brokers go through a rebalance, and the old generation commits nothing afterwards @long', async () => {
   const first = await (await member('round')).start()
   const second = await member('round')
   const joining = second.join()
@@ -39,7 +39,7 @@ test('members at different brokers go through a rebalance, and the old generatio
   assert.equal(errorName(await second.join()), 'UNKNOWN_MEMBER_ID')
 })
 
-test('every version of JoinGroup works, with any protocol type', async () => {
+test('every version of JoinGroup works, with any protocol type @long', async () => {
   const join = { protocolType: 'connect', protocols: [{ name: 'eager', metadata: Buffer.from([255]) }] }
   const versions = Array.from({ length: LAYOUTS.JoinGroup.versions[1] + 1 }, (_, version) => version)
   const joins = versions.map(async (version) => (await member(`v${version}`, join)).join(version))

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 import { eventually } from '../../../support/eventually.ts'
 import { cluster } from './cluster.ts'
+import { test } from '../../../support/tiers.ts'
 
 async function produce(topic: string, partition: number, values: readonly string[]): Promise<void> {
   for (const value of values) {
@@ -28,7 +29,7 @@ async function startConsumer(t: TestContext, groupId: string, topic: string) {
   return seen
 }
 
-test('two kafkajs consumers share a topic, and one continues where the other has stopped', async (t) => {
+test('two kafkajs consumers share a topic, and one continues where the other has stopped @long', async (t) => {
   const topic = await cluster.topic('shared', 2)
   const first = await startConsumer(t, 'billing', 'shared')
   const second = await startConsumer(t, 'billing', 'shared')
@@ -45,7 +46,7 @@ test('two kafkajs consumers share a topic, and one continues where the other has
   await eventually(() => assert.deepEqual(first.values, ['a', 'b', 'd']))
 })
 
-test('the admin client of kafkajs lists, describes and deletes a group', async (t) => {
+test('the admin client of kafkajs lists, describes and deletes a group @long', async (t) => {
   await cluster.topic('managed')
   await produce('managed', 0, ['a', 'b'])
   const admin = cluster.kafka().admin()

@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { test } from 'node:test'
 import { KAFKA_APIS } from '../../../../src/api/kafka/apis.ts'
 import { startDev } from '../../../support/dev-cluster.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { Random } from '../../../support/random.ts'
 import { WireClient } from '../support/wire-client.ts'
 import { fuzz, type FuzzTarget } from './fuzzer.ts'
+import { test } from '../../../support/tiers.ts'
 
 const SEED = Number(process.env['SEED'] ?? 1)
 const CONNECTIONS = 21
 
-test('no request with extreme values makes a broker fail or log an error, also after a restart', async (t) => {
+test('no request with extreme values makes a broker fail or log an error, also after a restart @long', async (t) => {
   const first = await startDev(t, { brokers: 1 })
   const [before] = first.brokers()
   const unanswered = new Set(KAFKA_APIS.map(({ name }) => name))

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 import { gzipSync } from 'node:zlib'
 import { Gateway } from '../../../../src/api/http/gateway.ts'
 import type { GatewayOptions } from '../../../../src/api/http/options.ts'
@@ -13,6 +13,7 @@ import { BY_OPERATOR } from '../../../support/operator.ts'
 import { openPorts } from '../../http/support/test-ports.ts'
 import { fetchFrom, produceRequest, produceTo, recordBatch } from '../support/record-batches.ts'
 import { WireClient } from '../support/wire-client.ts'
+import { test } from '../../../support/tiers.ts'
 // A module that starts a cluster must load before the first test of this folder's process is defined.
 import './cluster.ts'
 
@@ -47,7 +48,7 @@ async function open(t: TestContext, partitions = 1, options: Partial<GatewayOpti
   }
 }
 
-test('each API needs its right on the whole topic, and a denial does not tell its name', async (t) => {
+test('each API needs its right on the whole topic, and a denial does not tell its name @long', async (t) => {
   const { topic, connect, allow } = await open(t)
   await allow({ grants: ['read:other'] })
   const client = await connect()
@@ -77,7 +78,7 @@ test('each API needs its right on the whole topic, and a denial does not tell it
 })
 
 test(
-  'a waiting Fetch ends when its caller loses the right, and returns none of the records that it held',
+  'a waiting Fetch ends when its caller loses the right, and returns none of the records that it held @long',
   SOON,
   async (t) => {
     const { log, topic, connect, allow } = await open(t)
@@ -91,7 +92,7 @@ test(
   },
 )
 
-test('a caller pays for the bytes that its batch decompresses to, and for those that it fetches', async (t) => {
+test('a caller pays for the bytes that its batch decompresses to, and for those that it fetches @long', async (t) => {
   const { topic, connect, allow } = await open(t)
   const limits = { produceBytesPerSecond: 10_000, readBytesPerSecond: 10_000 }
   await allow({ grants: ['produce:orders', 'read:orders'], limits })
@@ -105,7 +106,7 @@ test('a caller pays for the bytes that its batch decompresses to, and for those 
 })
 
 test(
-  'a Fetch reads only the partitions that have news, and its connection leaves nothing behind',
+  'a Fetch reads only the partitions that have news, and its connection leaves nothing behind @long',
   SOON,
   async (t) => {
     const { log, pools, topic, connect } = await open(t, 20)
@@ -129,7 +130,7 @@ test(
   },
 )
 
-test('a response takes only what its pool has room for', async (t) => {
+test('a response takes only what its pool has room for @long', async (t) => {
   const { log, topic, connect } = await open(t, 3, { responseBytesMax: 250_000 })
   for (const partition of [0, 1, 2]) await log.put(topic, partition, [{ value: 'x'.repeat(100_000) }])
   const partitions = await fetchFrom(await connect(), topic, [0, 0, 0])
@@ -139,7 +140,7 @@ test('a response takes only what its pool has room for', async (t) => {
 })
 
 test(
-  'a broker that reaches no leader sends the consumer elsewhere, after the records that it has',
+  'a broker that reaches no leader sends the consumer elsewhere, after the records that it has @long',
   SOON,
   async (t) => {
     const { log, topic, connect } = await open(t)
@@ -155,7 +156,7 @@ test(
 )
 
 test(
-  'a full write queue slows a producer down and keeps its order, and an unknown outcome is a timeout',
+  'a full write queue slows a producer down and keeps its order, and an unknown outcome is a timeout @long',
   SOON,
   async (t) => {
     const { log, topic, connect } = await open(t, 1, { storingBytesMax: 1_000 })
@@ -182,7 +183,7 @@ test('a caller pays for a batch that its Fetch reads but has no room for', async
   assert.ok(throttleTimeMs > 0)
 })
 
-test('headers count in the write queue with their memory, and a batch that waits for room is not unpacked again', async (t) => {
+test('headers count in the write queue with their memory, and a batch that waits for room is not unpacked again @long', async (t) => {
   const { log, topic, connect, admission } = await open(t, 1, { storingBytesMax: 20_000 })
   const [check, enter] = [t.mock.method(admission, 'check'), t.mock.method(admission, 'enter')]
   let release!: () => void
@@ -197,7 +198,7 @@ test('headers count in the write queue with their memory, and a batch that waits
   assert.deepEqual(pluck(await outcomes, 'baseOffset'), [0, 1])
 })
 
-test('the batches in flight behind a failed one are to be sent again, and only a later gap is reported', async (t) => {
+test('the batches in flight behind a failed one are to be sent again, and only a later gap is reported @long', async (t) => {
   const { log, topic, connect } = await open(t)
   const client = await connect()
   const send = (seq: number) =>

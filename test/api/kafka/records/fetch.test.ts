@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { KAFKA_ERROR } from '../../../../src/api/kafka/wire/errors.ts'
 import { eventually, within } from '../../../support/eventually.ts'
 import { pluck } from '../../../support/lists.ts'
 import { fetchFrom, produceTo, recordBatch } from '../support/record-batches.ts'
 import { client, cluster } from './cluster.ts'
 import { appendUndecided } from './undecided.ts'
+import { test } from '../../../support/tiers.ts'
 
 /** Longer than any test may take, so a Fetch that returns has not waited it out. */
 const LONG = { maxWaitMs: 60_000 }
@@ -82,7 +82,7 @@ test('an error ends a Fetch at once, and concerns only its partition', SOON, asy
   )
 })
 
-test('a broker that has not learned of a record yet does not call its offset out of range', async () => {
+test('a broker that has not learned of a record yet does not call its offset out of range @long', async () => {
   const topic = await cluster.topic('lagging')
   const readers = await Promise.all([0, 1, 2].map((broker) => cluster.connect(broker)))
   for (let end = 1; end <= 20; end++) {

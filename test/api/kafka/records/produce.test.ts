@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { gzipSync } from 'node:zlib'
 import kafkajs from 'kafkajs'
 import { KAFKA_ERROR } from '../../../../src/api/kafka/wire/errors.ts'
@@ -7,6 +6,7 @@ import { eventually } from '../../../support/eventually.ts'
 import { fetchFrom, produceRequest, produceTo, recordBatch } from '../support/record-batches.ts'
 import { client, cluster } from './cluster.ts'
 import { JAVA_BATCHES, zstdBomb } from './samples.ts'
+import { test } from '../../../support/tiers.ts'
 
 const GZIPPED = { attributes: 1, transform: (records: Buffer) => gzipSync(records) }
 
@@ -169,7 +169,7 @@ test('each partition of a request has its own outcome, and an error has the offs
   assert.equal(wrongAcks.responses[0]!.partitionResponses[1]!.errorCode, KAFKA_ERROR.INVALID_REQUIRED_ACKS)
 })
 
-test('with acks=0 there is no response, a client may leave at once, and an error closes the connection', async () => {
+test('with acks=0 there is no response, a client may leave at once, and an error closes the connection @long', async () => {
   const topic = await cluster.topic('unacked')
   const [leaving, failing] = [await cluster.connect(), await cluster.connect()]
   for (const value of 'abc')

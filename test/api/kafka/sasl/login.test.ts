@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { createHmac, hash, pbkdf2Sync } from 'node:crypto'
-import { test } from 'node:test'
 import type { KafkaConfig } from 'kafkajs'
 import { KAFKA_ERROR } from '../../../../src/api/kafka/wire/errors.ts'
 import { SynodError } from '../../../../src/base/errors.ts'
@@ -12,6 +11,7 @@ import { startKafkaCluster, type KafkaCluster } from '../support/kafka-cluster.t
 import { connectWith, newKey, tryLogin } from '../support/logins.ts'
 import { ConnectionClosed, type WireClient } from '../support/wire-client.ts'
 import { adminKey, cluster, key } from './cluster.ts'
+import { test } from '../../../support/tiers.ts'
 
 const FAILED = KAFKA_ERROR.SASL_AUTHENTICATION_FAILED
 
@@ -63,7 +63,7 @@ async function beginScram(user: string) {
   return { client, say, challenge: (await say(`n,,n=${user},r=abc`)).authBytes.toString() }
 }
 
-test('kafkajs logs in with each mechanism, and gets the grants of its key', async () => {
+test('kafkajs logs in with each mechanism, and gets the grants of its key @long', async () => {
   const login = (mechanism: 'plain', password: string) =>
     topicsVia(cluster, { sasl: { mechanism, username: key.id, password } })
   const bearer = (value: string) =>
@@ -153,7 +153,7 @@ test('a message that is out of turn or malformed gets an error, and ends the con
   }
 })
 
-test('a connection ends when its token expires, unless it renews it', async () => {
+test('a connection ends when its token expires, unless it renews it @long', async () => {
   const [renewed, idle] = [await cluster.connect(), await cluster.connect()]
   const token = tokenOf(key.id, 3_000)
   const { sessionLifetimeMs } = await tryLogin(renewed, token)
@@ -201,7 +201,7 @@ test('a cluster without keys accepts any password', async (t) => {
   assert.deepEqual(await topicsOf(await connectWith(open, 'secret')), ['orders'])
 })
 
-test('over TLS, a client certificate identifies the caller, and a key takes precedence', async (t) => {
+test('over TLS, a client certificate identifies the caller, and a key takes precedence @long', async (t) => {
   const { ca, authority, caFile, certFile, keyFile } = await TestCertificates.create(tempDir(t))
   const flags = {
     'public.tls.certFile': certFile,

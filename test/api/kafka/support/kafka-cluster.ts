@@ -4,9 +4,10 @@ import { kafkaTopicId } from '../../../../src/api/kafka/topic-ids.ts'
 import type { TopicConfig } from '../../../../src/base/topic-settings.ts'
 import type { Topic } from '../../../../src/base/topic.ts'
 import { eventually } from '../../../support/eventually.ts'
-import { startLocalCluster, type BrokerFlags, type Scope } from '../../../support/local-broker.ts'
+import { startLocalCluster, type BrokerFlags } from '../../../support/local-broker.ts'
 import { BY_OPERATOR } from '../../../support/operator.ts'
 import { WireClient } from './wire-client.ts'
+import { cleanUpAfter, type Scope } from '../../../support/scope.ts'
 
 process.env.KAFKAJS_NO_PARTITIONER_WARNING = '1'
 
@@ -15,7 +16,7 @@ export type KafkaCluster = Awaited<ReturnType<typeof startKafkaCluster>>
 /** Real brokers in this process, each with a Kafka port. For a cluster that a whole file shares, pass `{ after }` of node:test. */
 export async function startKafkaCluster(t: Scope, size = 1, flags: BrokerFlags = {}) {
   const clients: WireClient[] = []
-  t.after(() => clients.forEach((client) => client.close()))
+  cleanUpAfter(t, () => clients.forEach((client) => client.close()))
   const brokers = await startLocalCluster(t, size, { 'kafka.port': '0', leaderBalance: 'off', ...flags })
   await eventually(() => {
     for (const { ports } of brokers)

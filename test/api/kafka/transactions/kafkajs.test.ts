@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { eventually } from '../../../support/eventually.ts'
 import { cluster } from './cluster.ts'
+import { test } from '../../../support/tiers.ts'
 
-test('kafkajs commits and aborts records together with offsets, and its consumer gets past the gaps', async (t) => {
+test('kafkajs commits and aborts records together with offsets, and its consumer gets past the gaps @long', async (t) => {
   await cluster.topic('js-in')
   await cluster.topic('js-out', 2)
   const kafka = cluster.kafka()

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { KAFKA_ERROR } from '../../../../src/api/kafka/wire/errors.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { fetchFrom, produceTo, recordBatch } from '../support/record-batches.ts'
 import { ConnectionClosed } from '../support/wire-client.ts'
 import { expectCommitted, WireProducer, type TestTopic } from '../support/wire-producer.ts'
 import { cluster } from './cluster.ts'
+import { test } from '../../../support/tiers.ts'
 
 async function offsetOf(groupId: string, topic: TestTopic) {
   const topics = [{ name: topic.name, partitionIndexes: [0] }]
@@ -32,7 +32,7 @@ test('InitProducerId rejects a timeout above 15 minutes, and an id that is empty
   for (const id of ['', 'x'.repeat(2_049), 'a\n']) assert.equal(await init(id), KAFKA_ERROR.INVALID_REQUEST)
 })
 
-test('protocol 2: writes add their participants, keep their order, and each end raises the epoch', async () => {
+test('protocol 2: writes add their participants, keep their order, and each end raises the epoch @long', async () => {
   const topic = await cluster.topic('second')
   const producer = await WireProducer.start(await cluster.connect(), 'second', 2)
   const { client, fields: first } = producer
@@ -59,7 +59,7 @@ test('protocol 2: writes add their participants, keep their order, and each end 
   assert.deepEqual(all!.values, [...values, 'aborted', 'plain'])
 })
 
-test('protocol 1: a write needs its participant in the open transaction', async () => {
+test('protocol 1: a write needs its participant in the open transaction @long', async () => {
   const topic = await cluster.topic('first', 2)
   await cluster.topic('refusing', 1, { transactions: false })
   const producer = await WireProducer.start(await cluster.connect(), 'first', 1)
@@ -84,7 +84,7 @@ test('protocol 1: a write needs its participant in the open transaction', async 
   await expectCommitted(producer.client, topic, ['a'])
 })
 
-test('protocol 1: a late EndTxn loses its connection, and does not end the next transaction', async () => {
+test('protocol 1: a late EndTxn loses its connection, and does not end the next transaction @long', async () => {
   const topic = await cluster.topic('late-end')
   const late = await WireProducer.start(await cluster.connect(), 'late-end', 1)
   await late.add(['late-end', 0])
@@ -100,7 +100,7 @@ test('protocol 1: a late EndTxn loses its connection, and does not end the next 
 })
 
 for (const protocol of [1, 2] as const)
-  test(`protocol ${protocol}: like Flink, a new connection commits with a saved epoch, and may repeat that`, async () => {
+  test(`protocol ${protocol}: like Flink, a new connection commits with a saved epoch, and may repeat that @long`, async () => {
     const topic = await cluster.topic(`resumed-${protocol}`)
     const producer = await WireProducer.start(await cluster.connect(), topic.name, protocol)
     await producer.add([topic.name, 0])
@@ -112,7 +112,7 @@ for (const protocol of [1, 2] as const)
     await expectCommitted(producer.client, topic, ['a'])
   })
 
-test('a new producer aborts the transaction of the old one, which cannot come back', async () => {
+test('a new producer aborts the transaction of the old one, which cannot come back @long', async () => {
   const topic = await cluster.topic('fenced')
   const old = await WireProducer.start(await cluster.connect(), 'fenced', 2)
   assert.equal(await old.send(topic, 'old'), 0)

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { WireReader } from '../../../../src/api/kafka/wire/cursors.ts'
 import { FrameSplitter } from '../../../../src/api/kafka/wire/frame-splitter.ts'
 import { MessageCodec, readFrameHead } from '../../../../src/api/kafka/wire/messages.ts'
@@ -7,6 +6,7 @@ import { MalformedBytesError } from '../../../../src/base/codec/bytes.ts'
 import { Random } from '../../../support/random.ts'
 import { frameOf } from '../support/wire-client.ts'
 import { messageKinds, randomMessage, type MessageKind } from './random-messages.ts'
+import { test } from '../../../support/tiers.ts'
 
 const HEAD = { key: 1, version: 2, correlationId: 3, clientId: 'c' }
 
@@ -30,7 +30,7 @@ function only(given: unknown, decoded: unknown): unknown {
   )
 }
 
-test('every version of every message is read as it was written', () => {
+test('every version of every message is read as it was written @long', () => {
   const random = new Random(1)
   for (const kind of messageKinds())
     for (const message of [{}, randomMessage(random, kind), randomMessage(random, kind)]) {
@@ -40,7 +40,7 @@ test('every version of every message is read as it was written', () => {
     }
 })
 
-test('a damaged or truncated message is read, or rejected as malformed', () => {
+test('a damaged or truncated message is read, or rejected as malformed @long', () => {
   const random = new Random(2)
   let rejectedCount = 0
   for (const kind of messageKinds()) {

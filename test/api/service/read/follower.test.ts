@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 import { SynodError } from '../../../../src/base/errors.ts'
 import type { Chunk } from '../../../../src/api/service/read/chunk.ts'
 import { TopicFollower, type FollowOptions } from '../../../../src/api/service/read/follower.ts'
@@ -12,6 +12,7 @@ import { turns } from '../../../support/virtual-clock.ts'
 import { openPorts, type TestPorts } from '../../http/support/test-ports.ts'
 import { accountOf } from '../../http/support/accounts.ts'
 import { VirtualTimers } from '../../http/support/virtual-timers.ts'
+import { test } from '../../../support/tiers.ts'
 
 const defaults: FollowOptions = {
   account: accountOf(),
@@ -86,7 +87,7 @@ async function collect(
   return chunks
 }
 
-test('reads a partition in order, from the middle of a batch, and continues as records come', async (t) => {
+test('reads a partition in order, from the middle of a batch, and continues as records come @long', async (t) => {
   const { ports, topic } = await withTopic(t)
   await fill(ports, topic, 0, 5, 3)
   const follower = follow(ports, topic, { 0: 4 })
@@ -98,7 +99,7 @@ test('reads a partition in order, from the middle of a batch, and continues as r
   follower.stop()
 })
 
-test('partitions take turns: none waits until another is read to its end', async (t) => {
+test('partitions take turns: none waits until another is read to its end @long', async (t) => {
   const { ports, topic } = await withTopic(t, 3)
   for (const partition of [0, 1, 2]) await fill(ports, topic, partition, 30)
   const starts = { 0: 0, 1: 0, 2: 0 }
@@ -114,7 +115,7 @@ test('partitions take turns: none waits until another is read to its end', async
   follower.stop()
 })
 
-test('a partition that catches up does not delay one at its tail', async (t) => {
+test('a partition that catches up does not delay one at its tail @long', async (t) => {
   const { ports, topic } = await withTopic(t, 2)
   await fill(ports, topic, 1, 200)
   const follower = follow(ports, topic, { 0: 0, 1: 0 }, { bytesMax: 200 })
@@ -127,7 +128,7 @@ test('a partition that catches up does not delay one at its tail', async (t) => 
   follower.stop()
 })
 
-test('reads only when the consumer asks', async (t) => {
+test('reads only when the consumer asks @long', async (t) => {
   const { ports, topic } = await withTopic(t)
   await fill(ports, topic, 0, 100)
   const follower = follow(ports, topic, { 0: 0 }, { bytesMax: 200 })
@@ -138,7 +139,7 @@ test('reads only when the consumer asks', async (t) => {
   follower.stop()
 })
 
-test('buffers within its limit when many partitions wake while the consumer is busy', async (t) => {
+test('buffers within its limit when many partitions wake while the consumer is busy @long', async (t) => {
   const { ports, topic } = await withTopic(t, 50)
   const starts = Object.fromEntries(topic.partitions.map(({ partition }) => [partition, 0]))
   const follower = follow(ports, topic, starts, { bytesMax: 80 })
@@ -208,7 +209,7 @@ test('retries with backoff without a leader, and resumes at the next offset', as
   follower.stop()
 })
 
-test('one partition without a leader does not keep the others from being read', async (t) => {
+test('one partition without a leader does not keep the others from being read @long', async (t) => {
   const { ports, topic } = await withTopic(t, 2)
   await fill(ports, topic, 1, 10)
   ports.log.beforeRead = ({ partition }) => {
@@ -246,7 +247,7 @@ test('reports a trimmed offset instead of skipping it', async (t) => {
   })
 })
 
-test('stop cancels a waiting read, and next returns undefined', async (t) => {
+test('stop cancels a waiting read, and next returns undefined @long', async (t) => {
   const { ports, topic } = await withTopic(t, 20)
   const follower = follow(
     ports,
@@ -270,7 +271,7 @@ test('an idle follower costs one waiting read per partition', async (t) => {
   await waiting
 })
 
-test('does not spin when reads come back empty without having waited', async (t) => {
+test('does not spin when reads come back empty without having waited @long', async (t) => {
   const timers = new VirtualTimers()
   const { ports, topic } = await withTopic(t)
   let readCount = 0

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { majority } from '../../../../src/base/majority.ts'
 import { seeded } from '../../../support/random.ts'
 import { DetectedCluster, type Reach } from '../detected-cluster.ts'
+import { test } from '../../../support/tiers.ts'
 
 /** Virtual milliseconds in which a leader must be elected, and for which it must then stay. */
 const ELECTED_MS = 5000
@@ -86,7 +86,7 @@ function checkGraphs(size: number, kind: Kind): void {
   assert.ok(connected > 0, 'Some graph has a quorum.')
 }
 
-test('every directed graph of three voters with a quorum-connected one gets a stable leader', () => {
+test('every directed graph of three voters with a quorum-connected one gets a stable leader @long', () => {
   checkGraphs(3, { isDirected: true })
 })
 
@@ -98,7 +98,7 @@ test('every undirected graph of four voters with a quorum-connected one gets a s
   checkGraphs(4, { isDirected: false })
 })
 
-test('every undirected graph of five voters with a quorum-connected one gets a stable leader', () => {
+test('every undirected graph of five voters with a quorum-connected one gets a stable leader @long', () => {
   checkGraphs(5, { isDirected: false })
 })
 

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { setImmediate as turn } from 'node:timers/promises'
 import { INDEX_TAG } from '../../../../src/replication/storage/keys.ts'
 import { openLevelStore } from '../../../../src/replication/storage/leveldb/level-log-store.ts'
@@ -22,6 +21,7 @@ import {
   startStore,
   TestHost,
 } from '../samples.ts'
+import { test } from '../../../support/tiers.ts'
 
 const MEBIBYTE = 1024 * 1024
 
@@ -58,7 +58,7 @@ async function fill({ store }: Awaited<ReturnType<typeof startOn>>, count: numbe
   return { log, other }
 }
 
-test('reclaims the disk space of a deleted group', { timeout: 60_000 }, async (t) => {
+test('reclaims the disk space of a deleted group @long', { timeout: 60_000 }, async (t) => {
   const folder = tempDir(t)
   const failures: Error[] = []
   const store = await openLevelStore(folder, { brokerId: BROKER, onFailure: (error) => failures.push(error) })

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 import { groupId } from '../../../../src/base/ids.ts'
 import type { JournaledStore } from '../../../../src/replication/storage/journaled-store.ts'
 import { INDEX_TAG, JOURNAL_TAG, recordKey } from '../../../../src/replication/storage/keys.ts'
@@ -23,6 +23,7 @@ import {
   startStore,
 } from '../samples.ts'
 import { persistAll, TrimmedLog } from '../trimmed-log.ts'
+import { test } from '../../../support/tiers.ts'
 
 const NEVER_MS = 1e9
 
@@ -63,7 +64,7 @@ async function holds({ journal }: MemoryDisk, text: string): Promise<boolean> {
   )
 }
 
-test('a purge removes a deleted and a retired group from every file, however small they are', async (t) => {
+test('a purge removes a deleted and a retired group from every file, however small they are @long', async (t) => {
   const folder = tempDir(t)
   const { store } = await open(t, folder)
   const [deleted, retired] = [marker(), marker()]
@@ -118,7 +119,7 @@ test('a replay does not take blanked entries for damage when the index knows tha
   assert.deepEqual([position.slot, damaged], [3, []])
 })
 
-test('an idle store purges by itself, also what was deleted just before a restart', async (t) => {
+test('an idle store purges by itself, also what was deleted just before a restart @long', async (t) => {
   const folder = tempDir(t)
   const [before, after] = [marker(), marker()]
   const first = await open(t, folder)
@@ -138,7 +139,7 @@ test('an idle store purges by itself, also what was deleted just before a restar
   await eventually(() => assert.deepEqual(filesWith(folder, after), []))
 })
 
-test('a store purges 30 s after a deletion, and then rests a second for each MiB that it has rewritten', async () => {
+test('a store purges 30 s after a deletion, and then rests a second for each MiB that it has rewritten @long', async () => {
   const disk = memoryDisk()
   const { store, host, flush } = await startStore(disk)
   const at = async (seconds: number) => {

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import fc from 'fast-check'
 import { INDEX_TAG, locationKey } from '../../../../src/replication/storage/keys.ts'
 import type { BatchLocation } from '../../../../src/replication/storage/log-store.ts'
@@ -11,6 +10,7 @@ import {
 import { memoryDisk } from '../../../support/memory/log-store.ts'
 import { slot } from '../../../../src/base/ids.ts'
 import { applied, flippedAt, GROUP, persist, rowsWithTag, SampleLog, startStore } from '../samples.ts'
+import { scaled, test } from '../../../support/tiers.ts'
 
 /** Locations with the given record counts, separated by slots without records. */
 function locationsOf(counts: readonly number[], from = 0): readonly BatchLocation[] {
@@ -57,7 +57,7 @@ test('a corrupt, misplaced or truncated row does not decode', () => {
   assert.equal(readLocationRow(key, value.subarray(0, 4)), undefined)
 })
 
-test('every offset and time is found whatever rows its locations lie in, also where rows overlap', async () => {
+test('every offset and time is found whatever rows its locations lie in, also where rows overlap @scaled', async () => {
   await fc.assert(
     fc.asyncProperty(
       fc.array(fc.integer({ min: 1, max: 4 }), { minLength: 1, maxLength: 90 }),
@@ -100,7 +100,7 @@ test('every offset and time is found whatever rows its locations lie in, also wh
         await found.close()
       },
     ),
-    { numRuns: 30 },
+    { numRuns: scaled(30) },
   )
 })
 

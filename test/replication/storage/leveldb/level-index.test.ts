@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict'
 import { cp, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 import { openLevelStore } from '../../../../src/replication/storage/leveldb/level-log-store.ts'
 import type { JournaledStore } from '../../../../src/replication/storage/journaled-store.ts'
 import { tempDir } from '../../../support/temp-dir.ts'
 import { applied, bodiesOf, GROUP, OTHER, persist, SampleLog, TestHost } from '../samples.ts'
+import { test } from '../../../support/tiers.ts'
 
 const APPLIED = 27
 const BODIES = Array.from({ length: 30 }, (_, at) => `body ${at + 1}`)
@@ -89,7 +90,7 @@ test('comes up without a warning after a crash that damaged nothing', async (t) 
   assert.deepEqual(await serve(crashed), [])
 })
 
-test('rebuilds an index whose files are gone', async (t) => {
+test('rebuilds an index whose files are gone @long', async (t) => {
   const crashed = await crashedStore(t)
   await assertRepaired(t, crashed, (index) => rm(index, { recursive: true }))
   for (const pattern of [/^CURRENT$/, /^MANIFEST/, /\.ldb$/]) {
@@ -106,7 +107,7 @@ test('keeps an index that was set aside for inspection, and only the newest one'
   }
 })
 
-test('rebuilds an index whose MANIFEST was cut short', async (t) => {
+test('rebuilds an index whose MANIFEST was cut short @long', async (t) => {
   const crashed = await crashedStore(t)
   const [manifest] = await filesOf(join(crashed, 'index'), /^MANIFEST/)
   const { size } = await stat(manifest as string)
@@ -117,7 +118,7 @@ test('rebuilds an index whose MANIFEST was cut short', async (t) => {
   }
 })
 
-test('rebuilds an index with a flipped bit anywhere in its tables', async (t) => {
+test('rebuilds an index with a flipped bit anywhere in its tables @long', async (t) => {
   const crashed = await crashedStore(t)
   const names = await readdir(join(crashed, 'index'))
   for (const name of names.filter((file) => file.endsWith('.ldb'))) {

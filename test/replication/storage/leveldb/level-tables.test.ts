@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { readdir, readFile, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 import { LevelKeyValue } from '../../../../src/replication/storage/leveldb/level-key-value.ts'
 import {
   findTruncatedTables,
@@ -10,6 +10,7 @@ import {
   tablesIn,
 } from '../../../../src/replication/storage/leveldb/level-tables.ts'
 import { tempDir } from '../../../support/temp-dir.ts'
+import { test } from '../../../support/tiers.ts'
 
 /** A folder with one table of several blocks. */
 async function writeTable(t: TestContext): Promise<{ folder: string; name: string }> {
@@ -31,7 +32,7 @@ async function writeTable(t: TestContext): Promise<{ folder: string; name: strin
   return { folder, name }
 }
 
-test('finds every flipped bit of what LevelDB reads of a table', async (t) => {
+test('finds every flipped bit of what LevelDB reads of a table @long', async (t) => {
   const { folder, name } = await writeTable(t)
   const table = await readFile(join(folder, name))
   assert.equal(isIntactTable(table), true)

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import fc from 'fast-check'
 import { loginClaims } from '../../../../src/services/access/derived-claims.ts'
 import type { Issuer, Rule } from '../../../../src/services/access/issuers.ts'
 import { explainRules } from '../../../../src/services/access/rule-outcomes.ts'
 import { principalOf } from '../../../../src/services/access/rules.ts'
 import type { Claims, JwtIdentity } from '../../../../src/services/access/statement.ts'
+import { scaled, test } from '../../../support/tiers.ts'
 
 function callerWith(rules: readonly Rule[], claims: Claims, subject = 'ada') {
   const trust = { issuer: 'corp', audience: 'synod', algorithms: [] }
@@ -80,7 +80,7 @@ test('whoami says what a matching rule gives and leaves out', () => {
   assert.equal(explainRules(principalOf({ ...login, grants: [] }, issuer), [issuer]), undefined)
 })
 
-test('a login has the rights of its JWT, and never more under other rules', () => {
+test('a login has the rights of its JWT, and never more under other rules @scaled', () => {
   const scalar = fc.constantFrom('a', 'ab', 'read:a', 'read:a read:b', '', 'false', false, true, 0, 1)
   const member = fc.constantFrom('a', '0', 'scope')
   const flat = fc.oneof(scalar, fc.array(scalar, { maxLength: 3 }))
@@ -104,6 +104,6 @@ test('a login has the rights of its JWT, and never more under other rules', () =
       for (const grant of principalOf(login, later.issuer).grants)
         assert.ok(later.principal.grants.includes(grant))
     }),
-    { numRuns: 1_000 },
+    { numRuns: scaled(1_000) },
   )
 })

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import fc from 'fast-check'
 import { covers, may } from '../../../../src/services/access/grants.ts'
 import type { Issuer, Rule } from '../../../../src/services/access/issuers.ts'
@@ -10,6 +9,7 @@ import type { Claims } from '../../../../src/services/access/statement.ts'
 import { authorProblem } from '../../../../src/services/metadata/machine/commands.ts'
 import { Tables } from '../../../../src/services/metadata/machine/tables/tables.ts'
 import { formedMetadata, restoreFrom } from '../../metadata/command-arbitrary.ts'
+import { scaled, test } from '../../../support/tiers.ts'
 
 const issuerWith = (rules: readonly Rule[]): Issuer => ({
   kind: 'certificate',
@@ -63,7 +63,7 @@ test('a grant that a caller names counts only if `within` covers it', () => {
   assert.deepEqual(grants, ['read:chat.1', 'read:chat.a*', 'read:inbox.ada'])
 })
 
-test('no subject reaches the topics of another', () => {
+test('no subject reaches the topics of another @scaled', () => {
   for (const grant of [
     'read:{sub}',
     'read:{sub}.*',
@@ -80,11 +80,11 @@ test('no subject reaches the topics of another', () => {
       const isOwn = /^[ab-]+$/.test(subject) && topic.split('.')[0] === subject
       assert.equal(may(apply(rules, { cn: subject }, subject).grants, 'read', `in.${topic}`), isOwn)
     }),
-    { numRuns: 2_000 },
+    { numRuns: scaled(2_000) },
   )
 })
 
-test('no subject reaches the keys of another, whatever characters it has', () => {
+test('no subject reaches the keys of another, whatever characters it has @scaled', () => {
   for (const grant of ['read:t/{sub}*', 'read:t/{sub}{sub}', 'manage:t/{sub}', 'read:t/{sub}/a'])
     assert.doesNotMatch(grant, RULE_GRANT)
   const unit = fc.constantFrom('a', 'A', '2', '.', '*', '/', '%', ':', '$&', 'é')
@@ -100,7 +100,7 @@ test('no subject reaches the keys of another, whatever characters it has', () =>
         assert.equal(mayRead(nested, subject, key), key.split('/')[0] === subject)
       }
     }),
-    { numRuns: 500 },
+    { numRuns: scaled(500) },
   )
   const long = 'é'.repeat(200)
   assert.deepEqual(apply([{ claim: 'cn', grants: nested }], { cn: long }, long).grants, [])

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { generateKeyPairSync, webcrypto } from 'node:crypto'
 import type { ServerResponse } from 'node:http'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 import fc from 'fast-check'
 import { StoredState } from '../../../../src/replication/replica/row-machine.ts'
 import { Authenticator } from '../../../../src/services/access/authenticator.ts'
@@ -15,6 +15,7 @@ import { JwtVerifier } from '../../../../src/services/access/jwt/verifier.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { VirtualClock } from '../../../support/virtual-clock.ts'
 import { encode, SigningKey, TestIssuer } from './test-issuer.ts'
+import { test } from '../../../support/tiers.ts'
 
 const [MINUTE_MS, HOUR_MS] = [60_000, 3_600_000]
 const START_MS = Date.parse('2030-01-01T00:00:00Z')
@@ -188,7 +189,7 @@ test('an identity survives new rules and added keys, but not another source or a
   assert.deepEqual([await resolved(identity), jwts.keyStatus('corp')], ['unauthenticated', undefined])
 })
 
-test('in a flood, two verifications run, 750 JWTs of one address wait, and cached ones pass', async (t) => {
+test('in a flood, two verifications run, 750 JWTs of one address wait, and cached ones pass @long', async (t) => {
   const { issuer, identify, outcome } = await startBroker(t)
   const cached = issuer.jwt()
   await identify(cached)
@@ -221,7 +222,7 @@ test('a forged JWT without kid costs at most 10 verifications', async (t) => {
   assert.equal(await outcome(keys[49]!.sign(issuer.claims())), 'ok')
 })
 
-test('odd headers and claims, and changed characters, cause no crash and no principal', async (t) => {
+test('odd headers and claims, and changed characters, cause no crash and no principal @long', async (t) => {
   const { issuer, outcome } = await startBroker(t)
   const stranger = new SigningKey('first')
   const names = [

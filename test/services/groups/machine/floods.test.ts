@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import type { ShardCommand, Lease, ResultOf } from '../../../../src/services/groups/machine/commands.ts'
 import { ShardMachine } from '../../../../src/services/groups/machine/shard-machine.ts'
 import { GROUP_LIMITS } from '../../../../src/services/groups/port/settings.ts'
 import { upTo } from '../../../support/lists.ts'
 import { createCommand, entryOf, errorOf, LEASE_MS, rowTexts, TestGroup } from './test-shard.ts'
+import { test } from '../../../support/tiers.ts'
 
 const FLOOD = 100_000
 const logs = [{ partition: 0, start: 0, end: 1e9 }]
@@ -21,7 +21,7 @@ function lease(group: number, request: string | number, limit: number): ShardCom
   return { kind: 'lease', group, request: String(request), limit, logs }
 }
 
-test('group names are bounded by topic and by shard, and a command writes only the rows of its group', () => {
+test('group names are bounded by topic and by shard, and a command writes only the rows of its group @long', () => {
   const machine = new ShardMachine()
   const results = flood(machine, FLOOD, (index) => createCommand(`g${index}`, { topicId: `t${index >> 11}` }))
   assert.equal(errorOf(results.at(-1)!), 'too-many-groups')
@@ -42,7 +42,7 @@ test('groups of wide topics are bounded by their positions', () => {
   assert.equal(machine.groups().length * 1_000, GROUP_LIMITS.partitionsPerShard)
 })
 
-test('positions stay bounded when topics grow, and a small group can still follow its topic', () => {
+test('positions stay bounded when topics grow, and a small group can still follow its topic @long', () => {
   const machine = new ShardMachine()
   flood(machine, 500, (index) => createCommand(`g${index}`))
   const results = flood(machine, 500, (index) => ({ kind: 'grow', group: index + 1, partitions: 1_000 }))
@@ -62,7 +62,7 @@ test('positions stay bounded when topics grow, and a small group can still follo
   assert.equal(machine.group(500)!.partitions.length, GROUP_LIMITS.partitionsOfSmallGroup)
 })
 
-test('members and their former instances are bounded', () => {
+test('members and their former instances are bounded @long', () => {
   const machine = new ShardMachine()
   machine.apply(entryOf([createCommand('g', { partitions: 4 })]))
   const results = flood(machine, FLOOD, (index) => ({
@@ -76,7 +76,7 @@ test('members and their former instances are bounded', () => {
   assert.equal(machine.group(1)!.members.get('m0')!.former.length, 4)
 })
 
-test('a worker that never settles stops at openMax, and its deliveries vanish with their leases', () => {
+test('a worker that never settles stops at openMax, and its deliveries vanish with their leases @long', () => {
   const machine = new ShardMachine()
   machine.apply(entryOf([createCommand('g', { mode: 'queue' })]))
   const group = machine.group(1)!
@@ -89,7 +89,7 @@ test('a worker that never settles stops at openMax, and its deliveries vanish wi
   )
 })
 
-test('large backlogs leave room for other groups, up to the limit of the shard', () => {
+test('large backlogs leave room for other groups, up to the limit of the shard @long', () => {
   const machine = new ShardMachine()
   flood(machine, 300, (index) => createCommand(`g${index}`, { mode: 'queue', config: { openMax: 100_000 } }))
   flood(machine, 200, (index) => lease(1 + (index % 2), index, 1_000))

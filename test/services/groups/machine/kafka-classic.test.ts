@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import type { StoreCommand } from '../../../../src/services/groups/machine/kafka/commands.ts'
 import { kafkaOffsetsOf } from '../../../../src/services/groups/machine/kafka/views.ts'
 import {
@@ -8,6 +7,7 @@ import {
   type KafkaOffset,
 } from '../../../../src/services/groups/port/kafka.ts'
 import { accepted, ALL_DONE, errorOf, LEASE_MS, rowTexts, TestGroup, TestShard } from './test-shard.ts'
+import { test } from '../../../support/tiers.ts'
 
 const GATHER_MS = 300
 const REBALANCE_MS = 60_000
@@ -265,7 +265,7 @@ test('a commit that moves back, or that meets a delivery, is a seek for other wo
   assert.ok(other.state.partitions[0]!.seekFence > seekFence)
 })
 
-test('large groups fill neither their own limit nor the shard’s reserve, and free their bytes when they go', () => {
+test('large groups fill neither their own limit nor the shard’s reserve, and free their bytes when they go @long', () => {
   const shard = new TestShard(() => undefined)
   const large = { protocols: [['range', 'A'.repeat(KAFKA_GROUP_LIMITS.memberBytes - 1_000)]] } as const
   const groups = Array.from({ length: 9 }, (_, index) => new TestKafkaGroup(shard, `large-${index}`))

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import type { BeatCommand } from '../../../../src/services/groups/machine/kafka/commands.ts'
 import type { Assignor } from '../../../../src/services/groups/port/kafka-consumers.ts'
 import { isKafkaRejection } from '../../../../src/services/groups/port/kafka.ts'
 import { seeded } from '../../../support/random.ts'
 import { accepted, rowTexts, TestShard } from './test-shard.ts'
+import { test } from '../../../support/tiers.ts'
 
 const REBALANCE_MS = 60_000
 
@@ -189,7 +189,7 @@ test("an operator's seek and pause reach a member as a new assignment, and its l
   assert.deepEqual([x.commit('a1', 5), x.beat()], ['UNKNOWN_MEMBER_ID', 'FENCED_MEMBER_EPOCH'])
 })
 
-test('whatever members do and whichever responses are lost, no partition has two owners, and the group settles', () => {
+test('whatever members do and whichever responses are lost, no partition has two owners, and the group settles @long', () => {
   for (let seed = 1; seed <= 12; seed++) {
     const random = seeded(seed)
     const pick = <Item>(items: readonly Item[]) => items[Math.floor(random() * items.length)]!

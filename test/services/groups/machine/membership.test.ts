@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import fc from 'fast-check'
 import { memberView } from '../../../../src/services/groups/machine/queries.ts'
 import { pluck, upTo } from '../../../support/lists.ts'
 import { errorOf, LEASE_MS, TestGroup, TestShard, text } from './test-shard.ts'
+import { test } from '../../../support/tiers.ts'
 
 test('a new member gets a partition when its owner has released it', () => {
   const group = new TestGroup('ordered', [9, 9])
@@ -113,7 +113,7 @@ test('a failure neither postpones a handover nor cancels a release in the same c
   assert.deepEqual(group.owners, { a: [0], b: [1] })
 })
 
-test('a rebalance ends even and moves as few partitions as possible, in any order of releases', () => {
+test('a rebalance ends even and moves as few partitions as possible, in any order of releases @long', () => {
   const toggles = fc.array(fc.constantFrom('a', 'b', 'c', 'd', 'e'), { minLength: 4 })
   fc.assert(
     fc.property(

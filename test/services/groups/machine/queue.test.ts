@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { alsoSkipped } from '../../../../src/base/display/group-progress.ts'
 import { groupInfo, parkedRecords, partitionView } from '../../../../src/services/groups/machine/queries.ts'
 import { upTo } from '../../../support/lists.ts'
 import { ALL_DONE, ALL_FAILED, EPOCH_MS, errorOf, LEASE_MS, TestGroup, text } from './test-shard.ts'
+import { test } from '../../../support/tiers.ts'
 
 const NONE = { why: 'no-records' }
 
@@ -102,7 +102,7 @@ test('retries and new records take turns', () => {
 })
 
 for (const ratePerSecond of [1, 7, 300])
-  test(`greedy workers begin ${ratePerSecond} attempts per second, also after a long rest`, () => {
+  test(`greedy workers begin ${ratePerSecond} attempts per second, also after a long rest @long`, () => {
     const group = new TestGroup('queue', [10_000], { ratePerSecond })
     group.shard.advance(60_000)
     let count = 0

@@ -1,11 +1,11 @@
 // SEEDS=5000 runs more seeds.
 import assert, { AssertionError } from 'node:assert/strict'
-import { test } from 'node:test'
 import { Random } from '../../../support/random.ts'
 import { MUTANTS } from './mutants.ts'
 import { OrderedScenario } from './ordered-scenario.ts'
 import { QueueScenario } from './queue-scenario.ts'
 import { LEASE_MS, TestShard } from './test-shard.ts'
+import { test } from '../../../support/tiers.ts'
 
 const SEEDS = Number(process.env['SEEDS'] ?? 25)
 const STEPS = 300
@@ -43,13 +43,13 @@ function firstFailure(): Error | undefined {
   return undefined
 }
 
-test('the machine agrees with naive rules, and with a replica that restarts at random entries', () => {
+test('the machine agrees with naive rules, and with a replica that restarts at random entries @long', () => {
   const failure = firstFailure()
   if (failure !== undefined) throw failure
 })
 
 for (const [bug, install] of Object.entries(MUTANTS))
-  test(`the scenarios detect that ${bug}`, (t) => {
+  test(`the scenarios detect that ${bug} @long`, (t) => {
     t.after(install())
     const cause = firstFailure()?.cause
     assert.ok(cause instanceof AssertionError, `Expected a failed check, but got ${String(cause)}.`)

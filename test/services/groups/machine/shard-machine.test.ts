@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import fc from 'fast-check'
 import { CLUSTER_OWNER } from '../../../../src/services/access/owner.ts'
 import type { ShardCommand } from '../../../../src/services/groups/machine/commands.ts'
@@ -23,6 +22,7 @@ import {
   TestShard,
   text,
 } from './test-shard.ts'
+import { test } from '../../../support/tiers.ts'
 
 test('a create returns an existing group unchanged, and its late repetition does not undo a delete', () => {
   const shard = new TestShard()
@@ -194,7 +194,7 @@ function* corruptions(value: unknown): Generator {
 }
 
 for (const mode of ['queue', 'ordered'] as const)
-  test(`no value in any field makes the machine throw or corrupts its rows (${mode})`, () => {
+  test(`no value in any field makes the machine throw or corrupts its rows (${mode}) @long`, () => {
     const subject = new TestGroup(mode, [9, 9], { attemptsMax: 1 })
     subject.settle(subject.lease(1), ALL_FAILED)
     const { delivery, runs } = subject.lease(3)

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import type { Lease, RecordRun } from '../../../../src/services/groups/machine/commands.ts'
 import type { StoreCommand } from '../../../../src/services/groups/machine/kafka/commands.ts'
 import { KAFKA_GROUP_LIMITS } from '../../../../src/services/groups/port/kafka.ts'
@@ -18,6 +17,7 @@ import {
   TestShard,
   text,
 } from './test-shard.ts'
+import { test } from '../../../support/tiers.ts'
 
 const [A, B] = [
   { producerId: 1, serial: 1 },
@@ -275,7 +275,7 @@ function copyAtRandom(random: Random, group: TestGroup): string[] {
   return copied
 }
 
-test('each input is acknowledged by exactly one committed transaction, whatever its workers do', () => {
+test('each input is acknowledged by exactly one committed transaction, whatever its workers do @long', () => {
   const all = upTo(12).map((index) => `${index % 2}@${index >> 1}`)
   for (let seed = 1; seed <= 40; seed++) {
     const random = new Random(seed)

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { Client, LEASE_MS, withMembers } from './with-members.ts'
+import { test } from '../../../support/tiers.ts'
 
 const BOTH = ['assigned 0@0', 'assigned 1@0']
 
-test('a partition moves when it is released, stays if the newcomer leaves, and is taken after a lease', async (t) => {
+test('a partition moves when it is released, stays if the newcomer leaves, and is taken after a lease @long', async (t) => {
   const { cluster, join, expect, far } = await withMembers(t, { partitions: 2 })
   const a = await join('a', BOTH)
   const b = await join('b', [], far)
@@ -76,7 +76,7 @@ test('no commit passes the end of the log, and leaving finishes pending commits'
   await join('b', ['assigned 0@5'])
 })
 
-test('removing a member frees its partitions long before the lease ends, and a live member rejoins', async (t) => {
+test('removing a member frees its partitions long before the lease ends, and a live member rejoins @long', async (t) => {
   const { cluster, ref, groups, join, expect } = await withMembers(t, { leaseMs: 600_000 })
   const a = await join('a', ['assigned 0@0'])
   const b = await join('b', [])

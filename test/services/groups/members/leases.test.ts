@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { Client, LEASE_MS, withMembers } from './with-members.ts'
+import { test } from '../../../support/tiers.ts'
 
 const FIRST = ['assigned 0@0']
 const BOTH = [...FIRST, 'assigned 1@0']
 
-test('a silent client loses its partition before another gets it, and rejoins when it wakes up', async (t) => {
+test('a silent client loses its partition before another gets it, and rejoins when it wakes up @long', async (t) => {
   const { cluster, join, expect, far, describe } = await withMembers(t)
   const a = await join('a', FIRST)
   const b = await join('b', [], far)
@@ -22,7 +22,7 @@ test('a silent client loses its partition before another gets it, and rejoins wh
   await expect(a, FIRST, LEASE_MS / 3)
 })
 
-test('a coordinator that is cut off renews nothing, and its successor keeps the live members', async (t) => {
+test('a coordinator that is cut off renews nothing, and its successor keeps the live members @long', async (t) => {
   const { cluster, join, expect, leader } = await withMembers(t)
   const a = await join('a', FIRST, leader)
   const b = await join('b', [])
@@ -33,7 +33,7 @@ test('a coordinator that is cut off renews nothing, and its successor keeps the 
 })
 
 for (const isRebalanced of [false, true])
-  test(`a client that misses \`${isRebalanced ? 'revoking' : 'revoked'}\` from a cut-off broker stops before the next owner starts`, async (t) => {
+  test(`a client that misses \`${isRebalanced ? 'revoking' : 'revoked'}\` from a cut-off broker stops before the next owner starts @long`, async (t) => {
     const { cluster, join, expect, near, far } = await withMembers(t, { partitions: 2 })
     const a = await join('a', BOTH)
     await cluster.pass(100)
@@ -90,7 +90,7 @@ test('a pause of all brokers removes no member, and the owner continues under a 
   assert.deepEqual(memberIds(), before)
 })
 
-test('a lease that is shortened below the age of the last heartbeat disturbs no live member', async (t) => {
+test('a lease that is shortened below the age of the last heartbeat disturbs no live member @long', async (t) => {
   const { cluster, join, alter } = await withMembers(t, { leaseMs: 30_000 })
   const a = await join('a', FIRST)
   await cluster.pass(6_000)
@@ -99,7 +99,7 @@ test('a lease that is shortened below the age of the last heartbeat disturbs no 
   assert.deepEqual([a.events, a.config], [[], { paused: false, leaseMs: LEASE_MS, timeoutMs: null }])
 })
 
-test('a replaced instance outlives the late join of a dead client, but not that of a live one', async (t) => {
+test('a replaced instance outlives the late join of a dead client, but not that of a live one @long', async (t) => {
   const { cluster, join, expect, far } = await withMembers(t, { leaseMs: 18_000 })
   const first = await join('a', FIRST)
   const diedAtMs = cluster.clock.nowMs()
@@ -114,7 +114,7 @@ test('a replaced instance outlives the late join of a dead client, but not that 
   await expect(first, ['revoked 0 fenced', 'ended member-fenced'], 7_000)
 })
 
-test('a heartbeat gets no reply while an earlier entry, which may start a deadline, is undecided', async (t) => {
+test('a heartbeat gets no reply while an earlier entry, which may start a deadline, is undecided @long', async (t) => {
   const { cluster, coordinator } = await withMembers(t)
   cluster.network.loses = (_from, _to, _group, { kind }) => kind === 'accepted'
   t.mock.method(coordinator.leadership, 'confirm', () => Promise.resolve())
@@ -130,7 +130,7 @@ test('a heartbeat gets no reply while an earlier entry, which may start a deadli
   assert.deepEqual(order, ['entry', 'reply'])
 })
 
-test('joining members share heartbeats, and idle ones cost one request per broker every 10 s and no entry', async (t) => {
+test('joining members share heartbeats, and idle ones cost one request per broker every 10 s and no entry @long', async (t) => {
   const { cluster, ref, coordinator, describe } = await withMembers(t, { leaseMs: 30_000 })
   const { mock } = t.mock.method(coordinator.members, 'heartbeat')
   const count = 300

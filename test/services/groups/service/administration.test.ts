@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { describeGroupMetrics } from '../../../../src/services/groups/metrics.ts'
 import { SynodError } from '../../../../src/base/errors.ts'
 import { createMetrics } from '../../../../src/base/observability/metrics.ts'
 import { GROUP_LIMITS } from '../../../../src/services/groups/port/settings.ts'
 import { readAll, TestCluster } from '../../../support/cluster.ts'
 import { all, ALL_GROUPS, groupScene, PLAIN_SPEC, valuesOf } from './scene.ts'
+import { test } from '../../../support/tiers.ts'
 
 test('only a valid creation creates the internal topic', async (t) => {
   const cluster = await TestCluster.start(t)
@@ -28,7 +28,7 @@ test('only a valid creation creates the internal topic', async (t) => {
   await cluster.refused(groups.create(ref, { ...PLAIN_SPEC, mode: 'queue' }), 'group-config-differs')
 })
 
-test('concurrent creations at all brokers stop at the limit of the topic, and the list has pages', async (t) => {
+test('concurrent creations at all brokers stop at the limit of the topic, and the list has pages @long', async (t) => {
   const { cluster, topic, ref, groups } = await groupScene(t)
   const creations = Array.from({ length: GROUP_LIMITS.groupsPerTopic + 19 }, (_, index) =>
     groups(1 + (index % 3)).create({ topic, name: `g${index}` }, PLAIN_SPEC),
@@ -106,7 +106,7 @@ test('a scrape leaves out an age that cannot be read, or not in time', async (t)
   }
 })
 
-test('a dead letter stays parked until its copy is stored, and a successor does not store it twice', async (t) => {
+test('a dead letter stays parked until its copy is stored, and a successor does not store it twice @long', async (t) => {
   const scene = await groupScene(t, { group: { attemptsMax: 1, deadLetterTopic: 'dead' } })
   const { cluster, gateway, shard } = scene
   await scene.produce('a')
@@ -129,7 +129,7 @@ test('a dead letter stays parked until its copy is stored, and a successor does 
   })
 })
 
-test('dead letters stay parked while their topic is compacted', async (t) => {
+test('dead letters stay parked while their topic is compacted @long', async (t) => {
   const scene = await groupScene(t, { group: { attemptsMax: 1, deadLetterTopic: 'dead' } })
   const { cluster } = scene
   await cluster.topic('dead', { cleanup: 'compact' })

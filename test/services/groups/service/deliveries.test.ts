@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { decodeToken, encodeToken } from '../../../../src/services/groups/delivery-token.ts'
 import { GROUP_MODES } from '../../../../src/services/groups/port/settings.ts'
 import { textRecord } from '../../../support/cluster.ts'
 import { all, groupScene, PLAIN_SPEC, valuesOf, watchRequests } from './scene.ts'
+import { test } from '../../../support/tiers.ts'
 
 for (const mode of GROUP_MODES) {
-  test(`${mode}: a settlement and the next fetch take one request and one entry`, async (t) => {
+  test(`${mode}: a settlement and the next fetch take one request and one entry @long`, async (t) => {
     const { cluster, produce, fetch, shard, describe } = await groupScene(t, { mode })
     await produce('abcde')
     const first = await fetch({ limit: 2 })

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { PeerLost } from '../../../../src/replication/transport/transport.ts'
 import { brokerId, CONTROLLER_GROUP } from '../../../../src/base/ids.ts'
 import { all, ALL_GROUPS, groupScene, PLAIN_SPEC, valuesOf, watchRequests } from './scene.ts'
+import { test } from '../../../support/tiers.ts'
 
 for (const fault of ['kill', 'stop', 'isolate'] as const) {
   test(`leases and waiting fetches survive the coordinator (${fault})`, async (t) => {
@@ -58,7 +58,7 @@ test('a call that the coordinator does not confirm is safe to retry', async (t) 
   assert.match(hint!, /safe to repeat/)
 })
 
-test('a pause, a jump of the wall clock and a power cut do not shorten a lease', async (t) => {
+test('a pause, a jump of the wall clock and a power cut do not shorten a lease @long', async (t) => {
   const scene = await groupScene(t, { config: { overrides: { checkpointEntries: 2 } } })
   const { cluster, fetch } = scene
   await scene.produce('a')
@@ -76,7 +76,7 @@ test('a pause, a jump of the wall clock and a power cut do not shorten a lease',
 })
 
 for (const wait of ['lease', 'retry delay']) {
-  test(`a ${wait} ends although no coordinator lasts that long`, async (t) => {
+  test(`a ${wait} ends although no coordinator lasts that long @long`, async (t) => {
     const { cluster, produce, fetch, settle, shard, coordinator } = await groupScene(t, {
       group: { leaseMs: 9_000 },
     })
@@ -99,7 +99,7 @@ test('a coordinator that is cut off reports no stale state', async (t) => {
 })
 
 for (const idempotencyKey of [undefined, 'k'])
-  test(`unreadable records neither use up attempts nor hold up other partitions (key: ${idempotencyKey})`, async (t) => {
+  test(`unreadable records neither use up attempts nor hold up other partitions (key: ${idempotencyKey}) @long`, async (t) => {
     const scene = await groupScene(t, { partitions: 3, replicationFactor: 1 })
     const { cluster, third, produce, fetch } = scene
     const down = scene.topic.partitions.findIndex(({ replicas }) => replicas[0] === third)
@@ -129,7 +129,7 @@ test('a repeated fetch that cannot read its records does not take them from the 
   assert.deepEqual(await scene.settle(all(held, 'done')), { settled: 1, lost: [], leaseMs: undefined })
 })
 
-test('the list of groups omits a shard without a majority, and says so', async (t) => {
+test('the list of groups omits a shard without a majority, and says so @long', async (t) => {
   const { cluster, topic, groups, shard } = await groupScene(t)
   const names = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h']
   for (const name of names) await cluster.finish(groups().create({ topic, name }, PLAIN_SPEC))
@@ -161,7 +161,7 @@ test('a coordinator with stale metadata keeps the groups of a topic that it does
   assert.ok(shard().machine.find(topic.id, 'live'))
 })
 
-test('large entries lead to checkpoints, from which a replica catches up and coordinates', async (t) => {
+test('large entries lead to checkpoints, from which a replica catches up and coordinates @long', async (t) => {
   const { cluster, produce, fetch, settle, shard, third, coordinator } = await groupScene(t)
   await produce('ab')
   await cluster.kill(third)

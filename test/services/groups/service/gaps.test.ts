@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 import { CLUSTER_OWNER } from '../../../../src/services/access/owner.ts'
 import type { Fetched } from '../../../../src/services/groups/port/groups.ts'
 import { FOREIGN_MS_MAX } from '../../../../src/services/log/batches/page-cache.ts'
@@ -8,6 +8,7 @@ import { partitionOn } from '../../../replication/with-topic.ts'
 import { textRecord } from '../../../support/cluster.ts'
 import { write } from '../../log/keyed-records.ts'
 import { all, groupScene, valuesOf } from './scene.ts'
+import { test } from '../../../support/tiers.ts'
 
 const offsetsOf = ({ records }: Fetched) => records.map(({ record }) => record.offset)
 
@@ -63,7 +64,7 @@ const KINDS = {
 } as const
 
 for (const [kind, options] of Object.entries(KINDS)) {
-  test(`${kind} gets neither open nor aborted records, and passes markers`, async (t) => {
+  test(`${kind} gets neither open nor aborted records, and passes markers @long`, async (t) => {
     const scene = await keyedScene(t, options)
     const { cluster, topic, gateway } = scene
     const write = (letters: string, producerId: number) =>
@@ -98,7 +99,7 @@ for (const [kind, options] of Object.entries(KINDS)) {
     assert.equal(found, 1_506)
   })
 
-  test(`${kind} passes gaps at the start, in the middle and at the end of a log`, async (t) => {
+  test(`${kind} passes gaps at the start, in the middle and at the end of a log @long`, async (t) => {
     const scene = await keyedScene(t, { ...options, replicationFactor: 1 })
     await scene.produce(`${'x'.repeat(3_000)}abxcxxd${'x'.repeat(3_000)}`)
     await scene.erase('x')
@@ -132,7 +133,7 @@ for (const [kind, options] of Object.entries(KINDS)) {
     assert.deepEqual(await scene.progress(), finishedAt(2))
   })
 
-  test(`${kind} loses a parked tombstone that expires, but not a record that the same round replaces`, async (t) => {
+  test(`${kind} loses a parked tombstone that expires, but not a record that the same round replaces @long`, async (t) => {
     const scene = await keyedScene(t, { ...options, topic: OFTEN })
     const { cluster, topic } = scene
     await write(cluster, topic, 'a=1', 'b')

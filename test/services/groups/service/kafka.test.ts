@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 import { isKafkaRejection, type ClassicJoin } from '../../../../src/services/groups/port/kafka.ts'
 import { groupScene } from './scene.ts'
+import { test } from '../../../support/tiers.ts'
 
 const SESSION_MS = 6_000
 /** Version 0 of a consumer's assignment: partition 0 of 'orders'. */
@@ -60,7 +61,7 @@ for (const fault of ['kill', 'isolate'] as const)
       await assert.rejects(cluster.finish(cluster.ports(lost).kafkaGroups.offsets(ref, undefined)))
   })
 
-test('a join waits through a failover and for minutes, while its session is far shorter', async (t) => {
+test('a join waits through a failover and for minutes, while its session is far shorter @long', async (t) => {
   const { cluster, coordinator, join, members } = await kafkaScene(t, { sessionMs: 600_000 })
   const joining = join('b')
   await cluster.until(() => assert.deepEqual(members(), ['a', 'b']))
@@ -73,7 +74,7 @@ test('a join waits through a failover and for minutes, while its session is far 
   )
 })
 
-test('a member stays while it sends heartbeats, and goes when it falls silent or its waiting client leaves', async (t) => {
+test('a member stays while it sends heartbeats, and goes when it falls silent or its waiting client leaves @long', async (t) => {
   const { cluster, join, leaving, heartbeat, members } = await kafkaScene(t)
   const joining = assert.rejects(join('b'), /gone/)
   await cluster.until(() => assert.deepEqual(members(), ['a', 'b']))
@@ -88,7 +89,7 @@ test('a member stays while it sends heartbeats, and goes when it falls silent or
   assert.deepEqual(await heartbeat(), { rejected: 'UNKNOWN_MEMBER_ID' })
 })
 
-test('the status shows Kafka’s members, and allows for the time between their commits', async (t) => {
+test('the status shows Kafka’s members, and allows for the time between their commits @long', async (t) => {
   const scene = await kafkaScene(t, { sessionMs: 600_000 })
   const { cluster, describe } = scene
   await scene.produce('abc')

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { LAG_HISTORY } from '../../../../src/services/groups/port/status.ts'
 import { all, groupScene, PLAIN_SPEC } from './scene.ts'
+import { test } from '../../../support/tiers.ts'
 
 const { intervalMs, groupsPerShard } = LAG_HISTORY
 
-test('the lag is sampled before a client asks, and a seek does not distort the rates', async (t) => {
+test('the lag is sampled before a client asks, and a seek does not distort the rates @long', async (t) => {
   const scene = await groupScene(t, { partitions: 3, replicationFactor: 1 })
   const { cluster, ref, groups, produce, fetch, settle, describe } = scene
   assert.equal((await describe()).rates, undefined)
@@ -34,7 +34,7 @@ test('the lag is sampled before a client asks, and a seek does not distort the r
   assert.equal((await describe()).unknownPartitions, 1)
 })
 
-test('a shard samples a limited number of groups, and prefers those that callers ask about', async (t) => {
+test('a shard samples a limited number of groups, and prefers those that callers ask about @long', async (t) => {
   const { cluster, topic, ref, groups } = await groupScene(t, { config: { groupShards: 1 } })
   const others = Array.from({ length: groupsPerShard + 10 }, (_, index) => ({ topic, name: `g${index}` }))
   await cluster.finish(groups().lagSamples(ref))

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { WAITING_PER_GROUP_MAX } from '../../../../src/services/groups/coordinator/fetches.ts'
 import { OUTSTANDING_REQUESTS_MAX } from '../../../../src/replication/transport/limits.ts'
 import { LAG_HISTORY } from '../../../../src/services/groups/port/status.ts'
 import { all, groupScene, valuesOf, watchRequests } from './scene.ts'
+import { test } from '../../../support/tiers.ts'
 
 test('fetches at all brokers are served in order, and a record costs one lease command', async (t) => {
   const { cluster, startFetch, waiting, produce, coordinator } = await groupScene(t)
@@ -34,7 +34,7 @@ test('a waiting fetch gets a retry when it is due, and records after a pause end
   assert.equal(valuesOf(await cluster.finish(next)), 'b')
 })
 
-test('logs at other brokers are watched only while a fetch waits, and an idle group costs nothing', async (t) => {
+test('logs at other brokers are watched only while a fetch waits, and an idle group costs nothing @long', async (t) => {
   const overrides = { groupIdleMs: 10_000 }
   const scene = await groupScene(t, { partitions: 3, replicationFactor: 1, config: { overrides } })
   const { cluster } = scene
@@ -62,7 +62,7 @@ test('logs at other brokers are watched only while a fetch waits, and an idle gr
   assert.equal(clockReadings.mock.callCount(), 0)
 })
 
-test('10,000 waiting fetches share one request, and leave nothing behind when their clients vanish', async (t) => {
+test('10,000 waiting fetches share one request, and leave nothing behind when their clients vanish @long', async (t) => {
   const { cluster, startFetch, waiting, produce, fetch } = await groupScene(t)
   const requests = watchRequests(cluster)
   const timersBefore = cluster.clock.timerCount

@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 import { CLUSTER_OWNER } from '../../../../src/services/access/owner.ts'
 import type { GroupRef, Settlement } from '../../../../src/services/groups/port/groups.ts'
 import { TestCluster, textRecord } from '../../../support/cluster.ts'
 import { BY_OPERATOR } from '../../../support/operator.ts'
 import { Random } from '../../../support/random.ts'
 import { contentOf, copyRecords, RESTORING, segment } from './copying.ts'
+import { test } from '../../../support/tiers.ts'
 
 const id = (offset: number) => ({ partition: 0, offset })
 
@@ -71,7 +72,7 @@ test('a restored queue has its leased, waiting and parked records, with their at
   assert.deepEqual((await fetch(to, 10)).got, ['1#2'])
 })
 
-test('a restored queue delivers the backlog of a busy key in order', async (t) => {
+test('a restored queue delivers the backlog of a busy key in order @long', async (t) => {
   const { cluster, groups, from, to, fetch, copy } = await withRecords(t, [
     ...Array<string>(60).fill('busy'),
     'other',
@@ -152,7 +153,7 @@ test('a group that is ahead of a shorter restore continues at its end', async (t
   await cluster.refused(groups.restore(from, copy), 'topic-not-restoring')
 })
 
-test('damaged progress is rejected or harmless, and never stops a shard', async (t) => {
+test('damaged progress is rejected or harmless, and never stops a shard @long', async (t) => {
   const { cluster, groups, from, to, fetch } = await withRecords(t, [
     ...Array<string>(50).fill('busy'),
     'a',
@@ -182,7 +183,7 @@ test('damaged progress is rejected or harmless, and never stops a shard', async 
   assert.deepEqual(outcomes, new Set(['restored', 'invalid-field']))
 })
 
-test('a queue with the most unfinished records restores in one step, if its shard has room', async (t) => {
+test('a queue with the most unfinished records restores in one step, if its shard has room @long', async (t) => {
   const { cluster, groups, from, to, fetch } = await withRecords(t, Array<string>(100_000).fill(''))
   await cluster.finish(
     groups.create(from, { mode: 'queue', config: { openMax: 100_000, leaseMs: 600_000 }, starts: [] }),

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 import type { TopicConfig } from '../../../../src/base/topic-settings.ts'
 import type { Topic } from '../../../../src/base/topic.ts'
 import { ENTRY_KIND } from '../../../../src/consensus/paxos/state.ts'
@@ -13,6 +13,7 @@ import { partitionOn } from '../../../replication/with-topic.ts'
 import { readAll, TestCluster, textRecord } from '../../../support/cluster.ts'
 import { BY_OPERATOR } from '../../../support/operator.ts'
 import { contentOf, copyRecords, EARLIER_MS, pagesOf, RESTORING, segment } from './copying.ts'
+import { test } from '../../../support/tiers.ts'
 
 async function withTarget(t: TestContext, config: Partial<TopicConfig> = {}) {
   const cluster = await TestCluster.start(t)
@@ -61,7 +62,7 @@ async function erase(cluster: TestCluster, topic: Topic, key: string): Promise<v
   await cluster.until(() => partition.erase(erasure) ?? assert.fail('It runs.'))
 }
 
-test('a copy keeps every field, time and gap, and has no aborted or undecided record', async (t) => {
+test('a copy keeps every field, time and gap, and has no aborted or undecided record @long', async (t) => {
   const { cluster, topic, ports, content } = await withTarget(t)
   const source = await cluster.topic('source')
   const mark = (serial: number, isCommit: boolean) =>
@@ -162,7 +163,7 @@ test('searches by time find single restored records', async (t) => {
   assert.equal(await resolve({ kind: 'last', count: 2 }), 50)
 })
 
-test('producers and compaction wait until the origin is cleared', async (t) => {
+test('producers and compaction wait until the origin is cleared @long', async (t) => {
   const config = { cleanup: 'compact', compactWithinMs: 1_000 } as const
   const { cluster, topic, ports, restore, content, open, send } = await withTarget(t, config)
   const recent = (offset: number, key: string) => ({ offset, key, appendedAtMs: EARLIER_MS + 3_599_000 })
@@ -191,7 +192,7 @@ test('producers and compaction wait until the origin is cleared', async (t) => {
   )
 })
 
-test('the log takes no copy behind a new record, even if its leader has not heard that the restore has ended', async (t) => {
+test('the log takes no copy behind a new record, even if its leader has not heard that the restore has ended @long', async (t) => {
   const { cluster, topic, restore, send, content } = await withTarget(t)
   await restore(segment(0, 2, [0, 1]))
   // Only the producer's broker knows that the origin was cleared.
@@ -207,7 +208,7 @@ test('the log takes no copy behind a new record, even if its leader has not hear
   assert.deepEqual((await content()).offsets, [0, 1, 2])
 })
 
-test('retention waits until the origin is cleared, and then goes by the times of the source', async (t) => {
+test('retention waits until the origin is cleared, and then goes by the times of the source @long', async (t) => {
   const { cluster, restore, content, open } = await withTarget(t, { retentionMs: 2_000 })
   await restore(segment(0, 9, [1, 2]))
   await restore(segment(9, 20, [{ offset: 10, appendedAtMs: EARLIER_MS + 3_630_000 }]))
@@ -272,7 +273,7 @@ test('readers pass the largest gap, and a time far ahead does not stay', async (
   assert.deepEqual(leased, [0, far, far + 2])
 })
 
-test('a copy is complete and has no duplicate, whenever its leader is killed or cut off', async (t) => {
+test('a copy is complete and has no duplicate, whenever its leader is killed or cut off @long', async (t) => {
   const cluster = await TestCluster.start(t)
   const topic = await cluster.topic('restored', RESTORING)
   const expected: number[] = []
@@ -312,7 +313,7 @@ test('a copy is complete and has no duplicate, whenever its leader is killed or 
     assert.deepEqual((await cluster.finish(contentOf(cluster.ports(id), topic, 100))).offsets, expected)
 })
 
-test('the largest record passes between brokers in both directions', async (t) => {
+test('the largest record passes between brokers in both directions @long', async (t) => {
   const { cluster, topic, ports, restore } = await withTarget(t)
   const body = segment(0, 1, [{ offset: 0, value: Buffer.alloc(8 * 1024 * 1024, 'x') }])
   await restore(body)

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import type { TopicConfig } from '../../../../src/base/topic-settings.ts'
 import type { Topic } from '../../../../src/base/topic.ts'
 import type { WriteOperation } from '../../../../src/replication/storage/key-value.ts'
@@ -12,6 +11,7 @@ import { hashPartition } from '../../../../src/services/log/port/partitioner.ts'
 import { partitionOn, slotCount, withTopic } from '../../../replication/with-topic.ts'
 import { readAll, TestCluster, textRecord } from '../../../support/cluster.ts'
 import { BY_OPERATOR } from '../../../support/operator.ts'
+import { test } from '../../../support/tiers.ts'
 
 const INDEXED = { keyIndex: true }
 const ALONE = { size: 1 }
@@ -62,7 +62,7 @@ async function restart(cluster: TestCluster, meanwhile?: () => unknown): Promise
 const wasRebuilt = (cluster: TestCluster) =>
   cluster.broker(1).warnings.some((text) => text.includes('key index'))
 
-test('a topic gets its index later, and reads of a key then look only at the records of that key', async (t) => {
+test('a topic gets its index later, and reads of a key then look only at the records of that key @long', async (t) => {
   const { cluster, topic: plain } = await withTopic(t, ALONE)
   for (let round = 0; round < 21; round++)
     await cluster.finish(

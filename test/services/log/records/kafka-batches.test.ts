@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import fc from 'fast-check'
 import { StoredState } from '../../../../src/replication/replica/row-machine.ts'
 import { slot } from '../../../../src/base/ids.ts'
@@ -30,6 +29,7 @@ import { Stretches, STRETCHES_MAX } from '../../../../src/services/log/records/s
 import { dataAt, entryAt, record } from '../../../replication/entries.ts'
 import { RowStore } from '../../../replication/log-arbitrary.ts'
 import { ModelPartition } from '../transaction-model.ts'
+import { scaled, test } from '../../../support/tiers.ts'
 
 const MIB = 1024 * 1024
 
@@ -150,7 +150,7 @@ test('the sequence numbers of a Kafka producer wrap to 0, also inside a batch', 
   }
 })
 
-test('an evicted Kafka producer can go on, and one with an open transaction is not evicted', () => {
+test('an evicted Kafka producer can go on, and one with an open transaction is not evicted @long', () => {
   const scene = new Scene()
   const transaction = { producerId: 1, serial: 1 }
   scene.produce(1, 0, 0, { transaction })
@@ -167,7 +167,7 @@ test('an evicted Kafka producer can go on, and one with an open transaction is n
   })
 })
 
-test('under late and repeated writes and markers, trims and restarts, the machine agrees with a list of records', () => {
+test('under late and repeated writes and markers, trims and restarts, the machine agrees with a list of records @scaled', () => {
   const ref = { producerId: fc.integer({ min: 1, max: 3 }), serial: fc.integer({ min: -1, max: 1 }) }
   const step = fc.oneof(
     fc.record({
@@ -219,10 +219,10 @@ test('under late and repeated writes and markers, trims and restarts, the machin
       if (shownFrom === nextOffset) assert.equal(transactions.abortedCount, 0)
     }
   })
-  fc.assert(run, { numRuns: 200 })
+  fc.assert(run, { numRuns: scaled(200) })
 })
 
-test('with too many aborted transactions no new one begins, but an open one goes on', () => {
+test('with too many aborted transactions no new one begins, but an open one goes on @long', () => {
   const transactions = new PartitionTransactions(new StoredState())
   const open = { producerId: 2, serial: 1 }
   for (let serial = 1; serial <= ABORTED_COUNT.max; serial++)

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import fc from 'fast-check'
 import { brokerId } from '../../../../src/base/ids.ts'
 import { outcomeOf } from '../../../../src/services/log/records/append-outcome.ts'
@@ -7,6 +6,7 @@ import { RecordMachine } from '../../../../src/services/log/records/record-machi
 import { DEFAULT_TOPIC_CONFIG } from '../../../../src/base/topic-settings.ts'
 import { batch, dataAt } from '../../../replication/entries.ts'
 import { withTopic } from '../../../replication/with-topic.ts'
+import { test } from '../../../support/tiers.ts'
 
 /** Restores the machine after each batch, in turn from its changed rows and from a checkpoint. */
 function openPartition() {
@@ -64,7 +64,7 @@ test('one id cannot be used with and without gaps', () => {
   }
 })
 
-test('each output is stored once and in order, wherever successive owners restart', () => {
+test('each output is stored once and in order, wherever successive owners restart @long', () => {
   const owners = fc.array(fc.record({ back: fc.nat(12), count: fc.nat(12) }))
   fc.assert(
     fc.property(owners, (runs) => {

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import fc from 'fast-check'
 import {
   BATCH_BYTES_MAX,
@@ -25,6 +24,7 @@ import {
   VALUE_BYTES_MAX,
 } from '../../../../src/services/log/records/record-codec.ts'
 import { batch, key, producer, record } from '../../../replication/entries.ts'
+import { scaled, test } from '../../../support/tiers.ts'
 
 const text = (maxLength: number, minLength = 0) => fc.string({ unit: 'binary', maxLength, minLength })
 const optional = <T>(arbitrary: fc.Arbitrary<T>) => fc.option(arbitrary, { nil: undefined })
@@ -183,7 +183,7 @@ test('any cut or padded body is rejected as malformed', () => {
   )
 })
 
-test('changed or random bytes are rejected as malformed or give a readable batch, never another error', () => {
+test('changed or random bytes are rejected as malformed or give a readable batch, never another error @scaled', () => {
   const changed = fc
     .tuple(batchDraft, fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 4 }))
     .map(([made, edits]) => {
@@ -201,7 +201,7 @@ test('changed or random bytes are rejected as malformed or give a readable batch
         assert.ok(error instanceof MalformedBatchError, String(error))
       }
     }),
-    { numRuns: 1_000 },
+    { numRuns: scaled(1_000) },
   )
 })
 
@@ -241,7 +241,7 @@ test('a committed batch decodes its records once, on first use', () => {
   assert.throws(() => committedBatch(Buffer.from('garbage'), 0), MalformedBatchError)
 })
 
-test('the largest batch of records passes, one more is rejected', () => {
+test('the largest batch of records passes, one more is rejected @long', () => {
   const values = Array.from({ length: RECORDS_PER_APPEND_MAX }, () => 'v')
   assert.equal(checkBatch(batch({ values })).recordCount, RECORDS_PER_APPEND_MAX)
   assert.throws(() => batch({ values: [...values, 'v'] }), refusal('batch-too-large'))

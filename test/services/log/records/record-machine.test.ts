@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import fc from 'fast-check'
 import { slot } from '../../../../src/base/ids.ts'
 import { InvariantError } from '../../../../src/base/invariant.ts'
@@ -15,6 +14,7 @@ import {
   type BatchMaking,
 } from '../../../replication/entries.ts'
 import { logArbitrary, RowStore } from '../../../replication/log-arbitrary.ts'
+import { scaled, test } from '../../../support/tiers.ts'
 
 const WINDOW = { dedupWindowMs: 30, dedupWindowCount: 3 }
 
@@ -169,7 +169,7 @@ test('a producer that sends everything again at random has each record once and 
   )
 })
 
-test('two machines that apply the same log have the same results and rows', () => {
+test('two machines that apply the same log have the same results and rows @scaled', () => {
   fc.assert(
     fc.property(logArbitrary, (log) => {
       const one = { machine: new RecordMachine(WINDOW), rows: new RowStore() }
@@ -181,11 +181,11 @@ test('two machines that apply the same log have the same results and rows', () =
       two.rows.put(two.machine.takeRows())
       assert.deepEqual(one.rows.text, two.rows.text)
     }),
-    { numRuns: 300 },
+    { numRuns: scaled(300) },
   )
 })
 
-test('a machine restored from rows at any slot continues as if it had never stopped', () => {
+test('a machine restored from rows at any slot continues as if it had never stopped @scaled', () => {
   fc.assert(
     fc.property(logArbitrary, fc.nat(), (log, where) => {
       const cut = log.length === 0 ? 0 : where % log.length
@@ -204,6 +204,6 @@ test('a machine restored from rows at any slot continues as if it had never stop
       assert.deepEqual(restoredRows.text, rows.text)
       assert.equal(restored.nextOffset, machine.nextOffset)
     }),
-    { numRuns: 300 },
+    { numRuns: scaled(300) },
   )
 })

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import type { ReadResult } from '../../../../src/services/log/port/log.ts'
 import type { Selection } from '../../../../src/services/log/port/selection.ts'
 import { KEY_LINGER_MS, KeyWatch } from '../../../../src/services/log/scan/key-watch.ts'
 import { partitionOn } from '../../../replication/with-topic.ts'
 import { VirtualClock } from '../../../support/virtual-clock.ts'
 import { offsetsIn, withFourBrokers } from './support.ts'
+import { test } from '../../../support/tiers.ts'
 
 const many = (count: number, key: string) => Array<string>(count).fill(key)
 
-test('live readers with a selection', async (t) => {
+test('live readers with a selection @long', async (t) => {
   const { cluster, topic, leader, follower, followers, outside, put, read } = await withFourBrokers(t)
   const replicas = [leader, ...followers].map((id) => partitionOn(cluster, id, topic))
   const end = () => Math.max(...replicas.map(({ highWatermark }) => highWatermark))

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import type { ReadRequest, ReadResult } from '../../../../src/services/log/port/log.ts'
 import { SCAN_LIMITS, type Selection } from '../../../../src/services/log/port/selection.ts'
 import type { KeyOffsets } from '../../../../src/services/log/scan/key-offsets.ts'
@@ -7,6 +6,7 @@ import { Scanner } from '../../../../src/services/log/scan/scanner.ts'
 import { highWatermark, partitionOn } from '../../../replication/with-topic.ts'
 import { readAll } from '../../../support/cluster.ts'
 import { offsetsIn, withFourBrokers } from './support.ts'
+import { test } from '../../../support/tiers.ts'
 
 const KEYS = Array.from({ length: 1_500 }, (_, n) => (n % 7 === 0 ? undefined : `k${(n * n) % 23}`))
 const BATCH_SIZES = [1, 1, 40, 3, 1_000, 1, 200, 254]
@@ -18,7 +18,7 @@ const CASES: [Selection | undefined, (key: string | undefined) => boolean][] = [
   [undefined, () => true],
 ]
 
-test('scans', async (t) => {
+test('scans @long', async (t) => {
   const { cluster, topic, leader, follower, outside, put, read } = await withFourBrokers(t)
   let count = 0
   for (const size of BATCH_SIZES) await put(KEYS.slice(count, (count += size)), 'x'.repeat(300))

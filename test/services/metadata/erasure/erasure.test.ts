@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 import { brokerId } from '../../../../src/base/ids.ts'
 import type { Topic } from '../../../../src/base/topic.ts'
 import { JOURNAL_TAG } from '../../../../src/replication/storage/keys.ts'
@@ -9,6 +9,7 @@ import type { Operation } from '../../../../src/services/metadata/port/operation
 import { rowsWithTag } from '../../../replication/storage/samples.ts'
 import { TestCluster, textRecord } from '../../../support/cluster.ts'
 import { BY_OPERATOR } from '../../../support/operator.ts'
+import { test } from '../../../support/tiers.ts'
 
 const NEVER_MS = 1e9
 const ADDRESS = '1 Main Street'
@@ -56,7 +57,7 @@ async function scene(t: TestContext, size = 3) {
   }
 }
 
-test('an erasure spares later records of the key, and the metadata forgets its hash', async (t) => {
+test('an erasure spares later records of the key, and the metadata forgets its hash @long', async (t) => {
   const { cluster, topic, store, erase, done, holding } = await scene(t)
   const { metadata } = cluster.broker(1).control.group
   const hasHash = () =>
@@ -73,7 +74,7 @@ test('an erasure spares later records of the key, and the metadata forgets its h
     assert.deepEqual(await cluster.finish(cluster.read(id, topic)), ['first', 'last', 'later'])
 })
 
-test('an erasure survives the death of the leader or the controller at any moment', async (t) => {
+test('an erasure survives the death of the leader or the controller at any moment @long', async (t) => {
   for (const afterMs of [0, 1_300, 2_400])
     for (const role of ['leader', 'controller'])
       await t.test(`the ${role} after ${afterMs} ms`, async (t) => {
@@ -92,7 +93,7 @@ test('an erasure survives the death of the leader or the controller at any momen
       })
 })
 
-test('an erasure waits for a broker that once had the replica, and a move does not wait for the erasure', async (t) => {
+test('an erasure waits for a broker that once had the replica, and a move does not wait for the erasure @long', async (t) => {
   const { cluster, topic, operations, erase, done, waits, holding } = await scene(t, 5)
   const { replicas } = topic.partitions[0]!
   const former = replicas.at(-1)!
@@ -115,7 +116,7 @@ test('an erasure waits for a broker that once had the replica, and a move does n
   assert.deepEqual(await holding(ADDRESS), [])
 })
 
-test('erasures are limited, and end when the lost broker is removed or gets a new disk', async (t) => {
+test('erasures are limited, and end when the lost broker is removed or gets a new disk @long', async (t) => {
   const { cluster, operations, erase, done, waits, holding } = await scene(t)
   await cluster.kill(3)
   await cluster.pass(3_000)
@@ -164,7 +165,7 @@ test('without keys, an erasure covers trimmed records, and a topic that was dele
   await done(running)
 })
 
-test('an erasure says why its rounds fail, and ends when they no longer do', async (t) => {
+test('an erasure says why its rounds fail, and ends when they no longer do @long', async (t) => {
   const { cluster, topic, erase, waits, done } = await scene(t)
   const change = { config: { minInSync: 3 }, partitions: undefined }
   await cluster.finish(cluster.ports(1).topics.alter(topic.name, change, undefined, BY_OPERATOR))

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 import { Metadata } from '../../../../src/services/metadata/machine/metadata.ts'
 import { TestCluster } from '../../../support/cluster.ts'
 import { emptyDisk } from '../../../support/test-broker.ts'
+import { test } from '../../../support/tiers.ts'
 
 /** While broker 3 is cut off, 'orders' is deleted and created again, and the others trim these commands. */
 async function missTrim(t: TestContext) {
@@ -59,7 +60,7 @@ test('a broker that stored a checkpoint, but neither its index nor the new repli
   await checkVotes()
 })
 
-test('a lost store is replaced after a trim', async (t) => {
+test('a lost store is replaced after a trim @long', async (t) => {
   const { cluster, checkVotes } = await missTrim(t)
   await cluster.kill(3)
   cluster.wipe(3)

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import fc from 'fast-check'
 import {
   BROKERS_PER_CLUSTER_MAX,
@@ -30,6 +29,7 @@ import {
   placedOn,
   restoreFrom,
 } from '../command-arbitrary.ts'
+import { scaled, test } from '../../../support/tiers.ts'
 
 function open(brokerCount = 3) {
   const { metadata, run } = formedMetadata(brokerCount)
@@ -323,7 +323,7 @@ function seen(metadata: Metadata): unknown {
   }
 }
 
-test('two replicas that are fed the same log say the same and hold the same rows', () => {
+test('two replicas that are fed the same log say the same and hold the same rows @long', () => {
   fc.assert(
     fc.property(metadataLogArbitrary, (log) => {
       const [one, two] = [new Metadata(), new Metadata()]
@@ -342,7 +342,7 @@ test('two replicas that are fed the same log say the same and hold the same rows
 
 const parsed = ({ key, value }: Row): unknown => [key, JSON.parse(Buffer.from(value!).toString())]
 
-test('metadata restored from rows at any slot goes on as if it had never stopped', () => {
+test('metadata restored from rows at any slot goes on as if it had never stopped @scaled', () => {
   fc.assert(
     fc.property(metadataLogArbitrary, fc.nat(), (log, where) => {
       const cut = where % (log.length + 1)
@@ -367,7 +367,7 @@ test('metadata restored from rows at any slot goes on as if it had never stopped
       restoredRows.put(restored.takeRows())
       assert.deepEqual(restoredRows.text, rows.text)
     }),
-    { numRuns: 200 },
+    { numRuns: scaled(200) },
   )
 })
 
@@ -419,7 +419,7 @@ test('an alter that comes again after another one undoes nothing', () => {
   for (const requestId of ['first', 'second']) assert.deepEqual(run({ ...first, requestId }), repeated)
 })
 
-test('no group and no topic id is ever given twice', () => {
+test('no group and no topic id is ever given twice @scaled', () => {
   fc.assert(
     fc.property(metadataLogArbitrary, (log) => {
       const metadata = new Metadata()
@@ -439,6 +439,6 @@ test('no group and no topic id is ever given twice', () => {
         }
       }
     }),
-    { numRuns: 200 },
+    { numRuns: scaled(200) },
   )
 })

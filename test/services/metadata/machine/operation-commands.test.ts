@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import fc from 'fast-check'
 import { brokerId, groupId, type GroupId } from '../../../../src/base/ids.ts'
 import type { PartitionPlacement } from '../../../../src/base/topic.ts'
@@ -14,6 +13,7 @@ import { holdersOf, sameBrokers } from '../../../../src/services/metadata/placem
 import { ENTRY_KIND } from '../../../../src/consensus/paxos/state.ts'
 import { pluck } from '../../../support/lists.ts'
 import { brokerInfo, createTopic, formedMetadata, ids, metadataLogArbitrary } from '../command-arbitrary.ts'
+import { test } from '../../../support/tiers.ts'
 
 const GROUP = groupId(1)
 
@@ -195,7 +195,7 @@ test('a removal takes over from a drain, and only one of each works on a broker'
   assert.equal(membership(5), 'active')
 })
 
-test('operations that run and operations that are remembered have a bound', () => {
+test('operations that run and operations that are remembered have a bound @long', () => {
   const { metadata, run, start } = open()
   const partitions = Array.from({ length: 1_000 }, () => [1])
   for (const name of ['b', 'c']) run(createTopic({ name, partitions }))
@@ -213,7 +213,7 @@ test('operations that run and operations that are remembered have a bound', () =
   assert.equal(metadata.operation('op2')?.state, 'running')
 })
 
-test('no sequence of commands frees a copy too early or leaves one on a removed broker', () => {
+test('no sequence of commands frees a copy too early or leaves one on a removed broker @long', () => {
   fc.assert(
     fc.property(metadataLogArbitrary, (log) => {
       const metadata = new Metadata()

@@ -7,11 +7,12 @@ import { sideBySide } from '../../../../src/cli/process/side-by-side.ts'
 import { runSynod } from '../../../cli/run-synod.ts'
 import { within } from '../../../support/eventually.ts'
 import { upTo } from '../../../support/lists.ts'
-import { startLocalBroker, type Scope } from '../../../support/local-broker.ts'
+import { startLocalBroker } from '../../../support/local-broker.ts'
 import { tempDir } from '../../../support/temp-dir.ts'
 import { createTopic, produce } from '../../api.ts'
 import { installedProgram, type CheckOutcome } from '../prepare.ts'
 import { startFlakyLink } from './flaky-link.ts'
+import type { Scope } from '../../../support/scope.ts'
 
 const CREDENTIALS = { accessKeyId: 'synod-test', secretAccessKey: 'not a secret' }
 const REGION = 'eu-central-1'

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { test } from 'node:test'
 
 import { INGEST_RECORDS_MAX } from '../../../../../src/api/service/produce/ingest.ts'
 import { eventually } from '../../../../support/eventually.ts'
@@ -10,13 +9,14 @@ import { tempDir } from '../../../../support/temp-dir.ts'
 import { gate } from '../../support/test-ports.ts'
 import { openGateway, openWithTopic } from '../../support/open-gateway.ts'
 import { onLines, openIngest, type IngestLine } from '../../support/open-ingest.ts'
+import { test } from '../../../../support/tiers.ts'
 
 /** What node reads of a socket at once. */
 const CHUNK_BYTES = 64 * 1024
 const RECORDS = 20_000
 const LINE = `${JSON.stringify({ text: 'x'.repeat(100) })}\n`
 
-test('a slow log causes backpressure: one window is buffered, and nothing is lost', async (t) => {
+test('a slow log causes backpressure: one window is buffered, and nothing is lost @long', async (t) => {
   const ingestWindowBytesMax = 100_000
   const { gateway, url, ports } = await openWithTopic(t, { ingestWindowBytesMax })
   const { held, release } = gate()
@@ -38,7 +38,7 @@ test('a slow log causes backpressure: one window is buffered, and nothing is los
   await eventually(() => assert.equal(gateway.inFlightBytes, 0))
 })
 
-test('the number of lines without a receipt is bounded too', async (t) => {
+test('the number of lines without a receipt is bounded too @long', async (t) => {
   const { gateway, url, ports } = await openWithTopic(t)
   const { held, release } = gate()
   ports.log.beforeAppend = () => held
@@ -51,7 +51,7 @@ test('the number of lines without a receipt is bounded too', async (t) => {
   assert.deepEqual((await ingest.all).at(-1), { end: true, accepted: INGEST_RECORDS_MAX * 5 })
 })
 
-test('a client that does not read its receipts is not read from, and gets them all when it does', async (t) => {
+test('a client that does not read its receipts is not read from, and gets them all when it does @long', async (t) => {
   const { gateway, url, ports, topic } = await openWithTopic(t)
   const ingest = await openIngest(t, `${url}/v1/topics/t/ingest`, { isPaused: true })
   ingest.send('{}\n'.repeat(100_000))
@@ -68,7 +68,7 @@ test('a client that does not read its receipts is not read from, and gets them a
   assert.deepEqual(JSON.parse(last.trim().split('\n').at(-1)!), { end: true, accepted: 100_000 })
 })
 
-test('all ingests share one budget, and wait while it is exhausted', async (t) => {
+test('all ingests share one budget, and wait while it is exhausted @long', async (t) => {
   const ingestBytesMax = 3 * CHUNK_BYTES
   const { gateway, url, ports } = await openGateway(t, { ingestBytesMax })
   for (const name of ['a', 'b', 'c']) await ports.topics.add(name)
@@ -129,7 +129,7 @@ function curl(args: readonly string[]) {
   }
 }
 
-test('curl sends line after line and shows receipt after receipt, or a whole file', async (t) => {
+test('curl sends line after line and shows receipt after receipt, or a whole file @long', async (t) => {
   const { url } = await openWithTopic(t, { lingerMs: 20 })
   const address = `${url}/v1/topics/t/ingest`
   // With `-` curl reads nothing while it waits for its own input; with `.` it does.

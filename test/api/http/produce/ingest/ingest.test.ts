@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 
 import { SynodError } from '../../../../../src/base/errors.ts'
 import { eventually } from '../../../../support/eventually.ts'
@@ -7,6 +6,7 @@ import { pluck, upTo } from '../../../../support/lists.ts'
 import { gate } from '../../support/test-ports.ts'
 import { openGateway, openWithTopic } from '../../support/open-gateway.ts'
 import { openIngest, type IngestLine } from '../../support/open-ingest.ts'
+import { test } from '../../../../support/tiers.ts'
 
 /** How long the broker keeps reading the body of a rejected request. */
 const QUICK = { lingerMs: 20 }
@@ -93,7 +93,7 @@ test('a record has all that a record of a batch has: key, headers, time, form, t
   assert.equal(drafts[0]!.timestampMs, Date.parse('2026-01-31T12:00:00Z'))
 })
 
-test('a bad line ends the ingest with its number, after the receipts of the lines before', async (t) => {
+test('a bad line ends the ingest with its number, after the receipts of the lines before @long', async (t) => {
   const { url, ports } = await openGateway(t, QUICK)
   await ports.topics.add('t', 2, { recordBytesMax: 50 })
   const bad: readonly [string, string][] = [

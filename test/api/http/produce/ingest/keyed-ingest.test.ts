@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 
 import { SynodError } from '../../../../../src/base/errors.ts'
 import type { Topic } from '../../../../../src/base/topic.ts'
@@ -7,6 +7,7 @@ import { eventually } from '../../../../support/eventually.ts'
 import { failWith, type TestPorts } from '../../support/test-ports.ts'
 import { openWithTopic } from '../../support/open-gateway.ts'
 import { openIngest, type IngestLine } from '../../support/open-ingest.ts'
+import { test } from '../../../../support/tiers.ts'
 
 const QUICK = { lingerMs: 20 }
 const KEY = { 'Idempotency-Key': 'import-7' }
@@ -40,7 +41,7 @@ async function storedCount(ports: TestPorts, topic: Topic): Promise<number> {
 const places = (answer: readonly IngestLine[]) =>
   answer.slice(0, -1).map(({ partition, offset }) => `${partition}@${offset}`)
 
-test('a repeated keyed ingest stores nothing and returns the same offsets, however it is chunked', async (t) => {
+test('a repeated keyed ingest stores nothing and returns the same offsets, however it is chunked @long', async (t) => {
   const { url, ports, topic } = await openWithTopic(t, { ...QUICK, partitions: 3 })
   const lines = Array.from({ length: 60 }, (_, index) =>
     line(

@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict'
-import { describe, test } from 'node:test'
+import { describe } from 'node:test'
 import { eventually } from '../../../../support/eventually.ts'
 import { pluck } from '../../../../support/lists.ts'
 import { call, json } from '../../../../system/api.ts'
 import type { GroupScene } from './group-scene.ts'
 import { scenesOnOneBroker } from './shared-broker.ts'
+import { test } from '../../../../support/tiers.ts'
 
 /** One record for each letter, which is also its key. */
 const produce = (scene: GroupScene, letters: string) =>
@@ -72,7 +73,7 @@ describe('a group whose offsets jump', { concurrency: 4 }, () => {
     assert.deepEqual(pluck(await second.received(1), 'offset'), [6])
   })
 
-  test('the selection is shown, and cannot change', async (t) => {
+  test('the selection is shown, and cannot change @long', async (t) => {
     const scene = await open(t)
     const put = (selection: object) =>
       call(scene.url, `/v1/topics/${scene.topic}/groups/g`, json('PUT', { selection }))

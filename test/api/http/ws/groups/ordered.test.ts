@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
-import { describe, test } from 'node:test'
+import { describe } from 'node:test'
 import { pluck, upTo } from '../../../../support/lists.ts'
 import { scenesOnOneBroker } from './shared-broker.ts'
+import { test } from '../../../../support/tiers.ts'
 
 const at = (nextOffset: number, fence?: number) => ({ positions: [{ partition: 0, nextOffset, fence }] })
 
@@ -87,7 +88,7 @@ describe('an ordered group in a session', { concurrency: 4 }, () => {
     assert.deepEqual(first.of('revoked'), [])
   })
 
-  test('a release without a request ends the fence, and dropped records keep costing credit', async (t) => {
+  test('a release without a request ends the fence, and dropped records keep costing credit @long', async (t) => {
     const scene = await open(t, { records: 3 })
     const client = await scene.join({ credit: 4 })
     await client.received(3)
@@ -145,7 +146,7 @@ describe('an ordered group in a session', { concurrency: 4 }, () => {
     assert.deepEqual(pluck(await standby.received(1), 'id'), ['0@4'])
   })
 
-  test('a named member keeps its partitions, and `end` follows its acks', async (t) => {
+  test('a named member keeps its partitions, and `end` follows its acks @long', async (t) => {
     const scene = await open(t, { records: 3_000 })
     const client = await scene.join({ member: 'worker-1' })
     for (const { offset } of await client.received(3_000))
@@ -155,7 +156,7 @@ describe('an ordered group in a session', { concurrency: 4 }, () => {
     assert.deepEqual([lag, pluck(members, 'partitions')], [0, [[0]]])
   })
 
-  test('a pause revokes a busy partition until the resume, and takes acks; a new lease is reported', async (t) => {
+  test('a pause revokes a busy partition until the resume, and takes acks; a new lease is reported @long', async (t) => {
     const scene = await open(t, { records: 1 })
     const client = await scene.join()
     await client.received(1)
@@ -218,7 +219,7 @@ describe('an ordered group in a session', { concurrency: 4 }, () => {
     )
   })
 
-  test('a member that reconnects loses no attempt, and never creates its group again', async (t) => {
+  test('a member that reconnects loses no attempt, and never creates its group again @long', async (t) => {
     const scene = await open(t, { records: 1 })
     const first = await scene.join({ member: 'w' })
     const { groupId: id } = await first.next('subscribed')
@@ -253,7 +254,7 @@ describe('an ordered group in a session', { concurrency: 4 }, () => {
     await scene.untilLoads([2])
   })
 
-  test('a paused partition leaves the credit to the others, and then continues', async (t) => {
+  test('a paused partition leaves the credit to the others, and then continues @long', async (t) => {
     const scene = await open(t, { partitions: 2, records: 200 })
     const client = await scene.join({ credit: 0 })
     client.send({ type: 'pause', sid: 'a', partitions: [0] })
@@ -273,7 +274,7 @@ describe('an ordered group in a session', { concurrency: 4 }, () => {
     assert.equal((await client.received(5))[4]!.id, '0@1')
   })
 
-  test('an invalid request fails alone, but an invalid ack without an id ends the subscription', async (t) => {
+  test('an invalid request fails alone, but an invalid ack without an id ends the subscription @long', async (t) => {
     const scene = await open(t)
     const client = await scene.join()
     const subscribe = {

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
-import { describe, test } from 'node:test'
+import { describe } from 'node:test'
 import { pluck, upTo } from '../../../../support/lists.ts'
 import { scenesOnOneBroker } from './shared-broker.ts'
+import { test } from '../../../../support/tiers.ts'
 
 describe('a queue in a session', { concurrency: 4 }, () => {
   const open = scenesOnOneBroker({ mode: 'queue' })
@@ -28,7 +29,7 @@ describe('a queue in a session', { concurrency: 4 }, () => {
     assert.deepEqual(pluck(await client.received(3), 'attempt'), [1, 1, 1])
   })
 
-  test('a failure counts as an attempt, a release does not, and a former delivery settles nothing', async (t) => {
+  test('a failure counts as an attempt, a release does not, and a former delivery settles nothing @long', async (t) => {
     const scene = await open(t, { records: 3 })
     const client = await scene.join()
     const { delivery } = (await client.received(3))[0]!
@@ -120,7 +121,7 @@ describe('a queue in a session', { concurrency: 4 }, () => {
     await (await scene.join()).received(2)
   })
 
-  test('a burst is spread over the idle workers', async (t) => {
+  test('a burst is spread over the idle workers @long', async (t) => {
     const scene = await open(t)
     const clients = [await scene.join(), await scene.join(), await scene.join()]
     await scene.until(({ fetches }) => fetches, 3)
@@ -160,7 +161,7 @@ describe('a queue in a session', { concurrency: 4 }, () => {
     assert.equal(second.of('heartbeat').at(-1)!.subs[0]!.timeoutMs, 90_000)
   })
 
-  test('a worker that was frozen keeps its record, although it has credit left', async (t) => {
+  test('a worker that was frozen keeps its record, although it has credit left @long', async (t) => {
     const scene = await open(t, { records: 1, config: { leaseMs: 5_000 } })
     const client = await scene.join({ autoPong: false })
     const { delivery } = (await client.received(1))[0]!
@@ -170,7 +171,7 @@ describe('a queue in a session', { concurrency: 4 }, () => {
     assert.equal(client.records.length, 1)
   })
 
-  test('a worker that does not read leaves the records to others', async (t) => {
+  test('a worker that does not read leaves the records to others @long', async (t) => {
     const scene = await open(t)
     const stalled = await scene.join()
     stalled.socket.pause()

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { describe, test } from 'node:test'
+import { describe } from 'node:test'
 import { WebSocket } from 'ws'
 import { pluck, upTo } from '../../../../support/lists.ts'
 import { scenesOnOneBroker } from './shared-broker.ts'
+import { test } from '../../../../support/tiers.ts'
 
 describe('a group on the simple WebSocket', { concurrency: 4 }, () => {
   const open = scenesOnOneBroker()
@@ -83,7 +84,7 @@ describe('a group on the simple WebSocket', { concurrency: 4 }, () => {
     assert.match(client.messages[0]!, /"code":"too-many-members"/)
   })
 
-  test('invalid parameters fail the handshake', async (t) => {
+  test('invalid parameters fail the handshake @long', async (t) => {
     const scene = await open(t, { config: {} })
     for (const query of ['&partition=0', '&mode=qeue', '&member=a%20b', '%0Ax'])
       await assert.rejects(scene.joinSimple(query), /400/)

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import fc from 'fast-check'
 import { SynodError } from '../../../../../src/base/errors.ts'
 import { beforeValidation } from '../../../../../src/api/http/records/before-validation.ts'
@@ -9,6 +8,7 @@ import { mutateJson } from '../../../../system/fuzz/json-source.ts'
 import { Random } from '../../../../support/random.ts'
 import { encodeBinary } from '../binary-frames.ts'
 import { producedRecords } from '../produced-records.ts'
+import { scaled, test } from '../../../../support/tiers.ts'
 
 const id = fc.string({ minLength: 1, maxLength: 64 })
 const count = fc.nat(Number.MAX_SAFE_INTEGER)
@@ -66,7 +66,7 @@ test('rule 8: valid frames are parsed unchanged, in both forms', () => {
   )
 })
 
-test('rule 8: invalid frames are rejected, in both forms', () => {
+test('rule 8: invalid frames are rejected, in both forms @scaled', () => {
   fc.assert(
     fc.property(anyFrame, fc.noBias(fc.nat()), (drawn, seed) => {
       const spoilt = JSON.parse(JSON.stringify(mutateJson(drawn, new Random(seed)) ?? null)) as unknown
@@ -75,7 +75,7 @@ test('rule 8: invalid frames are rejected, in both forms', () => {
       )
       for (const read of readBoth(spoilt)) assert.equal(read !== undefined, isFrame, JSON.stringify(spoilt))
     }),
-    { numRuns: 1_000 },
+    { numRuns: scaled(1_000) },
   )
 })
 

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { connect } from 'node:net'
-import { test } from 'node:test'
 import fc from 'fast-check'
 import { SynodError } from '../../../../../src/base/errors.ts'
 import { decodeCursor } from '../../../../../src/api/service/read/cursor.ts'
@@ -10,6 +9,7 @@ import { pluck, upTo } from '../../../../support/lists.ts'
 import { VirtualTimers } from '../../support/virtual-timers.ts'
 import { openSession, startWithSession, subscribe } from '../session-client.ts'
 import { refusal, SESSION_FRAME_BYTES, startSubscribeServer, startWithTopic } from '../subscribe-server.ts'
+import { scaled, test } from '../../../../support/tiers.ts'
 
 test('rule 1: subscribed comes before any record, with the start positions, fixed', async (t) => {
   const { log, topic, client } = await startWithSession(t, { partitions: 3 })
@@ -57,7 +57,7 @@ test('rule 2: no more bytes than the credit, except one record larger than it wh
   await eventually(() => assert.deepEqual(client.offsets('a'), upTo(4)))
 })
 
-test('rules 2 and 3 hold for any records and grants, and a subscriber with credit never stalls', async (t) => {
+test('rules 2 and 3 hold for any records and grants, and a subscriber with credit never stalls @scaled', async (t) => {
   const server = await startSubscribeServer(t)
   let topicCount = 0
   const sizes = fc.array(fc.array(fc.integer({ min: 0, max: 300 }), { minLength: 1, maxLength: 5 }), {
@@ -100,11 +100,11 @@ test('rules 2 and 3 hold for any records and grants, and a subscriber with credi
       }
       client.socket.terminate()
     }),
-    { numRuns: 25, endOnFailure: true },
+    { numRuns: scaled(25), endOnFailure: true },
   )
 })
 
-test('rule 3: partitions share a subscription without gap or repetition, a frame holds one partition', async (t) => {
+test('rule 3: partitions share a subscription without gap or repetition, a frame holds one partition @long', async (t) => {
   const { log, topic, client } = await startWithSession(t, { partitions: 4 })
   for (let index = 0; index < 40; index++) await log.put(topic, index % 4, [{ value: `${index}` }])
   client.send(subscribe('a', { credit: { records: 7, bytes: 1_000 } }))
@@ -221,7 +221,7 @@ test('seek continues at another position in a new epoch, with the credit that is
   await eventually(() => assert.deepEqual(client.offsets('a'), [...upTo(10), 5, 6, 7, 8, 9]))
 })
 
-test('rule 4: a session that does not read is not dropped, and the log is not read for it meanwhile', async (t) => {
+test('rule 4: a session that does not read is not dropped, and the log is not read for it meanwhile @long', async (t) => {
   const { server, log, topic, client } = await startWithSession(t, { timers: new VirtualTimers() })
   client.send(subscribe('a'))
   await client.next('subscribed')

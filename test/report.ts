@@ -1,0 +1,98 @@
+import type { TestEvent } from 'node:test/reporters'
+import { inspect } from 'node:util'
+import colors from 'picocolors'
+
+/** A terminal redraws one line of progress. A log gets a new one only if nothing else has been printed for a while. */
+const PROGRESS_MS = process.stdout.isTTY ? 200 : 20_000
+const OUTPUT_LINES_MAX = 40
+
+type Result = Extract<TestEvent, { type: 'test:pass' | 'test:fail' }>
+
+interface Options {
+  readonly processCount: number
+  readonly listsEachTest: boolean
+}
+
+/** Prints the progress of the tests, a line for each process, and at the end each failure with the output that preceded it. */
+export class Report {
+  readonly #options: Options
+  readonly #failures: string[] = []
+  readonly #progress = setInterval(() => this.#showProgress(), PROGRESS_MS)
+  #passedCount = 0
+  #skippedCount = 0
+  #endedCount = 0
+
+  constructor(options: Options) {
+    this.#options = options
+  }
+
+  /** Reports the events of one process until it has ended. */
+  async follow(name: string, events: AsyncIterable<TestEvent>): Promise<void> {
+    const startMs = performance.now()
+    let [output, testCount, hasFailed] = ['', 0, false]
+    for await (const event of events) {
+      if (event.type === 'test:stdout' || event.type === 'test:stderr') output += event.data.message
+      // Only the runner's own totals have no file.
+      else if (event.type === 'test:diagnostic' && event.data.file !== undefined) {
+        output += `${event.data.message}\n`
+        if (this.#options.listsEachTest) this.#print(colors.dim(`    ${event.data.message}`))
+      } else if (event.type === 'test:fail') {
+        this.#failed(event, name, output)
+        ;[output, hasFailed] = ['', true]
+      } else if (event.type === 'test:pass' && event.data.details.type !== 'suite') {
+        this.#passed(event)
+        testCount++
+      }
+    }
+    this.#endedCount++
+    const mark = hasFailed ? colors.red('✖') : colors.green('✔')
+    const figures = `${String(testCount).padStart(5)} passed ${secondsSince(startMs).padStart(7)}`
+    this.#print(`${mark} ${name.padEnd(46)}${colors.dim(figures)}`)
+  }
+
+  /** Returns whether all tests have passed. */
+  end(): boolean {
+    for (const failure of this.#failures) this.#print(`\n${failure}`)
+    this.#print(`\n${this.#totals()} in ${secondsSince(0)}.`)
+    clearInterval(this.#progress)
+    return this.#failures.length === 0
+  }
+
+  #passed({ data: { name, skip, details } }: Result): void {
+    if (skip !== undefined) {
+      this.#skippedCount++
+      return this.#print(colors.yellow(`  Skipped: ${name}${typeof skip === 'string' ? ` (${skip})` : ''}`))
+    }
+    this.#passedCount++
+    if (this.#options.listsEachTest)
+      this.#print(`  ${name} ${colors.dim(`(${Math.round(details.duration_ms)} ms)`)}`)
+  }
+
+  #failed({ data: { name, details } }: Result & { type: 'test:fail' }, source: string, output: string): void {
+    const title = `${colors.red(`✖ ${name}`)} (${source})`
+    const lines = output.trimEnd().split('\n').slice(-OUTPUT_LINES_MAX).join('\n')
+    const printed = lines === '' ? '' : `\nIts process had printed:\n${colors.dim(lines)}`
+    this.#print(`  ${title}`)
+    this.#failures.push(`${title}\n${inspect(details.error.cause ?? details.error)}${printed}`)
+  }
+
+  #totals(): string {
+    return `${this.#passedCount} tests passed, ${this.#failures.length} failed, ${this.#skippedCount} skipped`
+  }
+
+  #showProgress(): void {
+    const processes = `${this.#endedCount} of ${this.#options.processCount} processes done`
+    const line = colors.dim(`  ${secondsSince(0)}: ${this.#passedCount} tests passed, ${processes}`)
+    this.#print(line, process.stdout.isTTY ? '\r' : '\n')
+  }
+
+  #print(text: string, end = '\n'): void {
+    if (process.stdout.isTTY) process.stdout.clearLine(0)
+    process.stdout.write(text + end)
+    this.#progress.refresh()
+  }
+}
+
+function secondsSince(startMs: number): string {
+  return `${Math.round((performance.now() - startMs) / 1_000)} s`
+}
