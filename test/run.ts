@@ -27,7 +27,15 @@ const SHARED_PROCESSES: readonly (readonly [name: string, files: RegExp])[] = [
   ['console, clients, documents', /^(?!sim\/|system\/)/],
 ]
 /** The files with a process of their own start in this order, for the same reason. */
-const START_ORDER = ['sim/core/sim', 'sim/', 'system/cluster/', 'system/abuse/', 'system/', '']
+const START_ORDER = [
+  'sim/core/sim',
+  'sim/',
+  'system/cluster/',
+  'system/abuse/',
+  'system/stress/',
+  'system/',
+  '',
+]
 
 const { values: options, positionals } = parseArgs({
   options: { long: { type: 'boolean' }, concurrency: { type: 'string' } },

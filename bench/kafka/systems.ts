@@ -1,6 +1,6 @@
-import { ChaosCluster } from '../../test/system/chaos/chaos-cluster.ts'
-import { formatApacheKafka } from '../../test/system/outside/kafka/apache-kafka.ts'
-import { Program } from '../../test/system/outside/kafka/program.ts'
+import { ChaosCluster } from '../../test/stress/chaos/chaos-cluster.ts'
+import { formatApacheKafka } from '../../test/stress/outside/kafka/apache-kafka.ts'
+import { Program } from '../../test/stress/outside/kafka/program.ts'
 
 /** The flags of Kafka's own start script. */
 const KAFKA_JVM = [

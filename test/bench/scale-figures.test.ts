@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
-import { departureFigures, takeoverFigures } from '../../bench/support/scale-failures.ts'
-import { heartbeatFigures, placementFigures } from '../../bench/support/scale-figures.ts'
+import { departureFigures, takeoverFigures } from '../../bench/topics/scale-failures.ts'
+import { heartbeatFigures, placementFigures } from '../../bench/topics/scale-figures.ts'
 
 const document = readFileSync('docs/scale.md', 'utf8')
 

@@ -1,4 +1,4 @@
-import { ChaosCluster } from '../../system/chaos/chaos-cluster.ts'
+import { ChaosCluster } from '../../stress/chaos/chaos-cluster.ts'
 import { within } from '../../support/eventually.ts'
 import { call, json, topicOf } from '../../system/api.ts'
 import type { Deeds } from './deeds.ts'

@@ -1,5 +1,5 @@
 import { test } from 'node:test'
-import { fastPathTarget } from '../../../system/fuzz/fast-path-target.ts'
+import { fastPathTarget } from '../../../stress/fuzz/fast-path-target.ts'
 
 // A difference between the two parsers allows request smuggling, so the quick tier runs the first cases of this fuzzer.
 test('the fast path responds to odd produce requests exactly as the HTTP server does', async (t) => {
