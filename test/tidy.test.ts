@@ -318,6 +318,16 @@ const PLANTED: readonly (readonly [path: string, rule: string, source: string])[
     'switch-exhaustiveness-check',
     "export function b(a: 'x' | 'y'): void {\n  switch (a) {\n    case 'x':\n      return\n  }\n}\n",
   ],
+  ...[
+    'void socket._handle',
+    'export const { parser } = socket',
+    "Reflect.get(server, '_sharedCreds')",
+    'Object.assign(server, { httpAllowHalfOpen: true })',
+    'export class B { _dump() {} }',
+    'socket.push = () => true',
+    "socket.emit('pause')",
+    "socket.listeners('data')",
+  ].map((source, index) => [`src/base/planted-private-${index}.ts`, 'public-interfaces', source] as const),
   ['src/base/planted-any.ts', 'no-explicit-any', 'export const b: any = 1\n'],
 ]
 

@@ -2,6 +2,7 @@
 // the file it resolves to, so it would need one copy of each rule for every folder depth.
 import { dirname, join, relative } from 'node:path'
 import { BANNED_NAMES, BANNED_PACKAGES, ONLY, ORDER } from './layers.mjs'
+import { publicInterfaces } from './public-interfaces.mjs'
 import { suggestedCommands } from './suggested-commands.mjs'
 
 const contains = (part, path) => path === part || path.startsWith(`${part}/`)
@@ -65,5 +66,9 @@ function create(context) {
 
 export default {
   meta: { name: 'synod' },
-  rules: { layers: { create }, 'suggested-commands': suggestedCommands },
+  rules: {
+    layers: { create },
+    'public-interfaces': publicInterfaces,
+    'suggested-commands': suggestedCommands,
+  },
 }

@@ -100,7 +100,7 @@ export class Dispatcher {
   dispatch(response: ServerResponse, account: ConnectionAccount, awaitsContinue: boolean): void {
     const exchange = new Exchange(this.#gateway, response, account, awaitsContinue)
     const { service, options } = this.#gateway
-    if (service.closing.aborted) response.shouldKeepAlive = false
+    if (service.closing.aborted) response.setHeader('Connection', 'close')
     try {
       this.#route(exchange).then(
         () => options.traffic.responded(exchange.operationId, response.statusCode),

@@ -2,8 +2,9 @@ import { createServer, type IncomingMessage, type Server } from 'node:http'
 import type { Socket } from 'node:net'
 
 import { invariant } from '../../base/invariant.ts'
-import { bufferEncryptedInput, requestClass } from '../../base/listener/http-server.ts'
+import { requestClass } from '../../base/listener/http-server.ts'
 import { Listener } from '../../base/listener/listener.ts'
+import { bufferEncryptedInput, respondAfterHalfClose } from '../../base/listener/node-internals.ts'
 import type { Pool } from '../../base/pools/pool.ts'
 import { newRequestId } from '../service/caller.ts'
 import { strangersTurn } from '../service/gate.ts'
@@ -141,8 +142,7 @@ export class Gateway {
       // Node would send an empty 400. The dispatcher sends a problem document.
       requireHostHeader: false,
     })
-    // A client may half-close after its last request and still expect the response. Node has no public option for this.
-    Object.assign(server, { httpAllowHalfOpen: true })
+    respondAfterHalfClose(server)
     server.maxHeadersCount = REQUEST_HEADERS_MAX
     server.maxRequestsPerSocket = 0
     bufferEncryptedInput(server)

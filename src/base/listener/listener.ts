@@ -4,7 +4,8 @@ import { noteAccepted } from '../pools/fair-scheduler.ts'
 import { Pool, type Claim } from '../pools/pool.ts'
 import { plainAddress, strangerAt } from '../pools/holder.ts'
 import { invariant } from '../invariant.ts'
-import { disconnect, rawSocketOf } from './raw-socket.ts'
+import { rawSocketOf, trackConnections } from './node-internals.ts'
+import { disconnect } from './raw-socket.ts'
 import { ReadPace } from './read-pace.ts'
 import { TlsFront, type TlsFrontOptions } from './tls-front.ts'
 
@@ -126,8 +127,7 @@ export class Listener {
       this.#tcp.once('error', reject)
       this.#tcp.listen({ host, port, backlog: BACKLOG }, () => {
         this.#tcp.off('error', reject).on('error', (error) => this.#options.onError(error))
-        // Without this event, the HTTP server checks no header timeout and cannot close its connections.
-        this.#options.http?.emit('listening')
+        if (this.#options.http !== undefined) trackConnections(this.#options.http)
         resolve()
       })
     })

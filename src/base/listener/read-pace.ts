@@ -3,6 +3,7 @@ import type { Socket } from 'node:net'
 import { FairQueue } from '../pools/fair-queue.ts'
 import type { Claim } from '../pools/pool.ts'
 import type { Holder } from '../pools/holder.ts'
+import { observeHeaders, resumeBeforeUpgrade, suspendReading } from './node-internals.ts'
 
 /** What Node's HTTP parser spends on a few bytes, in units of about two microseconds. */
 export const PARSER_WORK = { smallChunk: 1, manyHeaders: 2, pipelinedRequest: 8 } as const
@@ -73,7 +74,7 @@ export class ReadPace {
     socket.once('close', () => this.#connections.delete(socket))
     const start = (): void => {
       http.emit('connection', socket)
-      chargeHeaders(socket)
+      observeHeaders(socket, chargeHeaders)
       socket.resume()
     }
     const debt = this.#debtOf(place.holder)
@@ -101,8 +102,7 @@ export class ReadPace {
   forget(socket: Socket): void {
     this.#connections.delete(socket)
     this.#turns.get(socket)?.()
-    // The HTTP server starts reading at this event, and will no longer listen when the stream emits it.
-    socket.emit('resume')
+    resumeBeforeUpgrade(socket)
   }
 
   charge(socket: Socket, work: number): void {
@@ -148,22 +148,10 @@ export class ReadPace {
     return debt
   }
 
-  /** Node pauses and resumes the socket too, for backpressure. Its wish takes effect when the turn has come. */
   #pauseIfOwing(socket: Socket, holder: Holder): void {
     const debt = this.#debtOf(holder)
     if (debt === undefined || this.isWaiting(socket) || !this.#connections.has(socket)) return
-    let isWanted = !socket.isPaused()
-    const pauseAgain = (): void => {
-      isWanted = true
-      // The HTTP server stops reading at this event, which a stream omits if it is paused already.
-      socket.pause().emit('pause')
-    }
-    socket.pause().on('resume', pauseAgain)
-    this.#wait(socket, holder, debt, () => {
-      socket.off('resume', pauseAgain)
-      // Node has paused the parser until the client reads, and data would trip an assertion. It resumes the socket itself.
-      if (isWanted && (socket as { _paused?: boolean })._paused !== true) socket.resume()
-    })
+    this.#wait(socket, holder, debt, suspendReading(socket))
   }
 
   #wait(socket: Socket, { caller }: Holder, debt: Debt, onTurn: () => void): void {
@@ -179,26 +167,8 @@ export class ReadPace {
   }
 }
 
-type Parser = Record<number, (...lines: unknown[]) => unknown> & {
-  readonly constructor: { readonly kOnHeaders?: number }
-  readonly socket: Socket
-}
-const chargingParsers = new WeakSet<Parser>()
-
-/**
- * No public event reports headers that never end, and one read can hold 16,000. The parser passes them on in groups of 32 to a
- * private callback, which this observes. Node reuses its parsers.
- */
 function chargeHeaders(socket: Socket): void {
-  const { parser } = socket as { parser?: Parser | null }
-  const index = parser?.constructor.kOnHeaders
-  if (!parser || index === undefined || chargingParsers.has(parser)) return
-  chargingParsers.add(parser)
-  const onHeaders = parser[index]!
-  parser[index] = (...lines) => {
-    chargeParser(parser.socket, PARSER_WORK.manyHeaders)
-    return onHeaders.apply(parser, lines)
-  }
+  chargeParser(socket, PARSER_WORK.manyHeaders)
 }
 
 /** Each header, chunk and request has a line of its own, so the lines predict the parser's work. */

@@ -6,7 +6,7 @@ import { invariant } from '../invariant.ts'
 import type { Certificates } from './certificates.ts'
 import { HANDSHAKE_LIMITS, HandshakeQueue, type HandshakeLimits } from './handshake-queue.ts'
 import { createSingleRequestServer } from './http-server.ts'
-import { rawSocketOf } from './raw-socket.ts'
+import { rawSocketOf } from './node-internals.ts'
 import { listenWithSecret } from './secret-tls.ts'
 import { createTlsServer } from './tls-options.ts'
 

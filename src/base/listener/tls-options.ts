@@ -3,11 +3,11 @@ import {
   createSecureContext,
   createServer,
   type ConnectionOptions,
-  type SecureContext,
   type SecureContextOptions,
   type Server,
   type TlsOptions,
 } from 'node:tls'
+import { allowPartialTrustChain } from './node-internals.ts'
 import type { TrustAnchors } from './trust-anchors.ts'
 
 export type Port = 'public' | 'internal'
@@ -71,13 +71,9 @@ export function listenOptions(port: Port, { cert, key, clientCa }: Pems): TlsOpt
   }
 }
 
-/** Node's `createServer` drops `allowPartialTrustChain`, and has no public way to reach the server's context. */
 export function createTlsServer(options: TlsOptions): Server {
   const server = createServer(options)
-  if (options.allowPartialTrustChain === true) {
-    const { context } = Reflect.get(server, '_sharedCreds') as SecureContext
-    ;(context as { setAllowPartialTrustChain(): void }).setAllowPartialTrustChain()
-  }
+  if (options.allowPartialTrustChain === true) allowPartialTrustChain(server)
   return server
 }
 

@@ -12,6 +12,7 @@ import type { ConnectionOptions, TLSSocket } from 'node:tls'
 import { invariant } from '../../base/invariant.ts'
 import { createSingleRequestServer } from '../../base/listener/http-server.ts'
 import { Listener } from '../../base/listener/listener.ts'
+import { isChunked } from '../../base/listener/node-internals.ts'
 import type { ListenerTls } from '../../base/listener/tls-front.ts'
 import type { Pool } from '../../base/pools/pool.ts'
 import { RequestProblem, respondWithProblem } from './http-messages.ts'
@@ -211,7 +212,7 @@ function write(message: OutgoingMessage, parts: readonly Buffer[], onTaken: () =
   const last = parts.length - 1
   const { socket } = message
   // Node writes a chunk as four pieces, one tick later. If it holds nothing back, a whole chunk can go straight out.
-  if (last === 0 && message.chunkedEncoding && message.writableLength === 0 && socket?.writable === true)
+  if (last === 0 && isChunked(message) && message.writableLength === 0 && socket?.writable === true)
     return writeChunk(socket, parts[0]!, onTaken)
   message.cork()
   for (let at = 0; at < last; at++) message.write(parts[at])

@@ -1,4 +1,5 @@
 import type { Duplex } from 'node:stream'
+import { divertInput, type ReceiveInput } from '../../base/listener/node-internals.ts'
 
 /** One read has up to 64 KiB, which can be thousands of interim responses. Node's parser would handle all, even after `destroy`. */
 const SLICE_BYTES = 1_024
@@ -14,9 +15,7 @@ export function allowIncoming(socket: Duplex, bytes: number): void {
   if (known !== undefined) return void (known.bytes = bytes)
   const allowance = { bytes }
   allowances.set(socket, allowance)
-  // A listener would come too late, because the parser gets the same event.
-  const push = socket.push.bind(socket)
-  socket.push = (chunk: Buffer | null): boolean => {
+  const push: ReceiveInput = divertInput(socket, (chunk) => {
     if (chunk === null) return push(null)
     let wantsMore = false
     for (let at = 0; at < chunk.length && !socket.destroyed; at += SLICE_BYTES) {
@@ -26,5 +25,5 @@ export function allowIncoming(socket: Duplex, bytes: number): void {
       else socket.destroy(new Error('The receiver sends too much before its response.'))
     }
     return wantsMore
-  }
+  })
 }

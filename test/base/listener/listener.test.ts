@@ -11,6 +11,7 @@ import { Authority } from '../../../src/cli/tls/authority.ts'
 import { DrainMonitor } from '../../../src/api/http/server/drain-monitor.ts'
 import { loadCertificates } from '../../../src/base/listener/certificates.ts'
 import { Listener } from '../../../src/base/listener/listener.ts'
+import { respondAfterHalfClose } from '../../../src/base/listener/node-internals.ts'
 import {
   ANSWER_BYTES_MIN,
   type HandshakeOutcome,
@@ -186,7 +187,7 @@ test('connections in their handshake count towards the limit, give way to new on
 
 test('a client that half-closes after its request gets the response', async (t) => {
   const { http, secure } = await openListener(t)
-  Object.assign(http, { httpAllowHalfOpen: true })
+  respondAfterHalfClose(http)
   http.removeAllListeners('request').on('request', (request, response) => {
     request.socket.once('end', () => setImmediate(() => response.end('late')))
   })

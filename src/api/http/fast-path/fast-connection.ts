@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net'
 
+import { divertInput, type ReceiveInput } from '../../../base/listener/node-internals.ts'
 import { disconnect } from '../../../base/listener/raw-socket.ts'
 import { afterReading } from '../../../base/listener/read-pace.ts'
 import type { Claim } from '../../../base/pools/pool.ts'
@@ -35,7 +36,8 @@ export class FastConnection implements WholeRequest {
   idleCount = 0
   readonly #host: FastHost
   readonly #socket: Socket
-  readonly #push: Socket['push']
+  /** Passes input to the socket's stream. */
+  #push!: ReceiveInput
   readonly #serveHttp: () => void
   /** The bytes that no handler has taken yet. */
   readonly #claim: Claim
@@ -55,7 +57,6 @@ export class FastConnection implements WholeRequest {
     this.#claim = account.claim('pipelines')
     // A request that has not begun loses nothing by moving.
     this.#claim.unpin(() => (this.isBusy ? disconnect(socket) : this.handOver()))
-    this.#push = socket.push.bind(socket)
     socket.on('error', ignore).once('close', this.#release)
   }
 
@@ -64,7 +65,7 @@ export class FastConnection implements WholeRequest {
     const socket = this.#socket
     // The TLS front has looked at the first bytes of a plain connection.
     const first = socket.read() as Buffer | null
-    socket.push = (chunk: Buffer | null) => this.#receive(chunk)
+    this.#push = divertInput(socket, (chunk) => this.#receive(chunk))
     if (first !== null) this.#receive(first)
   }
 
@@ -101,7 +102,8 @@ export class FastConnection implements WholeRequest {
     const socket = this.#socket
     if (this.#isHandedOver || socket.destroyed) return
     this.#isHandedOver = true
-    socket.off('close', this.#release).push = this.#push
+    socket.off('close', this.#release)
+    divertInput(socket, this.#push)
     if (this.#bytes !== undefined) socket.push(this.#bytes.subarray(0, this.#filled))
     this.#release()
     this.#serveHttp()

@@ -1,14 +1,11 @@
 import type { Socket } from 'node:net'
 import type { Writable } from 'node:stream'
-import { rawSocketOf } from '../../../base/listener/raw-socket.ts'
+import { queuedBytesOf } from '../../../base/listener/node-internals.ts'
 
 /** A longer gap between two sweeps means that this process was paused. Readers then get their full timeout again. */
 export const SWEEP_GAP_MS_MAX = 10_000
 
-/**
- * Detects whether a socket is still sending, to distinguish a slow reader from a stalled one. Like Node's socket
- * timeout, it uses the private `writeQueueSize`: no public counter shows progress within one large write.
- */
+/** Detects whether a socket is still sending, to distinguish a slow reader from a stalled one. */
 export class DrainMonitor {
   readonly #socket: Socket
   #sentBytesMax = 0
@@ -27,18 +24,13 @@ export class DrainMonitor {
    * Whether any byte was sent since the last call. `ignoredBytes`: the total of bytes that do not count, such as pings.
    */
   moved(ignoredBytes = 0): boolean {
-    const queuedBytes = queueOf(rawSocketOf(this.#socket))
+    const queuedBytes = queuedBytesOf(this.#socket)
     const sentBytes = this.#socket.bytesWritten - this.#socket.writableLength - ignoredBytes
     const hasMoved = sentBytes > this.#sentBytesMax || queuedBytes < this.#queuedBytes
     this.#sentBytesMax = Math.max(this.#sentBytesMax, sentBytes)
     this.#queuedBytes = queuedBytes
     return hasMoved
   }
-}
-
-function queueOf(socket: Socket): number {
-  const handle = (socket as { _handle?: { writeQueueSize?: number } | null })._handle
-  return handle?.writeQueueSize ?? 0
 }
 
 /** Resolves when the stream has drained or closed. */

@@ -4,6 +4,7 @@ import type { Duplex } from 'node:stream'
 
 import { SynodError } from '../../../base/errors.ts'
 import type { Claim } from '../../../base/pools/pool.ts'
+import { closeQueuedResponse } from '../../../base/listener/node-internals.ts'
 import { disconnect } from '../../../base/listener/raw-socket.ts'
 import { afterReading, chargeParser, PARSER_WORK } from '../../../base/listener/read-pace.ts'
 import { PauseDetector } from '../../../base/time/pause-detector.ts'
@@ -113,9 +114,7 @@ export class ConnectionTracker {
       this.#connections.delete(socket)
       connection.account.close()
       for (const { req } of connection.pending) (req as AccountedRequest).release()
-      // Node 20 never closes a pipelined response that was still waiting for the socket, so it would keep its resources.
-      for (const response of connection.pending)
-        if (response.socket === null && !response.destroyed) response.destroy().emit('close')
+      for (const response of connection.pending) closeQueuedResponse(response)
     })
     return connection
   }

@@ -1,7 +1,7 @@
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http'
 
 import { escapeLineSeparators, jsonLine } from '../../../base/json-line.ts'
-import { rawSocketOf } from '../../../base/listener/raw-socket.ts'
+import { isChunked, resetSocket } from '../../../base/listener/node-internals.ts'
 import type { Topic } from '../../../base/topic.ts'
 import type { Caller } from '../../service/caller.ts'
 import type { GatewayOptions } from '../options.ts'
@@ -154,8 +154,7 @@ export function abortWithProblem(response: ServerResponse, problem: Problem, lim
   if (response.destroyed) return
   const { socket } = response.req
   // HTTP/1.0 has no last chunk to leave out. Only a reset differs from a complete response there.
-  const abort = (): void =>
-    void (response.chunkedEncoding ? socket.destroy() : rawSocketOf(socket).resetAndDestroy())
+  const abort = (): void => (isChunked(response) ? void socket.destroy() : resetSocket(socket))
   const written = new Promise((resolve) => response.write(jsonLine({ problem }), resolve))
   discardBody(response.req, limits, () => void written.then(() => setTimeout(abort, ABORT_DELAY_MS)))
 }
@@ -222,8 +221,7 @@ export function redirectedUnread(
   const { incoming, outgoing, options } = exchange
   const location = leaderAddress(exchange, query, topic, partitions)
   if (location === undefined) return false
-  outgoing.shouldKeepAlive = false
-  outgoing.writeHead(307, { Location: location, 'Content-Length': 0 })
+  outgoing.writeHead(307, { Location: location, 'Content-Length': 0, Connection: 'close' })
   outgoing.flushHeaders()
   endAfterBody(incoming, outgoing, options)
   return true

@@ -16,6 +16,7 @@ test('a stalled response is closed, and a process pause restarts its timeout', (
   const watch = new ConnectionTracker(STALL_MS, createPools(DEFAULT_GATEWAY_OPTIONS), anyPlace)
   let isDestroyed = false
   const socket = Object.assign(new EventEmitter(), {
+    _handle: null,
     bytesWritten: 100,
     writableLength: 100,
     destroy: () => (isDestroyed = true),

@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net'
 import type { WebSocket } from 'ws'
-import { invariant } from '../../../../base/invariant.ts'
+import { takeDataListener } from '../../../../base/listener/node-internals.ts'
 
 const CLOSE_OPCODE = 0x8
 const FIN = 0x80
@@ -35,14 +35,12 @@ export class FrameReader {
   /** Call it right after the upgrade, when the socket's latest `data` listener is that of `ws`. */
   constructor(webSocket: WebSocket, socket: Socket, options: FrameReaderOptions) {
     this.#options = options
-    const parse = socket.listeners('data').at(-1) as ((bytes: Buffer) => void) | undefined
-    invariant(parse !== undefined, '`ws` listens to its socket.')
-    this.#parse = parse.bind(socket)
+    this.#parse = takeDataListener(socket)
     const receive = (chunk: Buffer): void => {
       this.#add(chunk)
       this.pump()
     }
-    socket.off('data', parse).on('data', receive)
+    socket.on('data', receive)
     const end = (): void => {
       socket.off('data', receive)
       // `ws` would parse what a paused socket has buffered, and skip the frames that wait here.
