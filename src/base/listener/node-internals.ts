@@ -42,7 +42,7 @@ export type ReceiveInput = (chunk: Buffer | null) => boolean
 
 /**
  * Gives a socket's input to `receive` instead of its stream, and returns the previous receiver. A `data` listener costs a tick for
- * each read, cannot hide bytes from other listeners, and cannot delay the end of the stream.
+ * each read, and cannot delay the end of the stream.
  */
 export function divertInput(socket: Duplex, receive: ReceiveInput): ReceiveInput {
   const previous = socket.push.bind(socket)

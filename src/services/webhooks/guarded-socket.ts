@@ -1,5 +1,4 @@
 import type { Duplex } from 'node:stream'
-import { divertInput, type ReceiveInput } from '../../base/listener/node-internals.ts'
 
 /** One read has up to 64 KiB, which can be thousands of interim responses. Node's parser would handle all, even after `destroy`. */
 const SLICE_BYTES = 1_024
@@ -15,15 +14,14 @@ export function allowIncoming(socket: Duplex, bytes: number): void {
   if (known !== undefined) return void (known.bytes = bytes)
   const allowance = { bytes }
   allowances.set(socket, allowance)
-  const push: ReceiveInput = divertInput(socket, (chunk) => {
-    if (chunk === null) return push(null)
-    let wantsMore = false
-    for (let at = 0; at < chunk.length && !socket.destroyed; at += SLICE_BYTES) {
-      const slice = chunk.subarray(at, at + SLICE_BYTES)
-      allowance.bytes -= slice.length
-      if (allowance.bytes >= 0) wantsMore = push(slice)
-      else socket.destroy(new Error('The receiver sends too much before its response.'))
+  // A stream with a `readable` listener emits `data` only for what `read` returns, so the parser gets only these slices.
+  socket.on('readable', () => {
+    while (!socket.destroyed) {
+      const byteCount = Math.min(socket.readableLength, SLICE_BYTES)
+      allowance.bytes -= byteCount
+      if (allowance.bytes < 0) socket.destroy(new Error('The receiver sends too much before its response.'))
+      // Reading from the empty stream asks for more bytes, or lets the stream end.
+      else if (socket.read(byteCount) === null) return
     }
-    return wantsMore
   })
 }
