@@ -45,7 +45,7 @@ export function hasCode(error: unknown, code: ErrorCode): error is SynodError {
   return error instanceof SynodError && error.code === code
 }
 
-/** For `catch`, where the work is optional or is tried again later. Any other error is a bug, and stays fatal. */
+/** A `catch` handler for work that is optional or is retried later. Any other error is a bug, and stays fatal. */
 export function ignoreExpected(error: unknown): undefined {
   if (!(error instanceof SynodError)) throw error
 }
@@ -122,7 +122,7 @@ export function isLeaderless(error: unknown): boolean {
   return error instanceof SynodError && TRANSIENT[error.code]?.isLeaderless === true
 }
 
-/** Settings, room and the existence of things can change between a write and its retry. */
+/** Errors that depend on settings, capacity or the existence of a resource, which can change between a write and its retry. */
 const CHANGEABLE_REFUSALS: ReadonlySet<ErrorCode> = new Set([
   'topic-closed',
   'topic-read-only',

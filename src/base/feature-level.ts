@@ -9,7 +9,7 @@ const FEATURE_LEVELS = {
 
 export type FeatureLevel = keyof typeof FEATURE_LEVELS
 
-/** Inclusive. Plain numbers, because other brokers may support levels that this version does not know. */
+/** An inclusive range of feature levels. Plain numbers, because other brokers may support levels that this version does not know. */
 export interface LevelRange {
   readonly min: number
   readonly max: number

@@ -1,7 +1,7 @@
 /** What an error code means, in any protocol. */
 interface ErrorKind {
   readonly title: string
-  /** When it happens. The page /problems/{code} shows it. */
+  /** When the error occurs. The page /problems/{code} shows it. */
   readonly cause: string
   /** What to try next. A SynodError needs a hint of its own only if it can be more specific. */
   readonly hint: string

@@ -4,7 +4,7 @@ export type Setting = {
   readonly doc: string
   /** Chosen at creation, and never changed. */
   readonly isFixed?: true
-  /** Allows null as a value. */
+  /** If set, the setting accepts null, and this text says what null means. */
   readonly nullMeans?: string
 } & (
   | { readonly kind: 'number'; readonly default: number | null; readonly min: number; readonly max: number }

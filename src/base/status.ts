@@ -5,11 +5,11 @@ import type { Member } from './topic.ts'
 export interface MemberStatus extends Member {
   /** 'draining' means shutting down here. Only `membership` says whether its replicas move away. */
   readonly state: 'alive' | 'draining' | 'dead' | 'fenced'
-  /** From its heartbeats; undefined while they do not arrive. */
+  /** The state of the member's disk, from its heartbeats; undefined while they do not arrive. */
   readonly disk?: 'ok' | 'full' | 'stalled' | undefined
 }
 
-/** Adds the counts, which cost a pass over all partitions. */
+/** A member's status plus its partition counts, which take a pass over all partitions to compute. */
 export interface BrokerStatus extends MemberStatus {
   /** Why the broker is fenced. */
   readonly reason?: string | undefined

@@ -64,7 +64,7 @@ export function hasNewTerm(before: History, after: History, partition: number): 
   return survivingEnd(after, latestTerm(before), partition) !== Infinity
 }
 
-/** Keeps the newest `TERMS_MAX`. The first of them covers all that no later one does. */
+/** Keeps the newest `TERMS_MAX` terms. The oldest of them then covers all offsets that no later term covers. */
 export function boundedTerms(terms: readonly TopicTerm[]): TopicTerm[] {
   const [first, ...later] = terms.slice(-TERMS_MAX)
   return [{ id: first!.id, starts: [] }, ...later]

@@ -134,7 +134,7 @@ export const TOPIC_SETTINGS = {
     words: ['checked', 'free'],
     doc: 'With `free`, a compacted topic accepts any key in any partition, and so has no key index.',
   },
-  // src/api/kafka/admin reads and writes it. Like every setting it is a single value, so that `===` compares it.
+  // src/api/kafka/admin owns this setting. Like every setting it is a single value, so that `===` compares it.
   kafkaSettings: {
     kind: 'text',
     default: null,
@@ -167,7 +167,7 @@ export function hasKeyIndex(config: Pick<TopicConfig, 'cleanup' | 'keyIndex' | '
   return config.keyIndex || (isCompacted(config) && config.keyPlacement !== 'free')
 }
 
-/** The settings that retention and compaction obey. They wait for the end of a restore, and then judge the whole log. */
+/** The settings that retention and compaction obey. Both are off during a restore, and afterwards apply to the whole log. */
 export function cleanupOf(config: TopicConfig): TopicConfig {
   return config.origin === null ? config : { ...config, cleanup: 'none' }
 }
@@ -176,7 +176,7 @@ export const topicSettings = new Settings<TopicConfig, TopicSetting>('topic', TO
 
 export const DEFAULT_TOPIC_CONFIG = topicSettings.map<TopicConfig>((setting) => setting.default)
 
-/** Whether compaction removes records after the change that it would have kept before, also because a restore ends. */
+/** Whether compaction removes records after the change that it would have kept before, including when a restore ends. */
 export function compactsMore(before: TopicConfig, after: TopicConfig): boolean {
   if (!isCompacted(cleanupOf(after))) return false
   if (!isCompacted(cleanupOf(before))) return true

@@ -74,19 +74,19 @@ export interface Topic extends History {
 export interface BrokerInfo {
   readonly id: BrokerId
   readonly store: string
-  /** Where clients reach it. */
+  /** Where clients reach the broker. */
   readonly publicUrl: string
   readonly internalHost: string
   readonly internalPort: number
   readonly failureDomain: string
   readonly version: string
-  /** The feature levels that it supports. */
+  /** The feature levels that the broker supports. */
   readonly levels: LevelRange
-  /** The broker's new store, which is waiting for the votes of the registered one. */
+  /** The broker's new store, which is waiting to take over the votes of the registered one. */
   readonly pendingStore?: string | undefined
 }
 
-/** Equal for the brokers of one `synod serve --processes`, which fail and stop together. Any other broker is a machine of its own. */
+/** Identifies a broker's machine. Only the brokers of one `synod serve --processes` share one, because they fail and stop together. */
 export function machineOf(broker: {
   readonly id: number
   readonly failureDomain: string

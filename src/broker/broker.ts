@@ -41,7 +41,7 @@ import type { Recovery, RecoveryRequest } from '../services/metadata/port/operat
 
 const ASK_CONTROLLER_MS = 1_000
 
-/** What the process that has started this broker offers. */
+/** The options supplied by the process that started this broker. */
 type Parent = Partial<Pick<GatewayOptions, 'dev' | 'machine'>>
 
 /** `done` resolves after `stop`, and rejects if the broker stopped itself because of an error. */
@@ -85,9 +85,8 @@ export async function startBroker(config: BrokerConfig, parent: Parent = {}): Pr
 }
 
 /**
- * Runs a stopped broker for the length of an unsafe recovery. That needs no credentials, which a broker without a
- * controller may be unable to check. `siblings` are the further processes of its machine, which would otherwise
- * count as lost. Errors: those of `startBroker` and of `UnsafeRecovery.run`.
+ * Runs a stopped broker for the length of an unsafe recovery. That needs no credentials, which a broker without a controller may be unable
+ * to check. `siblings` are the further processes of its machine, which would otherwise count as lost.
  */
 export async function recoverUnsafely(
   config: BrokerConfig,
@@ -118,7 +117,7 @@ async function hasCluster({ dataFolder }: BrokerConfig): Promise<boolean> {
   return identity !== undefined && identity.clusterId !== ''
 }
 
-/** These exist before the broker, because opening the store is asynchronous. */
+/** The parts that are created before the broker, because opening the store is asynchronous. */
 interface Parts {
   readonly store: JournaledStore
   readonly storeEvents: EventEmitter<{ failure: [unknown]; idle: []; damage: [DamageReport] }>

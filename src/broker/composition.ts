@@ -36,21 +36,21 @@ import { ServiceSet } from './services.ts'
 export interface CompositionOptions extends NodeEnvironment {
   readonly config: BrokerConfig
   readonly secrets: ClusterSecrets
-  /** Only a real network has TLS. */
+  /** Reports the state of TLS. Optional, because only a real network has TLS. */
   readonly describeTls?: () => Pick<HealthReport, 'encryption' | 'certificates'>
-  /** Only a real event loop is shared with clients. */
+  /** Paces reads. Optional, because only a real event loop is shared with clients. */
   readonly paceReads?: ScanTools['pace']
-  /** Tells the data folder from its copies. Only a real disk has such a stamp. */
+  /** Distinguishes the data folder from its copies. Only a real disk has such a stamp. */
   readonly folderStamp?: () => Promise<string>
-  /** For audit events, which `logLevel` must not hide. Default: `logger`. */
+  /** The logger for audit events, which `logLevel` must not hide. Default: `logger`. */
   readonly auditLogger?: Logger
-  /** The services add theirs when they start. */
+  /** The services register their metrics here when they start. */
   readonly metrics?: Metrics
   /** The requests with which seeds bootstrap a cluster. */
   readonly bootstrapCalls: Pick<MembershipOptions, 'askHello' | 'sendBootstrap'>
   /** Where clients reach this broker. It is known only once the gateway listens. */
   readonly publicUrl: () => string
-  /** Where Kafka clients reach it, if they do. */
+  /** Where Kafka clients reach this broker, if it has a Kafka port. */
   readonly kafkaAddress?: () => KafkaAddress | undefined
   /** The cluster removed this broker. Its process must stop and not restart. */
   readonly onRemoved: () => void
@@ -328,7 +328,7 @@ export class Composition {
     }
   }
 
-  /** Only for a broker that is ready. */
+  /** Why this broker cannot store records, if there is a reason. Valid only once the broker is ready. */
   #writeObstacle(): string | undefined {
     const { self, heartbeats } = this.node
     const { configuration } = this.#control!.group.replica.paxos

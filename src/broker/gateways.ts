@@ -20,7 +20,7 @@ const WRITES_MS = 3_000
 /** The ports for clients: HTTP, and Kafka's protocol if `kafka.port` is set. */
 export class Gateways {
   readonly http: Gateway
-  /** Known once they listen. */
+  /** Known once the gateways are listening. */
   publicPort = 0
   kafkaPort: number | undefined
   readonly #config: BrokerConfig

@@ -62,7 +62,7 @@ export function describeMetrics(
   }
 }
 
-/** Unlike the conditions, the gauges show the state of the moment, and are right while the broker waits for a controller. */
+/** Unlike the conditions, the gauges show the current state, and are right while the broker waits for a controller. */
 export function describeHealthMetrics({ gauge, labelled }: Metrics, { node, ports }: Composition): void {
   const { conditions, heartbeats, metadata, self } = node
   const peers = () => metadata.brokers().filter(({ id }) => id !== self.broker)

@@ -25,7 +25,7 @@ export interface OpenStoreOptions extends LevelStoreOptions {
 /**
  * Opens a broker's store. A store that is unusable or fenced is set aside and replaced by an empty one, which cannot
  * vote until the controller admits it. That happens only if the cluster works without this broker, because the same
- * damage may have hit every broker. Errors: as `openLevelStore`, and `DataFolderError` if the folder does not
+ * damage may have hit every broker. Errors: `DataFolderError` if the folder does not
  * hold the expected cluster.
  */
 export async function openBrokerStore(folder: string, options: OpenStoreOptions): Promise<JournaledStore> {
@@ -114,7 +114,7 @@ const RETRY_MS = 200
 
 export interface WorkingClusterOptions {
   readonly seeds: readonly PeerAddress[]
-  /** Undefined or empty: any cluster. */
+  /** The cluster to look for. If undefined or empty, any cluster matches. */
   readonly clusterId: string | undefined
   askHello(address: PeerAddress): Promise<Hello>
   warn(sentence: string): void

@@ -39,7 +39,7 @@ type Given = AllOf<NonNullable<Parameters<AnyService>[1]>>
 /** Everything that the services provide to each other. */
 export type Provided = { readonly metadataGroup: MetadataGroup } & AllOf<Started['provides']>
 
-/** What the broker can answer before it belongs to a cluster. The services replace some members of `cluster`. */
+/** The ports that work before the broker belongs to a cluster. The services replace some members of `cluster`. */
 type EarlyPorts = Pick<Ports, 'audit' | 'cluster'>
 
 /** Runs the services of one broker, and bundles their ports (DESIGN.md#services). */

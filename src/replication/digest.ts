@@ -5,7 +5,7 @@ export interface StateChecksum {
   readonly slot: Slot
   /** The highest feature level of the broker. Another version may store the same state in other rows. */
   readonly level: number
-  /** u32. */
+  /** The checksum, a u32. */
   readonly sum: number
 }
 
@@ -18,7 +18,7 @@ export interface AppliedPosition {
   readonly chain: number
   /** The offset after that slot; 0 in a group that holds no records. */
   readonly nextOffset: number
-  /** The latest that the replica has computed. It is usually of an earlier slot. */
+  /** The latest state checksum that the replica has computed. It is usually of an earlier slot. */
   readonly state?: StateChecksum | undefined
 }
 

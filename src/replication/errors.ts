@@ -29,7 +29,7 @@ export function leaderless(alive: number, replicas: number): SynodError {
   })
 }
 
-/** `name` is such as 'orders/3'. */
+/** `name` names the partition, such as 'orders/3'. */
 export function partitionStopped(name: string): SynodError {
   return new SynodError(
     'partition-stopped',

@@ -89,15 +89,15 @@ export interface Node<Meta extends Placements = Placements> extends Pick<
 
 /** What a service on top of a node returns when it starts (src/broker/DESIGN.md#services). */
 export interface RunningService {
-  /** For the API, by name. If an earlier service has a port of that name, these members are added to it. */
+  /** The ports offered to the API, by name. If an earlier service has a port of that name, these members are added to it. */
   readonly ports: Readonly<Record<string, object>>
-  /** For later services, by name. */
+  /** The objects offered to later services, by name. */
   readonly provides: object
   /** The broker has registered, and so has applied all metadata from before its start. */
   ready?(): void
   /** Ends all waits and background work at once. It may be called again. */
   stop?(): void
-  /** What callers share in this service. */
+  /** The resource pools that this service's callers share. */
   pools?(): readonly Pool[]
   describeMetrics?(metrics: Metrics): void
 }

@@ -26,7 +26,7 @@ export type App = Hono<Env>
 /** Serves all endpoints. Each gets the same chain: caller, query and body, audit, validation, handler. */
 export function createApp(endpoints: readonly Endpoint[], bodies: BodyReader): App {
   const app = new Hono<Env>({
-    // It rejects a parameter next to a fixed name. Hono would then fall back to a router that makes a page read 4% slower.
+    // This router rejects a path parameter beside a fixed segment. Hono's default would fall back to one that slows page reads by 4%.
     router: new RegExpRouter(),
     // Hono would decode the path. `/%761/…` would then reach the API, unseen by the checks of origins, which look for `/v1/`.
     getPath: (_, options) => options!.env!.path,
@@ -77,7 +77,7 @@ function chainOf(endpoint: Endpoint, steps: Steps): Handler<Env>[] {
 function audit(route: Route): MiddlewareHandler<Env> {
   return async ({ env }, next) => {
     for (const [name, value] of env.query) env.changes?.set(name, value)
-    // Only PUT introduces a name.
+    // Only a PUT can create a resource with a name from the path.
     if (route.method === 'put') checkRecordable(env.params)
     await next()
     auditSuccess(env)
@@ -94,7 +94,7 @@ function validation({ route, hidesBody }: Endpoint): MiddlewareHandler<Env> {
   const [media] = Object.values(body?.content ?? {})
   const schema = media !== undefined && 'schema' in media ? media.schema : undefined
   return ({ req, env }, next) => {
-    // Direct endpoints accept it, because shell scripts put keys and reasons into the query as they are.
+    // Direct endpoints accept '#', because shell scripts put keys and reasons into the query as they are.
     if (env.search.includes('#')) throw ambiguous(env.path)
     const { params, query, headers } = readInput(env.params, env.query, env.incoming.headers)
     req.addValidatedData('param', params)
@@ -130,14 +130,14 @@ function otherMethods(methods: readonly string[]): Handler<Env> {
         `'${env.path.slice(0, 300)}' does not support ${method.slice(0, 20)}.`,
         { hint: `Use one of: ${allow.join(', ')}.`, facts: { allow } },
       )
-    // A preflight has no credentials, so every caller is a stranger.
+    // A preflight has no credentials, so every caller is unauthenticated.
     await strangersTurn(env.service, env)
     sendOptions(env.incoming, env.outgoing, allow)
     return ALREADY_SENT
   }
 }
 
-/** Runs the app for one request. Rejects with the error of any step or handler, which then has sent no problem. */
+/** Runs the app for one request. Rejects with the error of any step or handler, without sending a problem document. */
 export function serve(app: App, exchange: Exchange): Promise<void> {
   const { incoming, outgoing, path } = exchange
   checkPath(path)

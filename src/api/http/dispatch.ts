@@ -66,7 +66,7 @@ export interface WholeRequest {
   readonly head: RequestHead
   readonly target: ProduceTarget
   readonly account: ConnectionAccount
-  /** Until this call, the connection pays for the body. */
+  /** Until this call, the body's memory is charged to the connection. */
   takeBody(): Buffer
   respond(response: TextResponse): void
   /** Ends the connection without a response. */
@@ -111,7 +111,7 @@ export class Dispatcher {
     }
   }
 
-  /** For a POST. Undefined unless the URL is that of a produce with a plain topic name. */
+  /** Resolves the URL of a POST. Undefined unless it names a produce endpoint with a plain topic name. */
   produceTargetOf(url: string): ProduceTarget | undefined {
     const [path] = splitTarget(url)
     for (const { pattern, steps, endpoint } of this.#shortcuts) {
@@ -145,7 +145,7 @@ export class Dispatcher {
     const claim = steps.accept(request, endpoint.body, whole.takeBody())
     const fail = (error: unknown): void => {
       claim.release()
-      // The error may have to wait for its turn.
+      // Drop the body now, because the error response may have to wait for its turn.
       request.body = NO_BODY
       rejectWhole(request, whole, error)
     }
@@ -173,7 +173,7 @@ export class Dispatcher {
         hint: 'HTTP/1.1 requires one, such as Host: localhost:8080.',
       })
     this.#origins.admit(request, response)
-    // The preflight passes, so that a page gets to see this error.
+    // Let the CORS preflight pass, so that a web page can see this error.
     if (request.method !== 'OPTIONS') rejectCredentialsInUrl(request)
   }
 

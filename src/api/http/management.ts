@@ -15,7 +15,7 @@ export interface ManagementOptions
   readonly health: () => Health
 }
 
-/** Few, so that this port cannot use up the file descriptors of the store. */
+/** Kept low, so that this port cannot use up the file descriptors of the store. */
 const CONNECTIONS_MAX = 64
 const TIMEOUT_MS = 5_000
 const NO_NAMES = { allowed: [], publicUrl: undefined }

@@ -39,11 +39,11 @@ export const DEFAULT_GATEWAY_OPTIONS = {
   anyOriginTopics: [] as readonly string[],
   /** Addresses and networks whose X-Forwarded-For is believed. */
   trustedProxies: [] as readonly string[],
-  /** The body of one produce request. */
+  /** The size limit for the body of one produce request. */
   requestBytesMax: 4 * MIB,
-  /** A body of plain lines, also after decompression. Vector sends up to 10 MB by default. */
+  /** The size limit for a body of plain lines, before and after decompression. Vector sends up to 10 MB by default. */
   linesBytesMax: 10 * MIB,
-  /** The body of an admin request. */
+  /** The size limit for the body of an admin request. */
   adminBytesMax: 64 * 1024,
   /** A chunked ingest that sends no record for this long gets the response headers early. */
   ingestSilenceMs: 1_000,
@@ -65,7 +65,7 @@ export const DEFAULT_GATEWAY_OPTIONS = {
   /** Limits for discarding the body of a rejected request, which lets the client receive the response. */
   lingerMs: 2_000,
   lingerBytesMax: 16 * MIB,
-  /** One client frame of a WebSocket session. Must be large enough for a full batch. */
+  /** The size limit for one client frame of a WebSocket session. Must be large enough for a full batch. */
   sessionFrameBytesMax: 5 * MIB,
   traffic: new Traffic() as Pick<Traffic, 'responded' | 'failed' | 'fastPathCount'>,
 }

@@ -15,7 +15,7 @@ import { checkEncoding, isGzipped, parseQuery, type RequestHead } from './server
 
 const COPY_VALUES_MAX = 20_000
 
-/** What happens to a request between routing and its handler. The Hono app and the requests that bypass it all use these steps. */
+/** The steps of a request between routing and its handler. The Hono app and the requests that bypass it all use these steps. */
 export class Steps {
   readonly #bodies: BodyReader
   readonly #endpoint: Endpoint
@@ -124,7 +124,7 @@ function payWhenSent({ meter, principal, outgoing }: Exchange): void {
   })
 }
 
-/** A copy in JSON is large only because of one text. As many bytes of small values would take long to parse. */
+/** The JSON body of a copy may be large only because of one string. The same size in small values would be slow to parse. */
 function checkCopyBody(request: RequestHead, route: Route, body: Buffer): void {
   if (route.request?.body?.content['application/json'] === undefined) return
   checkJsonType(request, route, body)

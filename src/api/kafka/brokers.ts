@@ -13,11 +13,11 @@ export interface KafkaNode {
 /** The brokers that a client should use now. Any of them serves any request, so a leader or a coordinator is only a hint. */
 export class KafkaNodes {
   readonly self: KafkaNode
-  /** The live brokers that have a Kafka port. It always has this one. */
+  /** The live brokers that have a Kafka port. This broker is always included. */
   readonly all: readonly KafkaNode[]
   /**
-   * For Metadata: also those that were alive a moment ago. A transactional producer of librdkafka waits for ever if its group's
-   * coordinator leaves the list before it has asked for another.
+   * The brokers that Metadata lists, including those that were alive a moment ago. A transactional producer of librdkafka waits
+   * for ever if its group's coordinator leaves the list before it has asked for another.
    */
   readonly listed: readonly KafkaNode[]
   readonly #byId: ReadonlyMap<number, KafkaNode>
@@ -35,7 +35,7 @@ export class KafkaNodes {
     this.#alive = new Set(alive.map(({ id }) => id))
     const nowMs = performance.now()
     const others = members.flatMap(({ id, kafka, membership }) => {
-      // A broker that has just started cannot know since when another is down, so it counts from its own start.
+      // A broker that has just started cannot know how long another has been down, so it counts from its own start.
       const aliveAtMs = membership === 'removed' ? -Infinity : (options.aliveAtMs.get(id) ?? 0)
       const isRecent = this.#alive.has(id) || nowMs - aliveAtMs < LISTED_AFTER_DEATH_MS
       return kafka === undefined || id === cluster.broker || options.isOnlyAddress || !isRecent

@@ -10,7 +10,7 @@ import { LAYOUTS } from './wire/generated/layouts.ts'
 
 export type KafkaSettings = Partial<KafkaOptions> & Pick<KafkaOptions, 'address' | 'log'>
 
-/** Any caller can cause these lines. */
+/** The minimum time between warnings in the log, because any caller can trigger them. */
 const WARNING_PAUSE_MS = 10_000
 const BROKER_CHECK_MS = 1_000
 const NEEDS_TLS = 'This port requires TLS. Set the client’s security.protocol to SASL_SSL or SSL.'
@@ -36,7 +36,7 @@ export class KafkaGateway {
     this.#listener = new Listener({
       serve: (socket) => this.#accept(socket),
       connections,
-      // It sends no refusal, because a Kafka client would take the letters "HTTP" for a length of 1.2 GB.
+      // The TLS front sends no HTTP refusal, because a Kafka client would take the letters "HTTP" for a length of 1.2 GB.
       front: options.tls && {
         tls: options.tls,
         onPlaintext: (address) => this.#parts.onViolation(address, NEEDS_TLS),

@@ -11,7 +11,7 @@ export const ELEMENTS_PER_TURN = 64
 
 export type SaslSecret = Pick<PresentedCredentials, 'authorization' | 'scram'>
 
-/** What a handler may do with its connection. */
+/** A handler's interface to its connection. */
 export interface KafkaClient {
   /** The connection's instance of a class, which is created on first use. Its `close`, if any, runs when the connection ends. */
   state<State extends object>(kind: new () => State): State
@@ -19,10 +19,7 @@ export interface KafkaClient {
   close(): void
   /** Ends the connection after the current response. */
   closeAfterResponse(): void
-  /**
-   * Identifies the caller by a key, a token or a JWT. A caller that has credentials can only renew them.
-   * Errors: those of `admit` and `Caller.renew`.
-   */
+  /** Identifies the caller by a key, a token or a JWT. A caller that has credentials can only renew them. */
   authenticate(secret: SaslSecret): Promise<void>
   /** The next frame and its reply have no headers. */
   answerNextFrame(answer: (frame: Buffer) => Promise<Buffer>): void
@@ -49,16 +46,15 @@ export interface KafkaCall {
 
 export interface KafkaHandler<Name extends ApiName> {
   readonly scope: ErrorScope
-  /** It is served before the caller has any rights. */
+  /** The API is served even before the caller has any rights. */
   readonly isPublic?: boolean
   /**
-   * It starts as soon as the previous request has started, if that is of this kind too. `handle` is called in the order of the
-   * requests.
+   * A request starts as soon as the previous one has started, if that one is pipelined too. `handle` is called in the order of the requests.
    */
   readonly isPipelined?: boolean
   /** The request waits while the caller is above this limit. The handler pays for its bytes. */
   readonly rate?: Rate
-  /** It must authorize the caller. Undefined sends no response. */
+  /** Handles a request, and must authorize the caller. If it returns undefined, no response is sent. */
   handle(
     request: Request<Name>,
     call: KafkaCall,

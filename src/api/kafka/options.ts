@@ -6,13 +6,13 @@ import type { KafkaAddress } from '../../base/topic.ts'
 export const DEFAULT_KAFKA_OPTIONS = {
   /** Clients learn of no other broker, and this one forwards their requests. */
   isOnlyAddress: false,
-  /** For a topic that a Kafka client creates without naming a number. */
+  /** The default partition count of a topic that a Kafka client creates. */
   partitions: 1,
   traffic: new Traffic() as Pick<Traffic, 'kafkaRequested' | 'failed'>,
   tls: undefined as ListenerTls | undefined,
   /** A connection that moves no bytes and waits for no response is closed after this time, as in Kafka. */
   idleMs: 600_000,
-  /** The same for a connection whose caller has no rights yet. */
+  /** Like `idleMs`, for a connection whose caller has no rights yet. */
   strangerIdleMs: 30_000,
 }
 

@@ -6,7 +6,7 @@ import { auditError, auditSuccess, checkRecordable, isDenial } from './audit.ts'
 import type { Caller, Need } from './caller.ts'
 import { checkName } from './topics.ts'
 
-/** How often a change is computed again, because others keep changing its topic. */
+/** The maximum number of attempts at a change while other requests keep changing its topic. */
 const ALTER_ATTEMPTS_MAX = 10
 
 /** A change, under the names that its HTTP route has in the audit log. */
@@ -19,7 +19,7 @@ interface Change {
 type Work<Result> = (by: Author, note: (fields: object) => void) => Promise<Result>
 
 /**
- * The changes of one request that may hold many. Each is authorized, charged and recorded as its own HTTP request would be.
+ * Runs the changes of a request that may contain many. Each is authorized, charged and recorded as its own HTTP request would be.
  * A dry run records nothing.
  */
 export class AdminRequest {
@@ -50,7 +50,7 @@ export class AdminRequest {
     return (this.#caughtUp ??= this.#caller.ports.topics.catchUp())
   }
 
-  /** Undefined for a dry run. Errors: 'topic-config-differs' if it exists at all, and those of `Topics.create`. */
+  /** Returns the new topic, or undefined for a dry run. Errors: 'topic-config-differs' if it exists at all, and those of `Topics.create`. */
   createTopic(name: string, spec: TopicSpec): Promise<Topic | undefined> {
     const { topics } = this.#caller.ports
     return this.#run(ofTopic('createTopic', name), async (by, note) => {
@@ -68,7 +68,7 @@ export class AdminRequest {
     })
   }
 
-  /** `changeOf` runs again if another request changes the topic first. Errors: its own, and those of `Topics.alter`. */
+  /** Alters a topic. `changeOf` runs again if another request changes the topic first. */
   alterTopic(name: string, changeOf: (topic: Topic) => TopicChange): Promise<void> {
     const { topics } = this.#caller.ports
     return this.#run(ofTopic('alterTopic', name), async (by, note) => {
@@ -131,7 +131,7 @@ export class AdminRequest {
     return this.#run(change, (by) => this.#caller.ports.operations.cancel(id, by))
   }
 
-  /** Call it before the response, because the client's next request may go to any broker. */
+  /** Waits until the live brokers have the changes. Call it before responding, because the client's next request may go to any broker. */
   async finish(): Promise<void> {
     if (this.#hasChanged) await this.#caller.ports.topics.propagate()
   }

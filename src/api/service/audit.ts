@@ -19,7 +19,7 @@ const REFUSAL_CODES: readonly ErrorCode[] = ['unauthenticated', 'token-expired',
 /** Input that was rejected may contain anything, such as a private key, so it is not copied. */
 const INVALID_INPUT = /^(?:malformed|unknown|invalid|unsupported)-|-too-large$|^not-enough-brokers$/
 
-/** What an entry of the audit log is about. By default it is the caller's request. */
+/** The subject of an audit log entry. By default it is the caller's request. */
 export type AuditSubject = Pick<Caller, 'operationId' | 'path'> & { readonly changes?: Caller['changes'] }
 
 /** Whether the audit log records every request of this operation. That is the default for all methods but GET. */
@@ -31,7 +31,7 @@ export function isChange(route: {
   return route.isAudited ?? (route.method !== 'get' && !ROUTINE_RULES.includes(route.access))
 }
 
-/** Whether the error denies the caller something because of who it is. */
+/** Whether the error denies the caller something because of its credentials or rights. */
 export function isDenial(error: unknown): error is SynodError {
   return error instanceof SynodError && REFUSAL_CODES.includes(error.code)
 }

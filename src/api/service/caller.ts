@@ -18,7 +18,7 @@ import { draining, type ApiService } from './service.ts'
 import type { ConnectionAccount } from './resources/connection-account.ts'
 
 /**
- * What an operation asks of its caller: a requirement, or one of these:
+ * The access rule of an operation: a requirement, or one of these:
  * - `public`: nothing. Wrong credentials are ignored.
  * - `anyone`: nothing, but credentials must be valid if there are any.
  * - `credentials`: valid credentials with any grants.
@@ -32,10 +32,10 @@ export interface Need extends Target {
   readonly rule: AccessRule | 'known'
 }
 
-/** What a protocol knows about a request or a connection before it has looked at the credentials. */
+/** The facts that a protocol has about a request or a connection before it has looked at the credentials. */
 export interface Arrival {
   readonly requestId: string
-  /** What the request addresses. It appears in errors and in the audit log. */
+  /** The resource that the request addresses. It appears in errors and in the audit log. */
   readonly path: string
   /** The name and port under which the client says that it reached this broker. */
   readonly host: string | undefined
@@ -53,7 +53,7 @@ export function newRequestId(): string {
   return `${REQUEST_ID_PREFIX}-${(++requestCount).toString(36)}`
 }
 
-/** Work that outlives the check at its start. */
+/** Long-running work that must end if the caller loses its right. */
 export interface Watcher {
   /** The caller has lost its right. From this call on, the work must neither send nor accept a record. */
   end(error: unknown): void
@@ -131,12 +131,12 @@ export class Caller implements Arrival {
     return this.service.options
   }
 
-  /** A probe takes turns apart from the other requests of its address, because a proxy sends both. */
+  /** Health probes are scheduled separately from other requests of the same address, because a proxy sends both. */
   get isProbe(): boolean {
     return false
   }
 
-  /** The log on behalf of this caller, whose share it uses at the disk and for calls to other brokers. */
+  /** The log port for this caller. Disk access and calls to other brokers count against the caller's share. */
   get log(): Log {
     const { ports, meter } = this
     return (this.#log ??= {
@@ -181,10 +181,7 @@ export class Caller implements Arrival {
     this.become(this.ports.access.resolve(identified.identity), { rule: 'known' })
   }
 
-  /**
-   * Checks a need. While no credentials change, repeating a check costs five comparisons, so it does not notice expiry.
-   * Errors: those of `authorizeAgain`.
-   */
+  /** Checks a need. While no credentials change, repeating a check costs five comparisons, so it does not notice expiry. */
   authorize(need: Need): void {
     if (this.#changeCount !== this.service.longRequests.changeCount) return this.authorizeAgain(need)
     const granted = this.#granted
@@ -202,8 +199,8 @@ export class Caller implements Arrival {
   }
 
   /**
-   * Checks a need now and after each change of credentials, before the broker confirms that change. Watchers end in the order
-   * of these calls. Returns a function that stops watching. Errors: those of `authorizeAgain`.
+   * Checks a need now and after each change of credentials, before the broker confirms that change. Watchers end in the order of
+   * these calls. Returns a function that stops watching.
    */
   watch(need: Need, watcher: Watcher): () => void {
     this.authorizeAgain(need)
@@ -214,7 +211,7 @@ export class Caller implements Arrival {
 
   /**
    * For a wait. The signal aborts when the caller loses its right or the broker shuts down, with the error for the client as its
-   * reason, and when `left` aborts. Errors: those of `authorizeAgain`.
+   * reason, and when `left` aborts.
    */
   interrupt(need: Need, left?: AbortSignal): Interrupt {
     const ended = new AbortController()
@@ -295,7 +292,7 @@ export class Caller implements Arrival {
   }
 }
 
-/** The protocol pays for the records that it sends, and this for the rest of what was scanned. */
+/** Charges the caller for bytes that were scanned but not returned. The protocol charges for the records that it sends. */
 function payForScan(meter: Meter, read: ReadResult): ReadResult {
   const leftOut = read.batches.reduce((bytes, batch) => bytes - batch.byteLength, read.scanned?.bytes ?? 0)
   if (leftOut > 0) meter.pay('readBytesPerSecond', leftOut)

@@ -8,7 +8,7 @@ import type { Statement } from '../../services/access/statement.ts'
 /** The certificate of a connection cannot change, because the listener refuses renegotiation. */
 const certificates = new WeakMap<TLSSocket, Statement | string | undefined>()
 
-/** What the client's certificate says. A string says why it is not valid. */
+/** The identity in the client's certificate. A string says why it is not valid. */
 export function certificateOf(socket: Socket): Statement | string | undefined {
   if (!(socket instanceof TLSSocket)) return undefined
   if (!certificates.has(socket)) certificates.set(socket, read(socket))

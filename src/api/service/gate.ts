@@ -8,7 +8,7 @@ import { ClientGone, type Caller, type Need } from './caller.ts'
 import type { Ports } from './ports.ts'
 import type { ApiService } from './service.ts'
 
-/** What an operation asks of its caller. */
+/** The access rule, limit and audit policy of an operation. */
 export interface Terms {
   readonly need: Need
   /**
@@ -40,8 +40,8 @@ export function admit(
 }
 
 /**
- * Call it before an error is sent. It charges the failed request, and waits for the turn of a stranger. Resolves with the error
- * to send, which is 'rate-limited' if this request has used up the caller's limit.
+ * Call it before an error is sent. It charges the failed request, and makes an unauthenticated caller wait its turn. Resolves with
+ * the error to send, which is 'rate-limited' if this request has used up the caller's limit.
  */
 export async function chargeFailure(caller: Caller, error: unknown): Promise<unknown> {
   const limited = chargeRefusal(caller, error)
@@ -52,8 +52,8 @@ export async function chargeFailure(caller: Caller, error: unknown): Promise<unk
 }
 
 /**
- * Spreads the responses to strangers over event loop iterations. Limits cannot stop these callers, and a thousand of them
- * would otherwise make each iteration so long that other clients' writes time out. Call it before any response that passes
+ * Spreads the responses to unauthenticated callers over event loop iterations. Limits cannot stop these callers, and a thousand of
+ * them would otherwise make each iteration so long that other clients' writes time out. Call it before any response that passes
  * neither `admit` nor `chargeFailure`, and wait for the promise if there is one. Addresses take turns.
  */
 export function strangersTurn(
@@ -70,7 +70,7 @@ function enter(
 ): Promise<void> | undefined {
   const { service, meter, account } = caller
   caller.become(principal, need)
-  // Probes and documents are free, because anyone can have them without credentials, but then at the pace of a stranger.
+  // Probes and documents are not charged, because they need no credentials. Unauthenticated callers are still paced.
   const isFree = need.rule === 'public'
   if (!isFree) {
     if (limit === 'streams') meter.checkStreams()

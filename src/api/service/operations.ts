@@ -6,13 +6,13 @@ import { requireWhole } from '../../services/log/port/copy.ts'
 import type { Caller } from './caller.ts'
 import { checkName, findTopic } from './topics.ts'
 
-/** For a caller that has been authorized. Without keys, the topic may already be deleted. */
+/** The caller must already be authorized. Without keys, the topic may already be deleted. */
 export async function startErasure(caller: Caller, name: string, keys: readonly (string | Buffer)[]) {
   const { topics, schedules, operations } = caller.ports
   checkName('topic', name)
   if (keys.length > 0) requireWhole(await findTopic(caller, name))
   caller.meter.payPartitions(topics.known(name)?.partitions.length ?? 0)
-  // The schedules go first, so that the erasure also covers a record that one of them appends meanwhile.
+  // The schedules are cancelled first, so that the erasure also covers a record that one of them appends meanwhile.
   return afterChange('Schedules with these keys may have been cancelled', async () => {
     const scheduleLogs = await schedules.erase(topics.known(name), keys, caller.meter.holder)
     return operations.erase(name, keys, authorOf(caller.principal), scheduleLogs)

@@ -10,30 +10,30 @@ export const DEFAULT_SERVICE_OPTIONS = {
   autoCreateGroups: true,
   /** The log reports 'outcome-unknown' after this time. The service's own timeout is one second longer. */
   produceTimeoutMs: 5_000,
-  /** Key, value and headers of one record. A topic's own setting may be lower. */
+  /** The size limit for the key, value and headers of one record. A topic's own setting may be lower. */
   recordBytesMax: MIB,
-  /** All produce requests and frames that are waiting to be stored. Further ones get 'overloaded'. */
+  /** The limit on all produce requests and frames that are waiting to be stored. Further ones get 'overloaded'. */
   storingBytesMax: 16 * MIB,
-  /** Unacknowledged lines of one ingest. At the limit, the broker stops reading its body. */
+  /** The limit on the unacknowledged lines of one ingest. At the limit, the broker stops reading its body. */
   ingestWindowBytesMax: MIB,
-  /** All request bodies in memory. */
+  /** The limit on all request bodies in memory. */
   inFlightBytesMax: 64 * MIB,
-  /** Lines of all ingests, including partial lines. At the limit, the broker stops reading from all of them. */
+  /** The limit on the lines of all ingests, including partial lines. At the limit, the broker stops reading from all of them. */
   ingestBytesMax: 64 * MIB,
-  /** All pages and records that were read but not yet sent. */
+  /** The limit on all pages and records that were read but not yet sent. */
   responseBytesMax: 64 * MIB,
-  /** All records and other bytes that wait for clients of streams, subscriptions and documents. */
+  /** The limit on all records and other bytes that wait for clients of streams, subscriptions and documents. */
   backlogBytesMax: 128 * MIB,
-  /** All streams, subscriptions and long polls, each counted once for every partition that it reads. */
+  /** The limit on all streams, subscriptions and long polls, each counted once for every partition that it reads. */
   followedPartitionsMax: 43_690,
-  /** All requests that have arrived behind another one on their connection, and all bodies that no handler reads yet. */
+  /** The limit on all pipelined requests that wait behind another one, and all bodies that no handler reads yet. */
   waitingRequestBytesMax: 32 * 1024 * 1024,
-  /** All partly received WebSocket messages. */
+  /** The limit on all partly received WebSocket messages. */
   sessionUnfinishedBytesMax: 64 * MIB,
-  /** Sessions that have yet to send their `auth` frame. */
+  /** The maximum number of sessions that have yet to send their `auth` frame. */
   unauthenticatedSessionsMax: 1_000,
   stages: NO_STAGES as Pick<Stages, 'append' | 'fanOut'>,
-  /** For retries, heartbeats and timeouts of long requests. */
+  /** The timers for retries, heartbeats and timeouts of long requests. */
   timers: SYSTEM_CLOCK as Timers,
 }
 

@@ -1,4 +1,4 @@
-// What a key or an issuer owns: the work that goes on after its requests have ended.
+// The work that a key or an issuer owns, which continues after its requests have ended.
 import { afterChange, ignoreExpected, SynodError } from '../../base/errors.ts'
 import { keyOwner, whyStopped } from '../../services/access/owner.ts'
 import { ANONYMOUS, authorOf } from '../../services/access/principal.ts'
@@ -17,7 +17,7 @@ import { findTopic } from './topics.ts'
 const COUNTING_MS = { before: 1_000, after: 3_000 }
 
 export interface OwnedWork {
-  /** The open ones. */
+  /** Only open transactions. */
   transactions: UnfinishedTransaction[]
   schedules: OwnedSchedules[]
   webhooks: WebhookInfo[]
@@ -26,7 +26,7 @@ export interface OwnedWork {
   isIncomplete: boolean
 }
 
-/** `group` is that of an `Owner`. Errors: those of `Caller.authorize`. */
+/** Lists the work of an owner, identified by its `Owner.group`. */
 export async function ownedWork(caller: Caller, group: string): Promise<OwnedWork> {
   const { work, counted } = startCounting(caller, group)
   await counted
@@ -34,8 +34,8 @@ export async function ownedWork(caller: Caller, group: string): Promise<OwnedWor
 }
 
 /**
- * Runs a change of the credentials of `changed`, and says which work that ends, if any. Without `changed`, the change takes no right
- * away, except that the first credentials close an open cluster to anonymous callers. Errors: those of `change`.
+ * Runs a change of the credentials of `changed`, and says which work that ends, if any. Without `changed`, the change takes no
+ * right away, except that the first credentials close an open cluster to anonymous callers.
  */
 export async function endingWork<Result>(
   caller: Caller,

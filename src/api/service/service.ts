@@ -11,11 +11,11 @@ import { createPools, createQueues, type Pools } from './resources/pools.ts'
 import { PendingAppends } from './resources/pending-appends.ts'
 import { StickyPartitioner } from './resources/sticky-partitioner.ts'
 
-/** About a millisecond of work. */
+/** Responses to unauthenticated callers per event loop iteration: about a millisecond of work. */
 const STRANGERS_PER_ITERATION = 4
 /** Requests of known callers, except produces, which have their own admission. Some take a millisecond. */
 export const REQUESTS_PER_ITERATION = 16
-/** Of batches that come in a protocol's own format. A few milliseconds of work. */
+/** The budget for unpacking batches that arrive in a protocol's own format. A few milliseconds of work. */
 const UNPACKED_BYTES_PER_ITERATION = 1024 * 1024
 
 /** The state that all callers of one broker share, whatever their protocol. Each `Caller` refers to it. */

@@ -17,7 +17,7 @@ import { GROUP_NAME_HINT, isGroupName } from '../../services/groups/port/name.ts
 import { auditFirstUse, isDenial } from './audit.ts'
 import { hintUrl, type Caller } from './caller.ts'
 
-// Except for `findTopics` and the lists of visible topics, these are for a caller that has been authorized: their errors reveal whether a topic exists.
+// Except for `findTopics` and the lists of visible topics, authorize the caller first: errors reveal whether a topic exists.
 
 const DEFAULT_SPEC: TopicSpec = { partitions: undefined, replicationFactor: undefined, config: {} }
 const CREATIONS_PER_LOOKUP_MAX = 100
@@ -95,7 +95,7 @@ export async function findTopics(
 ): Promise<Map<string, Topic | Error>> {
   const { topics } = caller.ports
   const found = new Map<string, Topic | Error>()
-  // One error stands for all, because a request can name thousands.
+  // All missing topics share one error object, because a request can name thousands.
   const notFound = new SynodError('topic-not-found', 'There is no such topic.')
   let caughtUp: Promise<unknown> | undefined
   let refusal: Error | undefined

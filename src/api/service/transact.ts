@@ -56,7 +56,7 @@ interface Prepared {
   readonly refusal?: SynodError
 }
 
-/** What the coordinator keeps for a retry, which may choose other partitions. A thousand receipts would not fit. */
+/** The summary that the coordinator keeps for a retry, which may choose other partitions. A thousand receipts would not fit. */
 interface StoredReceipts {
   readonly parts: (readonly [partition: number, baseOffset: number, appendedAtMs: number])[]
   /** For each record, the index of its part. */
@@ -144,7 +144,7 @@ async function prepare(caller: Caller, { records, settle }: TransactionRequest):
     const placed = indexes.map((index) => records[index]!)
     const topic = await findOrCreateTopic(caller, name, placed)
     requireWritableTopic(topic, true)
-    // The plan would name the record by its place among those of its topic.
+    // Check here, because the plan's error would give the record's index within its topic, not within the request.
     for (const index of indexes) checkRecord(caller, topic, records[index]!.draft, index)
     const plan = planAppend(caller, topic, placed, PLAIN)
     plans.push({ plan, indexes })

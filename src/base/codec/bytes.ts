@@ -5,7 +5,7 @@ export function asBuffer(bytes: Uint8Array): Buffer {
   return bytes instanceof Buffer ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }
 
-/** Copies `count` bytes, and returns the position after the copy. A loop is faster for a few, because `set` needs a new view. */
+/** Copies `count` bytes, and returns the position after the copy. A loop is faster for a few bytes, because `set` needs a new view. */
 export function copyBytes(
   source: Uint8Array,
   from: number,

@@ -5,7 +5,7 @@
 
 /** Maximum nesting of a value. The envelope does not count, so every endpoint accepts the same values. */
 export const JSON_DEPTH_MAX = 32
-/** Far more than a value in its envelope needs, and little enough for the stack. */
+/** The nesting limit when slicing JSON: far more than a value in its envelope needs, but low enough not to overflow the stack. */
 export const SLICED_DEPTH_MAX = 1_000
 
 export const QUOTE = 0x22
@@ -30,7 +30,7 @@ const ESCAPED = tableOf('"\\/bfnrt')
 const HEX = tableOf('0123456789abcdefABCDEF')
 const WORDS = ['true', 'false', 'null']
 
-/** Where the source stops being acceptable. It has no stack trace, which would make an invalid line ten times as costly as a valid one. */
+/** Marks where the JSON becomes invalid. It has no stack trace, which would make an invalid line ten times as costly as a valid one. */
 export class JsonFault implements Error {
   readonly name = 'JsonFault'
   readonly position: number
@@ -46,7 +46,7 @@ export class JsonFault implements Error {
   }
 }
 
-/** Errors: JsonFault, unless the source is one JSON value that nests at most `depthMax` levels. */
+/** Throws JsonFault unless the source is one JSON value that nests at most `depthMax` levels. */
 export function checkSyntax(source: Uint8Array, depthMax: number): void {
   const end = skipBlank(source, endOfValue(source, skipBlank(source, 0), depthMax))
   if (end !== source.length) throw new JsonFault(end)
@@ -181,7 +181,7 @@ function isDigit(byte: number): boolean {
   return byte >= ZERO && byte <= ZERO + 9
 }
 
-/** 0 after the end, which JSON allows nowhere. Reading beyond a buffer would make V8 choose slower code. */
+/** Returns 0 past the end, a byte that is never valid JSON. Reading beyond a buffer would make V8 choose slower code. */
 function byteAt(source: Uint8Array, position: number): number {
   return position < source.length ? source[position]! : 0
 }

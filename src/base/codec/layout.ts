@@ -31,7 +31,7 @@ export const remainingBytes: Layout<Uint8Array> = {
   read: (from) => from.rest(),
 }
 
-/** Bytes after their length. The reader returns a view. */
+/** Bytes with a length prefix. The reader returns a view. */
 export function sizedBytes(length: Layout<number>): Layout<Uint8Array> {
   return {
     write(writer, value) {
@@ -82,7 +82,7 @@ export function struct<Value>(fields: FieldLayouts<Value>): Layout<Value> {
   }
 }
 
-/** Items after their count. */
+/** A list, prefixed with the number of its items. */
 export function listOf<Item>(count: Layout<number>, item: Layout<Item>): Layout<readonly Item[]> {
   return {
     write(writer, items) {
@@ -128,7 +128,7 @@ export function trailing<Value>(layout: Layout<Value>): Layout<Value | undefined
   }
 }
 
-/** A value that has another form in its bytes than in memory. */
+/** Converts a value between its form in memory and the form that is encoded. */
 export function mapped<Value, Raw>(
   layout: Layout<Raw>,
   toRaw: (value: Value) => Raw,
@@ -189,7 +189,7 @@ export function toBytes<Value>(layout: Layout<Value>, value: Value, prefixBytes 
   return writer.copy()
 }
 
-/** Reads the bytes from `start` on. Throws `MalformedBytesError`, also if some are left over. */
+/** Reads the bytes from `start` on. Throws `MalformedBytesError` if they are invalid or some are left over. */
 export function fromBytes<Value>(layout: Layout<Value>, bytes: Uint8Array, start = 0): Value {
   const reader = new ByteReader(asBuffer(bytes), start)
   const value = layout.read(reader)

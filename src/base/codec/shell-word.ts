@@ -1,7 +1,7 @@
 // Commands that Synod suggests are pasted into an administrator's shell, and their values often come from another tenant.
 
 const PLAIN_WORD = /^[\w%+,./:@-]+$/
-/** Characters that a terminal obeys or hides, so that the reader would run something else than what the screen shows. */
+/** Characters that a terminal obeys or hides, so that the reader would run something other than what the screen shows. */
 const HIDDEN = /[\p{Cc}\p{Bidi_Control}\u2028\u2029]/u
 const ENDS_WITH_OPTION = /(?:^|\s)-[\w-]+ $/
 
@@ -45,7 +45,7 @@ function quotedWord(text: string): string {
   return `'${text.replaceAll(/'|\\(?=['\\]|$)/g, (special) => `'\\${special}'`)}'`
 }
 
-/** The result has no quote of the text, so it is harmless even in a shell that does not know `$'…'`. */
+/** The result contains none of the text's quote characters, so it is harmless even in a shell that does not know `$'…'`. */
 function escaped(text: string): string {
   const hex = (byte: number) => `\\x${byte.toString(16).padStart(2, '0')}`
   const characters = Array.from(text, (each) =>

@@ -1,8 +1,8 @@
-// Counts the records that a change of a topic deletes. The console and the command ask with the same figures and words.
+// Counts the records that a change of a topic deletes. The console and the command use the same figures and words in their prompts.
 import { cleanupOf, type TopicConfig } from '../topic-settings.ts'
 import { plural, withCommas } from './words.ts'
 
-/** As the API describes it. Its figures are missing if no replica has responded. */
+/** A partition as the API describes it. Its figures are missing if no replica has responded. */
 interface Partition {
   readonly partition: number
   readonly logStart?: number
@@ -26,7 +26,7 @@ export type Deletion =
 /** The records that a change deletes. */
 export interface Loss {
   readonly count: number
-  /** Of how many. */
+  /** The number of records before the change. */
   readonly total: number
   /** A limit deletes only whole batches, so its count is an estimate. */
   readonly precision?: 'about'
@@ -34,7 +34,7 @@ export interface Loss {
   readonly unknownCount: number
   /** The counts are of offsets, and compaction or an erasure may have removed some of their records. */
   readonly hasGaps?: boolean
-  /** The records behind open transactions that may go too. No reader can count them yet. */
+  /** The records held back by open transactions, which may be deleted too. No reader can count them yet. */
   readonly heldCount?: number
 }
 
@@ -47,7 +47,7 @@ export function limitsOf({ cleanup, retentionMs, retentionBytes, onFull }: Topic
   }
 }
 
-/** The limits that a change lowers, also by turning them on or by ending a restore. Undefined if it lowers none. */
+/** The limits that a change lowers, including by turning them on or by ending a restore. Undefined if it lowers none. */
 export function loweredLimits(before: TopicConfig, after: TopicConfig) {
   const [old, { ageMs, bytes }] = [limitsOf(cleanupOf(before)), limitsOf(cleanupOf(after))]
   if (ageMs >= old.ageMs && bytes >= old.bytes) return undefined
@@ -61,13 +61,13 @@ export function recordsIn({ logStart, highWatermark }: Partition): number | unde
 export const hasGapsIn = (partitions: readonly Partition[]): boolean =>
   partitions.some(({ hasGaps }) => hasGaps)
 
-/** The records behind those open transactions that began before `beforeMs`. */
+/** The number of records held back by open transactions that began before `beforeMs`. */
 export function heldCountIn(partitions: readonly Partition[], beforeMs = Infinity): number {
   const held = partitions.flatMap(({ heldBack }) => heldBack ?? [])
   return held.reduce((sum, { since, count }) => sum + (Date.parse(since) < beforeMs ? count : 0), 0)
 }
 
-/** `share` says how many of a partition's records go. */
+/** `share` says how many of a partition's records are deleted. */
 export function lossIn(
   partitions: readonly Partition[],
   share: (records: number, partition: Partition) => number = (records) => records,

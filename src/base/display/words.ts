@@ -1,16 +1,16 @@
 // Numbers and lists in English sentences. These functions avoid `Intl`, whose first use would slow the start of a command.
 
-/** 30,780 */
+/** Formats a number, such as "30,780". */
 export function withCommas(count: number): string {
   return String(Math.round(count)).replace(/\B(?=(\d{3})+$)/g, ',')
 }
 
-/** 1 record, 1,200 records */
+/** Formats a count with its noun, such as "1 record" or "1,200 records". */
 export function plural(count: number, noun: string, nouns = `${noun}s`): string {
   return `${withCommas(count)} ${count === 1 ? noun : nouns}`
 }
 
-/** a, b and c */
+/** Joins the items, as in "a, b and c". */
 export function listText(items: readonly string[]): string {
   return items.length < 2 ? items.join('') : `${items.slice(0, -1).join(', ')} and ${items.at(-1)}`
 }

@@ -20,7 +20,7 @@ export function compareToOperand(value: string, operand: string, isAfter: boolea
   return mayBeRounded ? compareDigits(value, operand) : difference
 }
 
-/** For integers that are both zero or have the same sign. BigInt would take seconds to read millions of digits. */
+/** Compares integers that are both zero or have the same sign. BigInt would take seconds to read millions of digits. */
 function compareDigits(value: string, operand: string): number {
   const [left, right] = [value.replace(/^-?0*/, ''), operand.replace(/^-?0*/, '')]
   const order = left.length - right.length || (left === right ? 0 : left < right ? -1 : 1)
@@ -28,9 +28,9 @@ function compareDigits(value: string, operand: string): number {
 }
 
 /**
- * No time zone of a machine plays a part. If both times name their zone, they are instants. Otherwise they count as they
- * are written: a day or a minute equals every time within it, but `>` counts from its start. Seconds and milliseconds
- * since 1970 are written in UTC.
+ * Compares two times, independently of the machine's time zone. If both times name their zone, they are instants. Otherwise they count as
+ * they are written: a day or a minute equals every time within it, but `>` counts from its start. Seconds and milliseconds since 1970 are
+ * written in UTC.
  */
 function compareTimes(value: string, operand: string, isAfter: boolean): number {
   const isEpoch = /^\d{10}(?:\d{3})?$/.test(value)

@@ -1,16 +1,16 @@
 import { folded } from './fold.ts'
 import type { FilterSteps } from './steps.ts'
 
-/** One bit for each. Of a longer path, the last names count. */
+/** Each name of a path takes one bit of a mask. If a path is longer, only its last names count. */
 const NAMES_MAX = 30
 const NAME_STEPS = 8
 
 /** How the names that lead to a value relate to a path. Its size does not grow with the depth of the value. */
 export interface PathProgress {
-  /** `exact`: they begin with the path. `deeper`: they have it further down. */
+  /** `exact`: the names begin with the path. `deeper`: they contain the path further down. */
   readonly found: 'exact' | 'deeper' | undefined
   readonly depth: number
-  /** Bit n is set if they end with the first n + 1 names of the path. */
+  /** Bit n is set if the names so far end with the first n + 1 names of the path. */
   readonly ends: number
 }
 
@@ -19,7 +19,7 @@ export const PATH_START: PathProgress = { found: undefined, depth: 0, ends: 0 }
 /** The path of a term, such as `customer.name`. A dot inside a name of the record counts as a step down too. */
 export class FieldPath {
   readonly #length: number
-  /** For each name, a bit for each of its places in the path. */
+  /** For each name, a bit for each of its positions in the path. */
   readonly #places = new Map<string, number>()
 
   constructor(foldedPath: string) {

@@ -4,7 +4,7 @@
  */
 import { FilterSteps } from './steps.ts'
 
-/** How often JSON inside a string is opened. */
+/** How many levels of JSON nested inside strings are searched. */
 const NESTING_MAX = 2
 const TOKEN_STEPS = 4
 /** A failed JSON.parse costs as much as reading this many characters. */

@@ -2,10 +2,10 @@ import { FilterSteps } from './steps.ts'
 
 const INVISIBLE = /[\0\p{Default_Ignorable_Code_Point}]/gu
 const ACCENTS = /[\u0300-\u036f]/g
-/** Normalizing sorts each run of marks in quadratic time. U+034F ends a run, and goes with the accents. */
+/** Normalizing sorts each run of marks in quadratic time. U+034F ends a run, and is later removed with the accents. */
 const MANY_MARKS = /[\p{M}\uff9e\uff9f]{8}/gu
 const WHITE_SPACE = /[^\S\ufeff]{2,}|[^\S\ufeff ]/g
-/** One character can become 18, so a long text is counted piece by piece. */
+/** Normalizing can expand one character to 18, so the work on a long text is counted piece by piece. */
 const PIECE_CHARACTERS = 4_096
 
 /**
@@ -21,7 +21,7 @@ export function folded(text: string, keepsInvisible = false, steps = new FilterS
     if ((text.codePointAt(end - 1) ?? 0) > 0xffff) end++
     const piece = text.slice(start, end).replaceAll(MANY_MARKS, '$&\u034f').normalize('NFKD')
     steps.take(64 + 12 * piece.length)
-    // The way through capitals turns ß into ss.
+    // Converting to upper case and back turns ß into ss.
     const plain = piece.replaceAll(ACCENTS, '').toLowerCase().toUpperCase().toLowerCase().replaceAll('ς', 'σ')
     result += keepsInvisible ? plain : plain.replaceAll(INVISIBLE, '')
   }

@@ -9,8 +9,8 @@ import { TooManySteps, type FilterSteps } from './steps.ts'
 const COMPARISON_STEPS = 64
 
 /**
- * Whether the record meets all terms. A record that takes more than RECORD_STEPS_MAX counts as a match, because a wrong
- * "no match" is worse than a match too many. So a filter must never decide who may see a record.
+ * Whether the record meets all terms. A record that takes more than RECORD_STEPS_MAX counts as a match, because a false negative is worse
+ * than a false positive. So a filter must never decide who may see a record.
  */
 export function matchesFilter(terms: readonly Term[], record: Searchable): boolean {
   try {
@@ -66,7 +66,7 @@ export function valueMeets(
     steps.take(COMPARISON_STEPS)
     if (comparison === ':' && pattern.parts.length > 1)
       return pattern.fits(value, steps) || (trimmed.length < value.length && pattern.fits(trimmed, steps))
-    // A time takes several times as long as a number, and has at least seven characters.
+    // Comparing times costs several times as much as comparing numbers, and a time has at least seven characters.
     steps.take(trimmed.length + 8 * pattern.text.length)
     const order = compareToOperand(trimmed, pattern.text, comparison === '>')
     if (comparison === ':') return order === 0

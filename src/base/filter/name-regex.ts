@@ -15,7 +15,7 @@ const CLASSES = new Map(Object.entries({
 
 export class RegexMistake extends Error {}
 
-/** Maps the places in the name where this part may begin to those where it may end. */
+/** Maps the positions in the name where this part may begin to those where it may end. */
 type Part = (starts: ReadonlySet<number>, name: string, steps: FilterSteps) => ReadonlySet<number>
 
 /**
@@ -66,7 +66,7 @@ class RegexParser {
   #repeated(part: Part): Part {
     const [sign, from, comma, to] = this.#match(QUANTIFIER) ?? []
     if (sign === undefined) return part
-    // A lazy repetition covers the same names.
+    // A lazy quantifier matches the same names as a greedy one.
     this.#take('?')
     const min = Number(from ?? sign === '+')
     const max = sign === '?' ? 1 : from !== undefined && comma === undefined ? min : Number(to || Infinity)

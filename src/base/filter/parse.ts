@@ -10,7 +10,7 @@ type Comparison = ':' | '>' | '>=' | '<' | '<='
 
 /** One condition. A record passes a filter if it meets all of them. */
 export interface Term {
-  /** As the user wrote it. */
+  /** The term as the user wrote it. */
   readonly source: string
   /** `text` is searched in the whole record. A header is the field `header.NAME`. */
   readonly subject: 'text' | 'key' | 'field'
@@ -21,7 +21,7 @@ export interface Term {
   readonly comparison: Comparison
   /** The operand, as the user wrote it. */
   readonly operand: string
-  /** The readings of the operand: "C:\temp" may hold a tab, or a backslash. */
+  /** The possible interpretations of the operand: "C:\temp" may hold a tab, or a backslash. */
   readonly patterns: readonly Pattern[]
   /** A record that contains one of these also meets the term, because a URL or a time looks like `field:value`. */
   readonly texts: readonly Pattern[]
@@ -67,7 +67,7 @@ export function parseFilter(text: string): ParsedFilter {
   return { terms }
 }
 
-/** Returns a sentence if the word is not a term. */
+/** Returns an error message if the word is not a term. */
 function parseTerm(source: string, isAlone: boolean): Term | string {
   if (source === 'AND' || source === '&&') return `Leave out ${source}: a record must match all terms anyway.`
   if (source === 'OR' || source === '||')
@@ -107,7 +107,7 @@ function parseTerm(source: string, isAlone: boolean): Term | string {
   return { ...common, ...subjectOf(field), comparison, operand, patterns: read(operand), texts }
 }
 
-/** Habits from other query languages, which would match nothing here. */
+/** Detects the syntax of other query languages, which would match nothing here. */
 function foreignSyntaxIn(field: string, comparison: Comparison, operand: string): string | undefined {
   if (/^value\.(?=.)/.test(field))
     return `Write ${field.slice(6)}${comparison}${operand}: paths begin inside the value. If the value has a field named value, write "${field}".`

@@ -2,7 +2,7 @@ import { unquoted, walkFields } from './fields.ts'
 import { folded } from './fold.ts'
 import { RECORD_STEPS_MAX, FilterSteps } from './steps.ts'
 
-/** What a filter looks at. A broker's stored record has this shape. A key or header that is not UTF-8 comes as bytes. */
+/** The parts of a record that a filter reads. A broker's stored record has this shape. A key or header that is not UTF-8 comes as bytes. */
 export interface FilteredRecord {
   readonly key?: string | Uint8Array | undefined
   readonly headers: readonly (readonly [name: string, value: string | Uint8Array | null])[]
@@ -38,7 +38,7 @@ export class Searchable {
     ))
   }
 
-  /** The form does not matter: many producers send JSON as text, and Protobuf and Avro hold their strings as they are. */
+  /** The value as text, whatever its format: many producers send JSON as text, and Protobuf and Avro hold their strings as they are. */
   get value(): string {
     if (this.#value === undefined) this.steps.takeNative(4 * this.#record.value.length)
     return (this.#value ??= decoder.decode(this.#record.value))
@@ -75,7 +75,7 @@ export class Searchable {
     return texts
   }
 
-  /** Bytes have two: their text, and the base64 that the API shows. */
+  /** The searchable texts of a field. Bytes have two: their decoded text, and the base64 that the API shows. */
   #readings(field: string | Uint8Array): string[] {
     if (typeof field === 'string') return [field]
     this.steps.take(BINARY_BYTE_STEPS * field.length)

@@ -1,4 +1,4 @@
-/** A few tenths of a second at worst. Ordinary JSON takes about 5 steps per byte for each term that names a field. */
+/** The work limit per record: a few tenths of a second. Ordinary JSON takes about 5 steps per byte for each term that names a field. */
 export const RECORD_STEPS_MAX = 2 ** 25
 /** The runtime's own functions copy or search this many characters in the time of one step. */
 const NATIVE_CHARACTERS_PER_STEP = 8

@@ -10,7 +10,7 @@ import { ReadPace } from './read-pace.ts'
 import { TlsFront, type TlsFrontOptions } from './tls-front.ts'
 
 interface HttpPort {
-  /** For metrics and logs. */
+  /** The port's name in metrics and logs. */
   readonly name: 'public' | 'internal' | 'management'
   /** Serves the plain and the decrypted connections. It must not listen itself. */
   readonly http: HttpServer
@@ -20,7 +20,7 @@ interface HttpPort {
   readonly connectionsMax: number
 }
 
-/** A port for another protocol. It uses the places of an HTTP port, because all connections use the same file descriptors. */
+/** A port for another protocol. It shares an HTTP port's connection pool, because all connections use the same file descriptors. */
 interface OtherPort {
   readonly http?: undefined
   serve(socket: Socket): void
@@ -53,7 +53,7 @@ export class Listener {
   readonly #front: TlsFront | undefined
   readonly #pace = new ReadPace()
   readonly #places = new WeakMap<Socket, Claim>()
-  /** The TCP server does not count these. */
+  /** Connections that another process accepted. The TCP server does not count them. */
   readonly #adopted = new Set<Socket>()
 
   constructor(options: ListenerOptions) {
@@ -107,7 +107,7 @@ export class Listener {
     else options.intercept(socket, serveHttp)
   }
 
-  /** A connection's claim. It is charged to the client's address until the server moves it to an identified caller. */
+  /** A connection's slot in the pool, charged to the client's address until the server moves it to an identified caller. */
   placeOf(socket: Socket): Claim {
     const place = this.#places.get(rawSocketOf(socket))
     invariant(place !== undefined, 'The listener has accepted the connection.')

@@ -5,13 +5,13 @@ import type { Claim } from '../pools/pool.ts'
 import type { Holder } from '../pools/holder.ts'
 import { observeHeaders, resumeBeforeUpgrade, suspendReading } from './node-internals.ts'
 
-/** What Node's HTTP parser spends on a few bytes, in units of about two microseconds. */
+/** The cost of each kind of small input to Node's HTTP parser, in units of about two microseconds. */
 export const PARSER_WORK = { smallChunk: 1, manyHeaders: 2, pipelinedRequest: 8 } as const
 /** Each iteration of the event loop pays off this much of a group's debt. */
 const WORK_PER_ITERATION = 512
 /** A caller that adds to a larger debt has to wait. */
 const CALLER_DEBT_MAX = 8_192
-/** Beyond this, the whole group waits, because it can have any number of callers. */
+/** Above this debt, the whole group waits, because it can have any number of callers. */
 const GROUP_DEBT_MAX = 4 * CALLER_DEBT_MAX
 const DEBTORS_MAX = 10_000
 const USUAL_LINES_MAX = 256
@@ -31,8 +31,8 @@ interface Debt {
 interface Connection {
   readonly place: Claim
   /**
-   * The holder of the place as of the latest pause. A request can change the holder in the middle of a read. Charging the new
-   * one would leave the other connections of the old one unpaused, and each could do the same.
+   * The holder of the connection's pool slot as of the latest pause. A request can change the holder in the middle of a read. Charging the
+   * new one would leave the other connections of the old one unpaused, and each could do the same.
    */
   payer: Holder
 }
@@ -79,7 +79,7 @@ export class ReadPace {
     }
     const debt = this.#debtOf(place.holder)
     if (debt === undefined) return start()
-    // Many clients can share a debtor's address, so a usual request passes the queue. Its key then frees the connection.
+    // Many clients can share an indebted address, so an ordinary request skips the queue. Its key then identifies the real caller.
     const inspect = (first: Buffer): void => {
       socket.pause().unshift(first)
       if (!isUsual(first)) return void (place.take(Math.ceil(first.length / PLACE_BYTES)) || socket.destroy())

@@ -13,7 +13,7 @@ const CIPHER = 'TLS_AES_128_GCM_SHA256'
 const derive = (secret: Buffer, purpose: string): Buffer =>
   createHmac('sha256', secret).update(`synod/tls/${purpose}`).digest()
 const keyOf = (secret: Buffer): Buffer => derive(secret, 'key')
-/** It travels unencrypted, and tells the listener which secret the dialer uses during a rotation. */
+/** The key's identity travels unencrypted, and tells the listener which secret the dialer uses during a rotation. */
 const identityOf = (secret: Buffer): string =>
   IDENTITY_PREFIX + derive(secret, 'identity').toString('hex', 0, 8)
 

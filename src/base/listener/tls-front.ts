@@ -48,7 +48,7 @@ export class TlsFront {
   readonly #options: TlsFrontOptions
   readonly #limits: HandshakeLimits
   readonly #queue: HandshakeQueue<Socket>
-  /** The connections that the listener's server does not have. */
+  /** The connections that have not been handed to the listener's server. */
   readonly #held = new Set<Socket>()
   /** A separate server, so that no refused request can reach a real handler. */
   readonly #refusing: HttpServer | undefined
@@ -103,7 +103,7 @@ export class TlsFront {
     })
   }
 
-  /** Closes the connections that the listener's server does not have. */
+  /** Closes the connections that have not been handed to the listener's server. */
   close(): void {
     for (const socket of this.#held) socket.destroy()
   }

@@ -46,7 +46,7 @@ const CLIENT_CERTIFICATE_CURVES = 'P-384:P-521'
  */
 const SECURE_OPTIONS = constants.SSL_OP_NO_RENEGOTIATION | constants.SSL_OP_NO_TICKET
 
-/** What all connections of a port have in common, however they are authenticated. */
+/** The TLS options that all connections of a port share, however they are authenticated. */
 export function protocolOptions(port: Port): SecureContextOptions & Pick<TlsOptions, 'ALPNProtocols'> {
   return {
     minVersion: port === 'public' ? 'TLSv1.2' : 'TLSv1.3',
@@ -77,7 +77,7 @@ export function createTlsServer(options: TlsOptions): Server {
   return server
 }
 
-/** For connections to other brokers. They share one context, because building it costs more than a handshake. */
+/** TLS options for connections to other brokers. They share one context, because building it costs more than a handshake. */
 export function dialOptions({ cert, key, ca }: Pems): ConnectionOptions {
   const context = { ...protocolOptions('internal'), cert, key, ...ca }
   // Explicit, so that NODE_TLS_REJECT_UNAUTHORIZED cannot turn the check off.

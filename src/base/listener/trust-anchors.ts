@@ -3,7 +3,7 @@ import { X509Certificate } from 'node:crypto'
 /** The TLS options with which a peer's certificate must lead to one of the given CAs. */
 export interface TrustAnchors {
   readonly ca: string
-  /** Without it, OpenSSL accepts only chains that end in a root, and an intermediate CA alone validates no peer. */
+  /** Without this flag, OpenSSL accepts only chains that end in a root, and an intermediate CA alone validates no peer. */
   readonly allowPartialTrustChain: true
 }
 
@@ -35,7 +35,7 @@ export function parseCertificates(pem: string): [X509Certificate, ...X509Certifi
   throw new Error(binaryFault(pem) ?? 'it has no certificate in PEM format')
 }
 
-/** Explains a file that is not text, as Windows exports them. */
+/** Explains the problem if a certificate file is binary, as exports from Windows often are. */
 export function binaryFault(contents: string): string | undefined {
   if (!contents.includes('\0') && !contents.includes('\uFFFD')) return undefined
   return 'it is not PEM text. Convert DER with `openssl x509` or `openssl pkey`, and PFX with `openssl pkcs12 -noenc`'

@@ -47,7 +47,7 @@ export class Conditions {
     this.#logger[name === 'fenced' ? 'error' : 'warn'](facts, `${message} ${kind.advice}`)
   }
 
-  /** Pass a `message` if the state ends for another reason than its cure. */
+  /** Pass a `message` if the state ends for some reason other than the fault being fixed. */
   end(name: ConditionName, peer?: BrokerId, message: string = CONDITIONS[name].ended): void {
     const key = `${name} ${peer}`
     const held = this.#held.get(key)

@@ -4,7 +4,7 @@ interface ConditionKind {
   /** `problem`: something does not work. `warning`: it works, but is degraded or at risk. */
   readonly level: 'warning' | 'problem'
   readonly advice: string
-  /** The log line at its end. */
+  /** The message that is logged when the condition ends. */
   readonly ended: string
   /** A different message means a different fault, which is logged too. */
   readonly logsEachMessage?: true
@@ -149,15 +149,15 @@ export interface Condition {
 
 /** What one broker knows about itself and about its links. */
 export interface HealthReport {
-  /** Undefined if it is ready. */
+  /** Undefined if the broker is ready. */
   readonly whyNotReady: string | undefined
   readonly controller: BrokerId | undefined
   /** The members whose heartbeats do not arrive. */
   readonly unheard: readonly BrokerId[]
   readonly conditions: readonly Condition[]
-  /** Of the cluster secrets. The broker signs with the first. */
+  /** The fingerprints of the cluster secrets. The broker signs with the first. */
   readonly fingerprints: readonly string[]
-  /** How it connects to other brokers. */
+  /** How the broker's connections to other brokers are encrypted. */
   readonly encryption: string
   readonly certificates: readonly { readonly listener: string; readonly expiresInMs: number }[]
 }

@@ -12,7 +12,7 @@ interface TopicCounts {
   readBytes: number
 }
 
-/** Counts what passes through a broker. It costs a lookup and an addition per request or batch, and nothing per record. */
+/** Counts the traffic that passes through a broker. It costs a lookup and an addition per request or batch, and nothing per record. */
 export class Traffic {
   /** Produce requests that bypassed Node's HTTP server. */
   fastPathCount = 0
@@ -40,7 +40,7 @@ export class Traffic {
     counts.set(status, (counts.get(status) ?? 0) + 1)
   }
 
-  /** `api` is Kafka's name for it. */
+  /** `api` is Kafka's name for the type of request. */
   kafkaRequested(api: string): void {
     this.#kafkaRequests.set(api, (this.#kafkaRequests.get(api) ?? 0) + 1)
   }

@@ -3,7 +3,7 @@
  * or the connection limit must bound its length.
  */
 export class FairQueue<Item> {
-  /** In the order of their next turn. Each set is oldest first. */
+  /** Each caller's items, with the callers in the order of their next turn. Each set is oldest first. */
   readonly #byCaller = new Map<string, Set<Item>>()
   readonly #callers = new Map<Item, string>()
 

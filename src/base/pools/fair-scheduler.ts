@@ -1,9 +1,9 @@
 import { invariant } from '../invariant.ts'
 import { FairQueue } from './fair-queue.ts'
 
-/** With this many waiting, the scheduler leaves some iterations without work, because Node accepts one connection in each. */
+/** With this many jobs waiting, the scheduler leaves some iterations without work, because Node accepts one connection in each. */
 const CROWD_SIZE = 8
-/** A crowd gives way to new connections for at most this long at a time. */
+/** A long queue yields to new connections for at most this long at a time. */
 const ACCEPTING_MS_MAX = 20
 
 let acceptedCount = 0

@@ -1,16 +1,16 @@
 export const ANONYMOUS_GROUP = 'anonymous'
 
-/** The caller to which a pool charges what a request or a connection holds. It is plain JSON. */
+/** The caller that a pool charges for the resources of a request or a connection. It is plain JSON. */
 export interface Holder {
   /** A key, an issuer, or all anonymous callers. A group can create callers at will, so pools compare groups first. */
   readonly group: string
   /** Within the group: the subject of the credentials, or else the client's network. */
   readonly caller: string
-  /** Administrators have room of their own in each pool. */
+  /** Administrators have reserved capacity in each pool. */
   readonly isAdmin: boolean
 }
 
-/** A client of which only the address is known. */
+/** The holder for an unauthenticated caller, of which only the address is known. */
 export function strangerAt(address: string): Holder {
   return { group: ANONYMOUS_GROUP, caller: networkOf(address), isAdmin: false }
 }

@@ -2,18 +2,18 @@ import { SynodError } from '../errors.ts'
 import { ANONYMOUS_GROUP, type Holder } from './holder.ts'
 import { invariant } from '../invariant.ts'
 
-/** One caller may hold this part of a pool. */
+/** One caller may hold this fraction of a pool. */
 const CALLER_SHARE = 3 / 4
-/** Only administrators may use the last part of a pool. */
+/** The fraction of a pool's capacity that is reserved for administrators. */
 const ADMIN_ROOM = 1 / 16
 /** Anyone can be anonymous, so these callers lose until they hold only an eighth of what the largest other group holds. */
 const ANONYMOUS_WEIGHT = 8
 const RETRY_AFTER_MS = 1_000
 
 export interface PoolOptions {
-  /** For metrics and logs, such as `bodies`. */
+  /** The pool's name in metrics and logs, such as `bodies`. */
   readonly name: string
-  /** What the capacity counts, for messages: `bytes for request bodies`. */
+  /** The unit of the capacity, for messages: `bytes for request bodies`. */
   readonly unit: string
   readonly capacity: number
   /**
@@ -23,7 +23,7 @@ export interface PoolOptions {
   readonly loser: 'newest' | 'oldest'
 }
 
-/** What one request, connection or message holds of a pool. */
+/** The share of a pool that one request, connection or message holds. */
 export interface Claim {
   readonly pool: Pool
   readonly holder: Holder
@@ -46,7 +46,7 @@ export interface Claim {
 interface Account<Part> {
   readonly name: string
   amount: number
-  /** The claims that can be evicted. */
+  /** The number of claims that can be evicted. */
   evictableCount: number
   readonly parts: Part
 }
@@ -54,8 +54,8 @@ type CallerAccount = Account<Set<PoolClaim>> & { readonly group: GroupAccount }
 type GroupAccount = Account<Map<string, CallerAccount>>
 
 /**
- * A limited resource that all callers share: bytes, connections or places in a queue. Each caller holds a bounded share, and
- * when the pool is full, its largest holder loses. DESIGN.md has the rules.
+ * A limited resource that all callers share: bytes, connections or slots in a queue. Each caller holds a bounded share, and when the pool
+ * is full, its largest holder loses. DESIGN.md has the rules.
  */
 export class Pool {
   readonly name: string
@@ -68,7 +68,7 @@ export class Pool {
   readonly #callerMax: number
   readonly #othersMax: number
   readonly #groups = new Map<string, GroupAccount>()
-  /** Bounded by the connection limit. */
+  /** The callbacks that wait for free capacity. The connection limit bounds their number. */
   readonly #waiting = new Set<() => void>()
   #used = 0
 
@@ -113,7 +113,7 @@ export class Pool {
     )
   }
 
-  /** Calls back once, when something is given back. Another caller may take it first. */
+  /** Calls back once, when capacity is released. Another caller may take it first. */
   onRoom(call: () => void): void {
     this.#waiting.add(call)
   }

@@ -3,7 +3,7 @@ import { turnOf, type Holder } from './holder.ts'
 import { FairQueue } from './fair-queue.ts'
 import { Pool, type PoolOptions } from './pool.ts'
 
-/** Runs a few jobs at once. The others wait in a pool of `capacity` places, and their callers take turns. */
+/** Runs a few jobs at once. The others wait in a pool of `capacity` slots, and their callers take turns. */
 export class WorkQueue {
   readonly places: Pool
   readonly #waiting = new FairQueue<() => void>()
@@ -14,7 +14,7 @@ export class WorkQueue {
     this.#freeCount = runningMax
   }
 
-  /** Errors: those of the job, and 'overloaded' if it did not start. `timeout` limits only the wait. */
+  /** Rejects with 'overloaded' if the job did not start. `timeout` limits only the wait. */
   async run<Result>(holder: Holder, job: () => Promise<Result>, timeout?: Timeout): Promise<Result> {
     if (this.#freeCount > 0) this.#freeCount--
     else await this.#turn(holder, timeout)

@@ -81,7 +81,7 @@ export class Chore {
     this.#spec = spec
   }
 
-  /** It runs, or pauses after a failure. */
+  /** Whether the chore is running, or is pausing after a failure. */
   get isBusy(): boolean {
     return this.#state === 'running' || this.#state === 'pausing'
   }
@@ -94,7 +94,7 @@ export class Chore {
     return this.#state === 'running'
   }
 
-  /** What the last run threw. Undefined if it succeeded. */
+  /** The error that the last run threw. Undefined if it succeeded. */
   get error(): unknown {
     return this.#failure?.error
   }
@@ -108,7 +108,7 @@ export class Chore {
       : `${this.#spec.subject()} fails with an internal error, which the broker has logged.`
   }
 
-  /** Asks for a run, at once or after `delayMs`. An earlier run that was asked for takes its place. A pause is not cut short. */
+  /** Requests a run, now or after `delayMs`, unless an earlier one is already scheduled. The pause after a failure is not cut short. */
   wake(delayMs?: number): void {
     if (this.#state === 'idle' && delayMs === undefined) return this.poll()
     if (this.#state === 'stopped') return
@@ -125,14 +125,14 @@ export class Chore {
     this.#host.report(this, undefined)
   }
 
-  /** Permanent. A run that is under way goes on, and its failure is ignored. */
+  /** Stops the chore permanently. A run that is under way goes on, and its failure is ignored. */
   stop(): void {
     this.#state = 'stopped'
     this.#timer?.cancel()
     this.recovered()
   }
 
-  /** Runs now, unless it is busy or stopped. Every turn of a partition calls this, so it does little if no work is due. */
+  /** Runs the chore now, unless it is busy or stopped. Every turn of a partition calls this, so it does little if no work is due. */
   poll(): void {
     if (this.#state !== 'idle') return
     if (this.#dueMs !== Infinity) {

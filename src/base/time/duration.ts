@@ -3,7 +3,7 @@
 const UNIT_MS = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 }
 const SHOWN_UNITS = Object.entries({ days: UNIT_MS.d, h: UNIT_MS.h, min: UNIT_MS.m, s: UNIT_MS.s })
 
-/** The spellings that each place accepts. */
+/** The duration syntax that is accepted in each context. */
 export const DURATION_SYNTAX = {
   /** A query parameter such as `wait`: 20, 20s or 500ms. */
   parameter: /^\d{1,9}(?:ms|s)?$/,

@@ -14,7 +14,7 @@ const JOB_MS_MAX = 250
 export class Throttle {
   readonly #clock: Pick<Clock, 'nowMs' | 'soon' | 'later'>
   #last: Promise<unknown> = Promise.resolve()
-  /** When the pauses for all past jobs will have been taken. */
+  /** The time at which the pauses owed for all past jobs end. */
   #paidAtMs = -Infinity
 
   constructor(clock: Pick<Clock, 'nowMs' | 'soon' | 'later'>) {

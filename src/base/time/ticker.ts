@@ -49,7 +49,7 @@ export class Ticker {
     }, this.#onError)
   }
 
-  /** Permanent, so a start that races with a shutdown leaves no timer behind. */
+  /** Stops the ticker permanently, so a start that races with a shutdown leaves no timer behind. */
   stop(): void {
     this.#isStopped = true
     this.#timer?.cancel()

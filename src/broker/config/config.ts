@@ -49,7 +49,7 @@ export interface ConfigInput {
   /** A YAML or JSON file. */
   readonly file: string | undefined
   readonly env: Readonly<Record<string, string | undefined>>
-  /** By path: `{ 'public.port': '8080' }`. */
+  /** Command-line flags, by the path of their setting: `{ 'public.port': '8080' }`. */
   readonly flags: Readonly<Record<string, string | boolean | undefined>>
   /** Default: the limit of this process's container. */
   readonly memoryLimitBytes?: number
@@ -61,7 +61,7 @@ export interface LoadedConfig {
   readonly settings: ValidSettings
   /** Where each setting came from, by path. */
   readonly sources: ReadonlyMap<string, ConfigSource>
-  /** What was ignored or changed, for the operator. */
+  /** Messages for the operator about settings that were ignored or changed. */
   readonly warnings: readonly string[]
 }
 

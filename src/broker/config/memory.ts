@@ -4,17 +4,17 @@ const MIB = 2 ** 20
 export const MEMORY_BYTES_MIN = 128 * MIB
 /** Twice the largest batch, so that smaller batches cannot starve it. */
 const STORING_BYTES_MIN = 8 * MIB
-/** The bodies that are being stored cannot be evicted, so their pool must have room beside them. */
+/** The bodies that are being stored cannot be evicted, so their pool needs capacity beyond them. */
 const BODY_BYTES_MIN = 2 * STORING_BYTES_MIN
-/** The largest batch and its encoding. */
+/** Enough for the largest batch and its encoding. */
 const BACKLOG_BYTES_MIN = 32 * MIB
-/** The largest batch of a Kafka producer. */
+/** Enough for the largest batch of a Kafka producer. */
 const APPEND_QUEUE_BYTES_MIN = 16 * MIB
 /** Twice the largest record. Each request counts as 64 KiB or more, so webhooks have at most 512 busy sockets. */
 const WEBHOOK_BYTES = { min: 16 * MIB, max: 32 * MIB }
-/** A read that waits at the end of a partition. */
+/** The memory used by a read that waits at the end of a partition. */
 const READER_BYTES = 3 * 1024
-/** The largest batch must fit into the quarter that holds the newest ones. */
+/** The largest batch must fit into the quarter of the cache that holds the newest ones. */
 const BATCH_CACHE_BYTES_MIN = 16 * MIB
 
 /** The limit of each cache, queue and buffer, in bytes unless noted. */

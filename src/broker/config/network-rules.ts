@@ -9,7 +9,7 @@ export interface InternalNetwork {
   /** Whether the broker and all its seeds are on loopback. */
   readonly isLocal: boolean
   readonly accepts: readonly Protection[]
-  /** A broker never tries another, because an attacker could provoke that. */
+  /** The protection of outgoing connections. A broker never falls back to another kind, because an attacker could force a downgrade. */
   readonly connectsWith: Protection
   /** The name by which other brokers connect to this one. Undefined for a single broker. */
   readonly dialledHost: string | undefined

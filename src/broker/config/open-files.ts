@@ -1,4 +1,4 @@
-/** The rest is reserved for peers and for the store, which stops the broker if it cannot open a file. */
+/** The clients' share of the file descriptors. The rest is for peers and for the store, which stops the broker if it cannot open a file. */
 const CLIENTS_SHARE = 3 / 4
 
 /** The limit of client connections. It keeps clients from exhausting the file descriptors. */
@@ -13,7 +13,7 @@ export function connectionsInMemory(bytes: number, hasTls: boolean): number {
   return Math.floor(bytes / CONNECTION_BYTES[hasTls ? 'tls' : 'plain'])
 }
 
-/** Half of the reserve. The store needs the other half. */
+/** The peers' share of the file descriptors: half of those that clients may not use. The store needs the other half. */
 const BROKERS_SHARE = 1 / 8
 /** Enough for the lanes of 64 brokers, even with a low descriptor limit. */
 const BROKER_CONNECTIONS_MIN = 256

@@ -11,9 +11,9 @@ import type { Seed } from './values.ts'
 
 /** A busy broker uses its event loop, and half a core for the threads of the disk and the garbage collector. */
 const CORES_PER_PROCESS = 1.5
-/** With the minimum, a process would have almost no room for records. */
+/** With only the minimum budget, a process would have almost no memory for records. */
 const AUTO_BYTES_PER_PROCESS = 2 * MEMORY_BYTES_MIN
-/** So many processes found the cluster of a machine that is alone. */
+/** When a cluster has only one machine, at most this many of its processes bootstrap the cluster. */
 const FOUNDERS_MAX = 3
 
 export interface ProcessPlan {
@@ -22,7 +22,7 @@ export interface ProcessPlan {
   readonly note: string | undefined
 }
 
-/** How many processes run. No store in the data folder is left without its process. Error: 'invalid-config'. */
+/** How many processes run. Every store in the data folder gets a process. Error: 'invalid-config'. */
 export function planProcesses(config: BrokerConfig, cores = availableParallelism()): ProcessPlan {
   const { processes } = config
   const stored = storedIndexes(config)
@@ -50,7 +50,7 @@ function automatic({ memory }: BrokerConfig, cores: number, needed: number): Pro
   return { count: fitting, note: fitting < byCores ? note : undefined }
 }
 
-/** The further processes that have left a store, in ascending order. */
+/** The indexes of the additional processes that have a store in the data folder, in ascending order. */
 function storedIndexes(config: BrokerConfig): number[] {
   return Array.from({ length: PROCESSES_MAX - 1 }, (_, before) => before + 1).filter((index) =>
     ['store.json', 'journal'].some((name) => existsSync(join(folderOf(config, index), name))),
@@ -134,7 +134,7 @@ function seedsOf(machine: BrokerConfig, index: number, count: number): readonly 
   return own === undefined || isListed ? seeds : [...seeds, seed(index)]
 }
 
-/** A URL with another port than the listener's leads through a proxy, which knows only the shared port. */
+/** A URL whose port differs from the listener's leads through a proxy, which knows only the shared port. */
 function urlWithPort({ publicUrl, public: shared }: BrokerConfig, port: number): string | undefined {
   if (publicUrl === undefined) return undefined
   const url = new URL(publicUrl)

@@ -50,7 +50,7 @@ export class Membership {
   #first: StateRecord | undefined
   /** Before recovery, the store accepts no writes and its groups are unknown. */
   #isStoreRead = false
-  /** The store is recovered, and neither it nor the settings tell of an existing cluster. */
+  /** The store is recovered, and neither it nor the settings indicate an existing cluster. */
   #mayFound = false
 
   constructor(options: MembershipOptions) {

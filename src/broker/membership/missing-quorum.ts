@@ -61,7 +61,7 @@ export function writeObstacle({
     const ids = voters.map(({ broker }) => broker).join(', ')
     return `This broker cannot store records: it needs ${needed} of the brokers ${ids}, but ${unavailable.join(', and ')}. Check these brokers and the network.`
   }
-  // A full broker still votes, and forwards its writes to a leader that has room.
+  // A full broker still votes, and forwards its writes to a leader that has free space.
   const hasRoom =
     !view.selfFull || [...view.peers.values()].some((peer) => peer.links.has(self) && !peer.full)
   return hasRoom

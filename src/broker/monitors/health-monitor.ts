@@ -140,7 +140,7 @@ export class HealthMonitor {
 export interface PartitionCensus {
   /** Several brokers may list the same partition. */
   readonly withoutLeader: GroupId[]
-  /** Only the leader lists a partition in these two. The second is a part of the first. */
+  /** Only a partition's leader reports it in these two lists. The second is a part of the first. */
   readonly underReplicated: GroupId[]
   readonly belowMinInSync: GroupId[]
   /** Replicas of led partitions that are out of sync, and are unreachable or have not reported how far they are. */
@@ -149,7 +149,7 @@ export interface PartitionCensus {
 
 type CensusParts = Pick<Node<Metadata>, 'registry' | 'router' | 'metadata' | 'peers'>
 
-/** It sends no message and changes no replica. */
+/** Finds the partitions in trouble, without sending a message or changing a replica. */
 export function takeCensus(node: CensusParts): PartitionCensus {
   const { registry, router, metadata } = node
   const census: PartitionCensus = {

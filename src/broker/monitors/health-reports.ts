@@ -22,7 +22,7 @@ const LARGE_TIMEOUT_MS = 2_500
 const LARGE_BYTES = 16 * 1024
 /** Each broker probes the peers that follow it by id, so the traffic grows only linearly in a large cluster. */
 const PROBED_PEERS_MAX = 16
-/** A large request blocks a lane that drops it for seconds, so no caller may cause more of them than this allows. */
+/** A large probe can block a faulty lane for seconds, so failed probes are cached for this long to limit how often they run. */
 const PROBES_CACHED_MS = 10_000
 
 interface Parts extends Node<Metadata> {
@@ -38,7 +38,7 @@ export class HealthReports {
   readonly #parts: Parts
   readonly #whyNotReady: () => string | undefined
   readonly #throttle: Throttle
-  /** Its request names a broker. Another broker passes it on, because its own link may work. */
+  /** Requests the report of the named broker. Any other broker forwards the request, because its own link may work. */
   readonly #reportCall: Call<BrokerId, HealthReport | undefined>
   readonly #probesCall: Call<undefined, readonly FailedProbe[]>
   readonly #echoCall: Call<string, undefined>
@@ -97,7 +97,7 @@ export class HealthReports {
       unheard: metadata
         .brokers()
         .flatMap(({ id }) => (id === self.broker || heartbeats.isHeard(id) ? [] : id)),
-      // `unheard` says the same in fewer bytes, and a short reply also passes a link that drops large packets.
+      // `unheard` covers the conditions about peers in fewer bytes, and a short reply also passes a link that drops large packets.
       conditions: conditions.current().filter(({ peer }) => peer === undefined),
       fingerprints: [...new Set(secrets.all().map(secretFingerprint))],
       ...(describeTls?.() ?? { encryption: 'loopback', certificates: [] }),
@@ -115,7 +115,7 @@ export class HealthReports {
     })
   }
 
-  /** Repeats a request while the peer is alive and sends no response. Errors: the last one. */
+  /** Repeats a request while the peer is alive and sends no response. Throws the last error when it gives up. */
   async #persist<Reply>(
     peer: BrokerId,
     withinMs: number,
@@ -151,7 +151,7 @@ export class HealthReports {
     const probes = inTurn.slice(0, PROBED_PEERS_MAX).map((peer) => this.#probe(peer))
     const result = Promise.all(probes).then((found) => found.flat())
     const cached = (this.#probes = { result, atMs })
-    // Only a failure is kept, so that a link that has just broken is never called fine.
+    // Only failures are cached, so that a link that has just broken is never reported as healthy.
     void result.then((failed) => {
       if (failed.length === 0 && this.#probes === cached) this.#probes = undefined
     })

@@ -6,10 +6,10 @@ import { Ticker } from '../../base/time/ticker.ts'
 import { ANONYMOUS_GROUP, type Holder } from '../../base/pools/holder.ts'
 
 const CHECK_MS = 1_000
-/** A pool counts as full for this long after a loss, so that callers who take turns cannot flood the log. */
+/** A pool counts as full for this long after an eviction or a refusal, so that callers who take turns cannot flood the log. */
 const FULL_MS = 60_000
 
-/** Reports the use of all pools as metrics, and names the caller that loses in a full one. */
+/** Reports the use of all pools as metrics, and names the caller that is evicted or refused in a full one. */
 export function monitorPools(
   pools: () => readonly Pool[],
   {

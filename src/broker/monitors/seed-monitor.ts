@@ -23,7 +23,7 @@ export interface SeedParts extends Pick<Node, 'store' | 'heartbeats' | 'conditio
 export class SeedMonitor {
   readonly #ticker: Ticker
   readonly #parts: SeedParts
-  /** Based on their last response, so the conflict persists while such a seed restarts. */
+  /** The seeds whose last response named another cluster, so the conflict persists while such a seed restarts. */
   readonly #foreign = new Set<BrokerId>()
   #conflict: string | undefined
 
@@ -75,7 +75,7 @@ export class SeedMonitor {
       return void this.#foreign.delete(id)
     const hello = await askHello(address).catch(() => undefined)
     if (hello === undefined) return
-    // The cluster sends no heartbeats to a broker that it has removed, so only this question brings the news.
+    // The cluster sends no heartbeats to a broker that it has removed, so the broker can find out only by asking.
     if (hello.givenUp?.includes(store.identity.storeId)) return this.#parts.voteEligibility.onGivenUp()
     if (hello.clusterId === '' || hello.clusterId === store.identity.clusterId) this.#foreign.delete(id)
     else this.#foreign.add(id)

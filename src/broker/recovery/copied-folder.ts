@@ -18,7 +18,7 @@ const POLL_MS = 20
 const ASK_MS = 2_000
 const TOPICS_AT_ONCE = 20
 
-/** The note `folder`. */
+/** The contents of the store's `folder` note. */
 interface FolderNote {
   readonly storeId: string
   readonly stamp: string
@@ -46,7 +46,7 @@ interface Uses {
  */
 export class CopiedFolder {
   readonly #node: Node<Metadata>
-  /** The topics that have their term. */
+  /** The topics whose new term has been opened. */
   readonly #done = new Set<string>()
   #note: FolderNote | undefined
   #state: FolderState = 'new'
@@ -56,7 +56,7 @@ export class CopiedFolder {
     this.#node = node
   }
 
-  /** `stamp` tells the folder from its copies. Call this before the broker can append, at `nowMs` of its wall clock. */
+  /** `stamp` distinguishes the folder from its copies, and `nowMs` is wall-clock time. Call this before the broker can append. */
   async check(stamp: string | undefined, nowMs: number): Promise<void> {
     if (stamp === undefined) return
     const { notes, identity } = this.#node.store
@@ -133,7 +133,7 @@ export class CopiedFolder {
     }
     const open = async ({ topic }: CutTopic) => {
       const ends = await startsOf(topic)
-      // The brokers derive one id, so that they open one term between them.
+      // All brokers derive the same id, so that together they open only one term.
       const seed = `${store.identity.clusterId} ${topic.id} ${sinceMs}`
       // The groups are as old as the logs. Moving them back to the term's start would only repeat their work since then.
       await groups.enterTerm(await directory.openTerm(topic, ends, undefined, seed))

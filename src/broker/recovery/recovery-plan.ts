@@ -32,9 +32,9 @@ export interface Copy extends ReplicaId, LogExtent {
   readonly nextOffset: number | undefined
 }
 
-/** What the surviving brokers hold. */
+/** The surviving brokers and the replicas that they hold. */
 export interface Survivors {
-  /** At least one. */
+  /** Never empty. */
   readonly survivors: readonly ReplicaId[]
   readonly copies: ReadonlyMap<GroupId, readonly Copy[]>
 }
@@ -100,8 +100,8 @@ export interface CutTopic {
 }
 
 /**
- * The topics with these recovered partitions, as far as clients can read them. Recovered metadata may lack partitions that were added
- * to any topic, and that can be added again, so then all topics need a term.
+ * The client-readable topics that contain these recovered partitions. Recovered metadata may lack partitions that were added to any topic,
+ * and that can be added again, so then all topics need a term.
  */
 export function cutTopics(
   metadata: Metadata,
@@ -114,7 +114,7 @@ export function cutTopics(
     .map((topic) => ({ topic, ends: topic.partitions.map(({ group }) => ends.get(group) ?? null) }))
 }
 
-/** Where the groups of these topics must go back to. */
+/** The positions to which the consumer groups of these topics must rewind. */
 export function rewindsOf(cuts: readonly CutTopic[]) {
   return cuts.flatMap(({ topic, ends: all }) => {
     const ends = all.flatMap((nextOffset, partition) =>

@@ -11,7 +11,7 @@ const TIMEOUT_MS = 10_000
 const POLL_MS = 10
 /** Far more partitions than a cluster creates while a working broker lags behind in the metadata. */
 const GROUP_IDS_SKIPPED = 100_000
-/** The most groups in one call. */
+/** The maximum number of groups in one call. */
 export const GROUPS_MAX = 1_000
 
 export interface SurvivorReport {
@@ -27,7 +27,7 @@ export interface TakeOver {
   readonly configuration: number
 }
 
-/** What an unsafe recovery asks of each surviving broker. All calls are idempotent, and only `learn` needs a controller. */
+/** The calls that an unsafe recovery makes to each surviving broker. All calls are idempotent, and only `learn` needs a controller. */
 export class SurvivorCalls {
   readonly #node: Node
   readonly #report

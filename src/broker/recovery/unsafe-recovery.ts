@@ -203,12 +203,12 @@ class UnsafeRecovery {
       return this.#retry(() => controller.change({ kind: 'recoverUnsafely', ...command, atMs: time.nowMs() }))
     }
     const recover = async (some: readonly Rescue[]) => {
-      // The other copies are deleted when the metadata no longer names them, so that comes second.
+      // Take over before updating the metadata, because the other copies are deleted once it no longer names them.
       await this.#takeOver(some)
       for (const own of byBroker(some))
         for (const part of inParts(own, RECOVERED_GROUPS_MAX)) await record(own[0]!, part)
     }
-    // The record comes first, so that no partition is recovered without a trace.
+    // Record the operation first, so that no partition is recovered without a trace.
     await record(self, [])
     const isShard = ({ group }: Rescue) => metadata.partition(group)?.topic.name === SHARD_TOPIC_NAME
     const logs = rescues.filter((rescue) => !isShard(rescue))
@@ -244,7 +244,7 @@ class UnsafeRecovery {
     return ends
   }
 
-  /** A broker that did not know a term would give its records the names of lost ones, so this waits for all survivors. */
+  /** Waits for all survivors: a broker that missed the new term would label new records with the term and offsets of lost ones. */
   async #openTerms(cuts: readonly CutTopic[], survivors: readonly ReplicaId[]): Promise<void> {
     const open = ({ topic, ends }: CutTopic) =>
       this.#retry(() => this.#parts.directory.openTerm(topic, ends)).catch((error: unknown) => {

@@ -8,7 +8,7 @@ import { isObjection, unlessRefused, type RestoringJob } from './job.ts'
 
 export const NO_ACCESS: SavedAccess = { keys: [], issuers: [] }
 
-/** A broker takes 64 KiB of JSON. */
+/** A broker accepts at most 64 KiB of JSON per request. */
 const REQUEST_BYTES = 48 * 1024
 const TEMPORARY_KEY_MS = 3_600_000
 
@@ -100,7 +100,7 @@ async function withTemporaryKey<Result>(
     return await work(cluster)
   } finally {
     await cluster.api.DELETE('/v1/keys/{key}', { params: { path: { key: id } } }).catch((error: unknown) => {
-      // An earlier attempt has revoked it.
+      // An earlier attempt has already revoked the temporary key.
       if (!isProblemWith(error, 'unauthenticated')) throw error
     })
   }

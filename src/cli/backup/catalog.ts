@@ -1,4 +1,4 @@
-// The backups of a target, and which of them a user means.
+// Lists the backups of a target, and picks the one that the user asked for.
 import { sh } from '../../base/codec/shell-word.ts'
 import { isMatch } from '../../services/access/rules.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
@@ -20,11 +20,11 @@ export interface TopicContents {
   readonly name: string
   readonly partitionCount: number
   readonly recordCount: number
-  /** Including that of each webhook. */
+  /** The number of consumer groups, including the group of each webhook. */
   readonly groupCount: number
   readonly scheduleCount: number
   readonly webhookCount: number
-  /** Of its files, including those that other backups share. */
+  /** The total size of the backup's files, including those that other backups share. */
   readonly bytes: number
 }
 
@@ -41,7 +41,7 @@ export interface BackupSummary extends Pick<
 export interface Catalog {
   /** The oldest first. */
   readonly backups: readonly BackupSummary[]
-  /** The ids of those whose manifest is damaged. */
+  /** The ids of the backups whose manifest is damaged. */
   readonly damaged: readonly string[]
 }
 
@@ -80,7 +80,7 @@ export function backupSummary({ topics, keys, issuers, ...head }: Manifest): Bac
   }
 }
 
-/** Holds one manifest at a time. */
+/** Summarizes the backups of a target, keeping only one manifest in memory at a time. */
 export async function readCatalog(
   store: BackupStore,
   onEach?: (manifest: Manifest) => void,
@@ -99,7 +99,7 @@ export async function readCatalog(
   return { backups: backups.toSorted((a, b) => Date.parse(a.createdAt) - Date.parse(b.createdAt)), damaged }
 }
 
-/** What every command says of the topics that a backup could not save. */
+/** The message that all commands print about the topics that a backup could not save. */
 export function omissionText(omitted: readonly OmittedTopic[]): string {
   return [
     ...omitted.map(({ name, reason }) =>
@@ -116,8 +116,9 @@ export function noBackupError({ target }: BackupStore): CommandError {
 }
 
 /**
- * The newest backup that fits the wish. With `until`, it is the first one after that time, because later ones may have lost more to
- * retention, compaction and deletion. Errors: `refused` if none fits, `usage` if they are of several clusters, DamagedBackupError.
+ * The newest backup that matches the request. With `until`, it is the first one after that time, because later ones may have lost more to
+ * retention, compaction and deletion. Errors: `refused` if none fits, `usage` if the backups come from several clusters,
+ * DamagedBackupError.
  */
 export async function chooseBackup(
   store: BackupStore,
@@ -135,7 +136,7 @@ export async function chooseBackup(
   )
   const chosen = fitting.find(({ createdAt }) => until !== undefined && createdAt >= until) ?? fitting.at(-1)
   const listHint = sh`See them with: synod backup list ${store.target}`
-  // The damaged one may be the one that the user means.
+  // The damaged backup may be the one that the user means.
   const damaged = catalog.damaged.findLast((id) => id.startsWith(start) && id > (chosen?.id ?? ''))
   if (damaged !== undefined)
     throw new CommandError(EXIT.dataFolder, `${manifestFile(damaged)} is damaged.`, {

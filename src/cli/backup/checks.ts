@@ -1,4 +1,4 @@
-// What a topic of a backup must meet to be restored. A restore, its dry run and `verify` all ask here.
+// The checks that a saved topic must pass to be restored. Shared by the restore, its dry run and `verify`.
 import type { Schemas } from '../../../clients/typescript/src/api.ts'
 import { hasCode } from '../../base/errors.ts'
 import { topicSettings } from '../../base/topic-settings.ts'
@@ -28,7 +28,7 @@ export interface ListItems {
   readonly webhooks: Pick<Schemas['Webhook'], 'name' | 'url' | 'headerNames' | 'selection' | 'problem'>
 }
 
-/** Why no cluster can restore the topic, as far as the manifest shows. It continues a sentence that begins with the topic. */
+/** Why no cluster can restore the topic, as far as the manifest shows. The text is meant to follow the topic's name. */
 export function topicProblem({ name, config, partitions, terms }: SavedTopic): string | undefined {
   if (isInternalTopic(name)) return 'has a reserved name'
   const lacking = topicSettings.names.find((setting) => config[setting] === undefined)

@@ -31,7 +31,7 @@ export interface BackupOptions {
 }
 
 export interface CreatedBackup extends BackupSummary, Pruned {
-  /** Of the new blocks. */
+  /** The total size of the new blocks. */
   readonly writtenBytes: number
 }
 
@@ -104,7 +104,7 @@ async function checkSelection(
   return names.filter((name) => !isTopicChosen(name, patterns))
 }
 
-/** By topic id, from the newest backup of this cluster that has the topic. Only the blocks that can still be reused are left. */
+/** The saved partitions by topic id, from this cluster's newest backup that has the topic. Only reusable blocks are kept. */
 async function latestPartitions(
   { store }: BackupJob,
   clusterId: string,

@@ -29,10 +29,10 @@ interface Place {
   readonly saver: PartitionSaver
 }
 
-/** For requests that carry no records. */
+/** The maximum number of concurrent requests that carry no records. */
 const LOOKUPS_MAX = 16
 const PASSES_MAX = 10
-/** What a request can get after its topic was deleted, and perhaps created again. */
+/** The error codes that a request can get after its topic was deleted, and perhaps created again. */
 const DELETION_CODES = ['topic-not-found', 'topic-deleted', 'partition-not-found', 'offset-out-of-range']
 
 /** The list has every change that was confirmed before the call. */
@@ -45,8 +45,8 @@ export async function chosenTopics(
 }
 
 /**
- * Makes passes until one is consistent. The topics that spoil even the last one are omitted, so that no tenant can prevent the backup
- * of the others. Errors: `tryAgain` after a recovery, and those of the requests.
+ * Makes passes until one is consistent. The topics that are inconsistent even in the last pass are omitted, so that no tenant can prevent
+ * the backup of the others. Errors: `tryAgain` after a recovery.
  */
 export async function saveCut(job: CutJob): Promise<{ topics: SavedTopic[]; omitted: OmittedTopic[] }> {
   const cut = new Cut(job)
@@ -64,7 +64,7 @@ export async function saveCut(job: CutJob): Promise<{ topics: SavedTopic[]; omit
     const { deleted } = cut
     const trimmed = savers.filter(({ wasTrimmed }) => wasTrimmed)
     if (omitted.length > 0 && count < PASSES_MAX) continue
-    // Records that have vanished may have been jobs. A later cut has their outputs.
+    // Workers may have processed the deleted or trimmed records. Another pass picks up their outputs.
     if (count === 1 && deleted.length + trimmed.length > 0) continue
     for (const { name, saved } of trimmed)
       job.reporter.warn(`${name} was trimmed meanwhile, so its backup begins at offset ${saved!.start}.`)
@@ -88,7 +88,7 @@ class Cut {
   readonly #seen = new Map<string, LiveTopic>()
   readonly #job: CutJob
   readonly #savers = new Map<string, PartitionSaver[]>()
-  /** By topic id. They count only if the topic turns out to exist still. */
+  /** Errors by topic id. An error counts only if its topic turns out to still exist. */
   readonly #failures = new Map<string, unknown>()
 
   constructor(job: CutJob) {
@@ -99,7 +99,7 @@ class Cut {
     return this.#savers.get(topicId) ?? []
   }
 
-  /** Each step reads what the steps before it can have caused, and lists the topics again, because that may be in a new one. */
+  /** Each step reads the possible effects of what earlier steps read. It lists the topics again, as an effect may be in a new topic. */
   async pass(): Promise<SavedTopic[]> {
     const job = this.#job
     const isFirst = this.#savers.size === 0
@@ -153,7 +153,7 @@ class Cut {
     return topics
   }
 
-  /** A later pass has little to read. It keeps the time around the cut short for the partitions that a round can spoil. */
+  /** Orders the partitions for reading. Later passes have little to read, and begin with the partitions that compaction could change. */
   #inTurns(topics: readonly LiveTopic[], isFirst: boolean): Place[][] {
     const places = topics.flatMap((topic) => {
       const savers = this.#savers.get(topic.id) ?? []

@@ -14,7 +14,7 @@ export interface Block {
   readonly sha256: string
   /** The size after decompression. */
   readonly plainBytes: number
-  /** Of records, or of the items of a list. */
+  /** The number of records, or of list items, in the block. */
   readonly count: number
 }
 
@@ -26,7 +26,7 @@ export interface RecordBlock extends Block {
   readonly latestMs: number
   /** A JSON array of the `TransactionSpan`s of its records. Undefined if no transaction wrote any. */
   readonly spans?: Block | undefined
-  /** It lacks the records of a transaction that was still open, so no later backup may reuse it. */
+  /** The block lacks the records of a transaction that was still open, so no later backup may reuse it. */
   readonly isPartial?: true | undefined
 }
 
@@ -40,7 +40,7 @@ export interface SavedPartition {
   readonly history?: string | undefined
   /** As in `CopyBounds`. */
   readonly copiedBelow: number
-  /** When a backup found that the log had lost its earlier history. The backups before that time are of another log. */
+  /** The time at which a backup found that the log had lost its earlier history. Older backups belong to a different log. */
   readonly forkedAt?: string | undefined
 }
 
@@ -53,7 +53,7 @@ export interface SavedTopic extends Pick<Schemas['TopicSummary'], 'name' | 'id' 
   readonly partitions: readonly SavedPartition[]
   /** Each block is one page, as a JSON array. */
   readonly lists: Readonly<Record<ListName, readonly Block[]>>
-  /** Those of its groups. */
+  /** The dead-letter topics of this topic's groups. */
   readonly deadLetterTopics: readonly string[]
 }
 
@@ -84,7 +84,7 @@ export interface Manifest extends SavedAccess {
 const FORMAT = 1
 const ID = String.raw`\d{4}-\d\d-\d\d-\d{6}-[\da-f]{6}`
 const MANIFEST_FILE = new RegExp(String.raw`^backups/(${ID})\.json$`)
-/** Includes the drafts that a crash leaves in a folder. */
+/** Matches the names of block files, including the temporary files that a crash leaves in a folder. */
 export const BLOCK_FILE = new RegExp(String.raw`^blocks/${ID}/\d+\.gz(?:\.new)?$`)
 export const MARK_FILE = new RegExp(`^running/${ID}$`)
 const PLAIN_BYTES_MAX = 64 * 1024 * 1024
@@ -98,7 +98,7 @@ export class DamagedBackupError extends CommandError {
   }
 }
 
-/** Such as 2026-01-31-020000-3f9c1a, in UTC. */
+/** Returns an id such as 2026-01-31-020000-3f9c1a, in UTC. */
 export function newBackupId(createdAt: string): string {
   return `${createdAt.slice(0, 19).replace('T', '-').replaceAll(':', '')}-${randomBytes(3).toString('hex')}`
 }
@@ -120,7 +120,7 @@ export function writeManifest(store: BackupStore, backup: Manifest): Promise<voi
   return store.put(manifestFile(backup.id), Buffer.from(`${JSON.stringify(file)}\n`))
 }
 
-/** Undefined if it was deleted. Errors: DamagedBackupError. */
+/** Returns undefined if the backup was deleted. Errors: DamagedBackupError. */
 export async function readManifest(store: BackupStore, id: string): Promise<Manifest | undefined> {
   const name = manifestFile(id)
   const bytes = await store.get(name)
@@ -129,7 +129,7 @@ export async function readManifest(store: BackupStore, id: string): Promise<Mani
   try {
     file = { ...(JSON.parse(bytes.toString()) as object) }
   } catch {
-    // The checksum fails too.
+    // The checksum test below fails too, and reports the damage.
   }
   const { sha256, format, backup } = file
   if (sha256 !== sha256Of(JSON.stringify([format, backup])) || backup?.id !== id)

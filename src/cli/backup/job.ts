@@ -3,60 +3,60 @@ import { ProblemError } from '../client/errors.ts'
 import type { BlockWriter } from './format.ts'
 import type { BackupStore } from './stores/store.ts'
 
-/** How many partitions or blocks are in work at once. Each holds about three times the size of a block. */
+/** How many partitions or blocks are processed at once. Each holds about three times the size of a block. */
 export const BLOCKS_AT_ONCE = 4
 
 /** How a run reports to its user. */
 export interface BackupReporter {
-  /** The amount of work is known, in a unit of the run's choice. */
+  /** Announces the total amount of work, in a unit that the run chooses. */
   begin(total: number): void
   advance(amount: number, recordCount: number): void
-  /** The result differs from what the user may expect. */
+  /** Warns that the result differs from what the user may expect. */
   warn(sentence: string): void
 }
 
-/** What a run works with. `cluster` repeats requests, because all of them are idempotent. */
+/** The dependencies of a backup command. `cluster` retries requests, because all of them are idempotent. */
 export interface BackupJob {
   readonly cluster: ClusterClient
   readonly store: BackupStore
   readonly reporter: BackupReporter
 }
 
-/** What a run that takes a backup works with. */
+/** The dependencies of a command that takes a backup. */
 export interface SavingJob extends BackupJob {
   readonly writer: BlockWriter
   readonly createdAt: string
-  /** How long it waits for a partition to learn the outcome of a transaction. */
+  /** How long the backup waits for a partition to learn the outcome of a transaction. */
   readonly patienceMs: number
 }
 
-/** A part of a backup that a restore does not bring back, although it goes on. */
+/** An item of a backup that the restore skips without failing. */
 export interface LeftOut {
   readonly kind: 'group' | 'schedule' | 'webhook' | 'key' | 'issuer'
   readonly name: string
-  /** By its name in the cluster. */
+  /** The item's topic, under its name in the cluster. */
   readonly topic?: string
   readonly reason: string
 }
 
-/** What a restore works with. */
+/** The dependencies of a restore. */
 export interface RestoringJob extends BackupJob {
   readonly reporter: BackupReporter & { leaveOut(item: LeftOut): void }
   /** Whether schedules go back to the keys that owned them. Otherwise the caller owns them. */
   readonly keepsOwners: boolean
 }
 
-/** These errors are about the topic, the cluster's room or a proxy, so the same item may be accepted later. */
+/** These errors are about the topic, the cluster's capacity or a proxy, so the same item may be accepted later. */
 const NOT_ABOUT_ITEM = /^(?:topic-|too-many-schedules$|unexpected-response$)/
 
-/** Whether the cluster objects to the content of a request. It does not if it lacks rights, or fails only for the moment. */
+/** Whether the cluster rejected the content of a request. Missing rights and temporary failures do not count. */
 export function isObjection(error: unknown): error is ProblemError {
   if (!(error instanceof ProblemError)) return false
   const { code, status, retryable } = error.problem
   return !retryable && status < 500 && status !== 401 && status !== 403 && !NOT_ABOUT_ITEM.test(code)
 }
 
-/** An item that this cluster refuses must not keep the records from their users. Any other error drops nothing, and is thrown. */
+/** Skips and reports an item that the cluster rejects, so that the records are still restored. Any other error is thrown. */
 export async function unlessRefused(
   { reporter }: RestoringJob,
   item: Omit<LeftOut, 'reason'>,

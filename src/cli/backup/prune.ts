@@ -11,7 +11,7 @@ export interface Pruned {
 }
 
 const MARK_RENEWAL_MS = 5 * 60_000
-/** An older mark is that of a backup that was killed. */
+/** An in-progress mark older than this was left by a backup that was killed. */
 const MARK_LIFE_MS = 60 * 60_000
 
 const markFile = (id: string): string => `running/${id}`
@@ -35,7 +35,7 @@ export async function whileMarked<Result>(
   }
 }
 
-/** Backups of one cluster with the same `--topics` follow each other. */
+/** Backups form a series if they have the same cluster and the same `--topics`. */
 export function isSameSeries(...[a, b]: readonly Pick<BackupSummary, 'cluster' | 'selection'>[]): boolean {
   return a!.cluster.id === b!.cluster.id && String(a!.selection) === String(b!.selection)
 }
@@ -61,7 +61,7 @@ export async function pruneBackups(job: BackupJob, own: BackupSummary, keep: num
 /** The order of the three listings matters: blocks, marks, manifests. */
 async function deleteUnusedBlocks({ store, reporter }: BackupJob, ownId: string): Promise<number> {
   const blocks = (await store.list('blocks')).filter(({ name }) => BLOCK_FILE.test(name))
-  // The own mark shows the time by the store's clock.
+  // The modification time of this run's mark gives the current time by the store's clock.
   await putMark(store, ownId)
   const marks = (await store.list('running')).filter(({ name }) => MARK_FILE.test(name))
   const nowMs = marks.find(({ name }) => name === markFile(ownId))?.modifiedMs ?? 0

@@ -58,7 +58,7 @@ export async function restorePartition(
   return storedCount
 }
 
-/** Cuts a block between segments. */
+/** Splits a block into request bodies, at segment boundaries. */
 function* requestsOf(segments: readonly Segment[]): Generator<Buffer> {
   const parts: Buffer[] = []
   let size = 0

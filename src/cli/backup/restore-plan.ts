@@ -33,22 +33,22 @@ export interface RestoreWishes {
   readonly until?: string | undefined
   readonly replicationFactor?: number | undefined
   readonly retention?: 'keep' | 'off' | undefined
-  /** False leaves them out. */
+  /** False skips the schedules. */
   readonly schedules?: boolean | undefined
 }
 
 export interface PlannedTopic {
   readonly saved: SavedTopic
-  /** In the cluster. */
+  /** The topic's name in the cluster. */
   readonly name: string
   readonly replicationFactor: number
-  /** Its settings after the restore. */
+  /** The topic's settings after the restore. */
   readonly config: Schemas['TopicConfig']
-  /** Its setting `origin` until it is whole. It names what the topic is filled from. */
+  /** The value of the topic's `origin` setting until the restore completes. It names the source of the records. */
   readonly origin: string
-  /** The dead-letter topics of its groups: their names in the cluster, by those in the backup. Groups lose any other. */
+  /** Maps the names of dead-letter topics in the backup to those in the cluster. A group loses a dead-letter topic that is not listed. */
   readonly deadLetterTopics: ReadonlyMap<string, string>
-  /** Why it cannot be restored. The other topics can. */
+  /** Why this topic cannot be restored. The other topics are not affected. */
   readonly error: CommandError | undefined
   /** How far an interrupted run of the same restore has come. `taken` means that another topic has the name. */
   readonly state: 'missing' | 'created' | 'finished' | 'taken'
@@ -131,7 +131,7 @@ export async function planRestore(
   return { options, until, topics }
 }
 
-/** Reads the lists of the topic, but not its records. */
+/** Why the topic cannot be restored, if there is a reason. Reads its lists, but not its records. */
 async function errorOf(
   { store }: BackupJob,
   topic: SavedTopic,

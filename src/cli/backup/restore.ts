@@ -12,7 +12,7 @@ import { retentionMsOf, type PlannedTopic, type RestorePlan } from './restore-pl
 import { restoreLists } from './topic-lists.ts'
 
 export interface RestoredTopic extends Omit<TopicContents, 'bytes'> {
-  /** In the backup. */
+  /** The topic's name in the backup. */
   readonly formerName: string
   readonly replicationFactor: number
 }
@@ -23,7 +23,7 @@ export interface FailedTopic {
 }
 
 export interface RestoreOutcome {
-  /** Both lack the topics that an earlier run has finished. */
+  /** Neither `restored` nor `failed` includes the topics that an earlier run has finished. */
   readonly restored: readonly RestoredTopic[]
   readonly failed: readonly FailedTopic[]
 }
@@ -32,7 +32,7 @@ const TOPIC = '/v1/topics/{topic}'
 /** After this many temporary failures in a row, the cluster is probably down. Each further topic would only wait for the same error. */
 const FAILURES_IN_A_ROW_MAX = 2 * BLOCKS_AT_ONCE
 
-/** Keeps the failure of a topic from the others. */
+/** Tracks failures by topic, so that one failed topic does not stop the others. */
 class TopicFailures {
   readonly #errors = new Map<PlannedTopic, CommandError>()
   #inARow: CommandError[] = []
@@ -59,7 +59,7 @@ class TopicFailures {
 }
 
 /**
- * Creates the topics read-only, fills them, and opens those that are whole. Each step can be repeated, and the topics themselves show
+ * Creates the topics read-only, fills them, and opens those that are complete. Each step can be repeated, and the topics themselves show
  * how far a restore has come.
  */
 export async function restoreTopics(job: RestoringJob, plan: RestorePlan): Promise<RestoreOutcome> {
@@ -104,7 +104,7 @@ async function createReadOnly({ cluster }: BackupJob, planned: PlannedTopic): Pr
   await cluster.api.PUT(TOPIC, { params: { path: { topic } }, body })
 }
 
-/** Adds everything else to a topic that has its records, and opens it. */
+/** Restores the groups, schedules and webhooks of a topic whose records are stored, and makes it writable. */
 async function complete(
   job: RestoringJob,
   topic: PlannedTopic,
@@ -124,7 +124,7 @@ async function complete(
   return { ...whole, recordCount, ...listCounts }
 }
 
-/** With all records of the backup. */
+/** Describes the topic as it will be once all records of the backup are restored. */
 function whenRestored({ saved, name, replicationFactor }: PlannedTopic): RestoredTopic {
   const { bytes: _, ...contents } = contentsOf(saved)
   return { ...contents, name, formerName: saved.name, replicationFactor }

@@ -10,7 +10,7 @@ export interface SavedWorkers {
   readonly deadLetterTopics: readonly string[]
 }
 
-/** Webhooks come first, so that each has its group. */
+/** Saves webhooks before groups, so that the group of each saved webhook is saved too. */
 export async function saveWorkers(job: SavingJob, topic: string): Promise<SavedWorkers> {
   const { api } = job.cluster
   const path = { topic }

@@ -47,9 +47,9 @@ export class ShortLogError extends CommandError {
 
 /** Saves one partition. Each pass calls `beforeCut`, `afterCut` and `save`, and builds on the blocks of the pass before it. */
 export class PartitionSaver {
-  /** What the last pass has saved, or else the last backup. */
+  /** The partition as saved by the last pass, or else by the previous backup. */
   saved: SavedPartition | undefined
-  /** Why the records of the last pass do not fit its cut. It continues the name of the partition. */
+  /** Why the records of the last pass do not fit its cut. The text is meant to follow the name of the partition. */
   fault: string | undefined
   /** Records were trimmed before a pass could read them. */
   wasTrimmed = false
@@ -80,7 +80,7 @@ export class PartitionSaver {
     return `${this.#path.topic}/${this.#path.partition}`
   }
 
-  /** A round of compaction can spoil its pass, so it should be read right after the cut. */
+  /** Whether compaction could invalidate this partition's pass, so that it should be read right after the cut. */
   get isUrgent(): boolean {
     return this.fault !== undefined || isCompacted(this.#topic.config)
   }
@@ -132,7 +132,7 @@ export class PartitionSaver {
     await this.#saveUpTo(end, old?.blocks.filter(isWorthKeeping) ?? [])
     await this.#followRounds(before)
     const { history, copiedBelow } = this.#latest
-    // Blocks from before a round keep its number, so that the next backup replaces them.
+    // Blocks from before a compaction round keep their old rewrite number, so that the next backup replaces them.
     const rewrite = old !== undefined && old.blocks.length > 0 ? old.rewrite : before.rewrite
     const { forkedAt } = this.saved ?? {}
     this.saved = {
@@ -164,14 +164,14 @@ export class PartitionSaver {
     this.#sinceMs = undefined
   }
 
-  /** A block from before a round may have a key whose tombstone was gone when the later blocks were read. */
+  /** A block from before a compaction round may have a key whose tombstone was gone when the later blocks were read. */
   #mayLackTombstones({ rewrite }: Bounds): boolean {
     const { config } = this.#topic
     const isLong = performance.now() - (this.#sinceMs ?? Infinity) >= config.tombstoneMs
     return isLong && isCompacted(config) && rewrite !== this.saved?.rewrite
   }
 
-  /** The end lies as early as the transactions of the cut allow, so that few open ones leave gaps before it. */
+  /** The earliest end offset that includes all transactions of the cut, so that few open transactions leave gaps before it. */
   async #endOfCut(): Promise<number> {
     const { logStart, logEnd } = this.#latest
     let end = this.#before?.logEnd ?? logEnd
@@ -190,8 +190,9 @@ export class PartitionSaver {
   }
 
   /**
-   * A round may have removed a key's record before it was read, in favour of one beyond the end. The partition can move its own end
-   * forward, unless a transaction has ended meanwhile: the round has then made it impossible to tell its records from others.
+   * A compaction round may have removed a key's record before it was read, in favour of one beyond the end. The partition can move its own
+   * end forward, unless a transaction has ended meanwhile: the round has then made it impossible to tell that transaction's records from
+   * others.
    */
   async #followRounds(before: Bounds): Promise<void> {
     for (let [count, seen] = [0, before]; ; count++) {

@@ -96,7 +96,7 @@ const SCHEMAS = {
   ),
 }
 
-/** Where the parsed content of a manifest, or of a page of a list, first departs from its shape. Undefined if it fits. */
+/** Where the parsed content of a manifest, or of a page of a list, first departs from its schema. Undefined if it is valid. */
 export function shapeProblem(kind: keyof typeof SCHEMAS, content: unknown): string | undefined {
   const issue = SCHEMAS[kind].safeParse(content).error?.issues[0]
   return issue && `is invalid at /${issue.path.join('/')} (${issue.message})`

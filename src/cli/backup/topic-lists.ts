@@ -23,14 +23,14 @@ export async function restoreLists(job: RestoringJob, topic: PlannedTopic) {
   return { groupCount: groups.size, scheduleCount, webhookCount: await restoreWebhooks(job, topic, groups) }
 }
 
-/** Returns the names of those that the cluster has accepted. */
+/** Returns the names of the groups that the cluster has accepted. */
 async function restoreGroups(job: RestoringJob, planned: PlannedTopic): Promise<Set<string>> {
   const { name: topic, deadLetterTopics } = planned
   const restored = new Set<string>()
   for await (const groups of pagesOf(job, planned, 'groups'))
     for (const group of groups) {
       const deadLetterTopic = deadLetterTopics.get(group.config?.deadLetterTopic ?? '') ?? null
-      // Nothing may leave the cluster before the operator says so.
+      // Webhooks are restored paused: no record may leave the cluster until the operator resumes them.
       const paused = group.paused === true || isWebhookGroup(group.name)
       const putting = job.cluster.api.PUT('/v1/topics/{topic}/copy/groups/{group}', {
         params: { path: { topic, group: group.name } },
@@ -47,7 +47,7 @@ async function restoreGroups(job: RestoringJob, planned: PlannedTopic): Promise<
 }
 
 /**
- * None fires before the topic opens. Those with the same due time fire in the order of their last changes, so they are put one after
+ * No schedule fires before the topic opens. Those with the same due time fire in the order of their last changes, so they are put one after
  * the other. A resumed restore puts all of them again, which gives the same order.
  */
 async function restoreSchedules(job: RestoringJob, planned: PlannedTopic): Promise<number> {
@@ -103,7 +103,7 @@ async function putSchedule(
     })
     return false
   }
-  // The key keeps a delayed copy of this request from moving the schedule behind later ones.
+  // The idempotency key keeps a delayed copy of this request from moving the schedule behind later ones.
   const params = { path: { topic, schedule: name }, header: { 'idempotency-key': randomUUID() } }
   const body = given({ at, cron, timeZone, encoded, owner: keepsOwner ? owner : undefined })
   const putting = job.cluster.api
@@ -117,7 +117,7 @@ async function putSchedule(
   return unlessRefused(job, item, putting)
 }
 
-/** Each adopts its restored group, which is paused. */
+/** Each webhook adopts its restored group, which is paused. */
 async function restoreWebhooks(
   job: RestoringJob,
   planned: PlannedTopic,
@@ -159,7 +159,7 @@ async function restoreWebhooks(
   return count
 }
 
-/** An item that changed during the backup is listed twice. Only the later one counts, at its own place. */
+/** An item that changed during the backup is listed twice. Only the later entry counts, and keeps its position. */
 async function* pagesOf<Kind extends ListName>(
   { store }: RestoringJob,
   { saved }: PlannedTopic,

@@ -1,4 +1,4 @@
-// Turns a backup into what `restore --until` restores, so that the rule of backups still holds (DESIGN.md).
+// Narrows a backup to the part that `restore --until` restores, while keeping it consistent (DESIGN.md).
 import type { TransactionSpan } from '../../services/log/port/copy.ts'
 import { recordsOfSegment } from '../../services/log/records/segments.ts'
 import { TRANSACTION_LIMITS, TRANSACTION_SHARDS } from '../../services/transactions/port/transactions.ts'
@@ -22,7 +22,7 @@ type Job = Pick<BackupJob, 'store' | 'reporter'>
 
 /** A partition as `--until` restores it. */
 export interface CutPartition extends SavedPartition {
-  /** Whether a span belongs to a transaction that the time has cut in two. */
+  /** Whether a span belongs to a transaction with records both before and after the `--until` time. */
   readonly isLeftOut?: (span: TransactionSpan) => boolean
 }
 
@@ -58,7 +58,7 @@ function endsBefore({ topics }: Manifest, untilMs: number): boolean {
   )
 }
 
-/** A backup has all that its groups and schedules have caused. If the time cuts off none of its records, it cuts off none of that. */
+/** The newest backup with no record from the `--until` time on. All effects of its groups and schedules therefore precede that time. */
 async function lastBackupBefore(
   { store }: Job,
   backup: Manifest,
@@ -79,7 +79,7 @@ async function lastBackupBefore(
   return found.toSorted((a, b) => Date.parse(a.createdAt) - Date.parse(b.createdAt)).at(-1)
 }
 
-/** The later item of a name wins, so the former lists replace what both have. */
+/** If a name is listed twice, the later entry wins. So items of the earlier backup override those of the same name. */
 function withFormerLists(topic: SavedTopic, former: SavedTopic | undefined): SavedTopic {
   if (former === undefined) return topic
   const { groups, schedules, webhooks } = topic.lists
@@ -94,7 +94,7 @@ function withFormerLists(topic: SavedTopic, former: SavedTopic | undefined): Sav
   }
 }
 
-/** Finds the transactions with records on both sides of the time. It may also name some that lie wholly behind it. */
+/** Finds the transactions with records on both sides of the time. It may also name some that lie wholly after it. */
 async function straddlingTransactions(job: Job, { topics }: Manifest, untilMs: number) {
   const cuts = topics.flatMap(({ name, partitions }) => partitions.map(({ blocks }) => ({ name, blocks })))
   const unreadable = new Set<string>()

@@ -1,4 +1,4 @@
-// The calls that several commands make. Errors: those of `ClusterClient`.
+// The calls that several commands make.
 import { GROUP_NAME_HINT, isGroupName } from '../../services/groups/port/name.ts'
 import { pages, type Schemas } from '../../../clients/typescript/src/api.ts'
 import type { RecordLine, SynodRecord } from '../../../clients/typescript/src/client.ts'
@@ -36,7 +36,7 @@ export async function readCluster({ api }: ClusterClient): Promise<ClusterOvervi
   return { id, name, controller, featureLevel, brokers: items }
 }
 
-/** Names the cluster in a question that must be answered even if the cluster does not. */
+/** Describes the cluster for a confirmation message. Works even if the cluster does not respond. */
 export async function whichCluster(cluster: ClusterClient): Promise<string> {
   const found = await dataOf(cluster.api.GET('/v1/cluster')).catch(() => undefined)
   return `the cluster ${found === undefined ? '' : `${printable(found.name)} `}at ${cluster.url}`
@@ -108,7 +108,7 @@ export function checkedSegment(name: string, kind: 'topic' | 'group' = 'topic'):
   })
 }
 
-/** The path parameters of a group's operations. Errors: as `checkedSegment`. */
+/** The path parameters of a group's operations. */
 export function groupPath({ topic, name }: NamedGroup): { readonly topic: string; readonly group: string } {
   return { topic: checkedSegment(topic), group: checkedSegment(name, 'group') }
 }
@@ -132,7 +132,7 @@ export async function resolveOffset(
   return (await dataOf(api.GET('/v1/topics/{topic}/partitions/{partition}/offsets', { params }))).offset!
 }
 
-/** A page that was asked for as text. Each of its records comes with its source, in which long numbers are exact. */
+/** Parses a page that was fetched as text. Each record comes with its JSON source, in which long numbers are exact. */
 export async function pageWithLines<Page>(
   call: Promise<{ data?: string }>,
 ): Promise<Page & { readonly lines: readonly RecordLine[] }> {

@@ -15,7 +15,7 @@ import { explainFailure, UnreachableError } from './errors.ts'
 import { Patience, type RetryPolicy } from './patience.ts'
 
 export interface CallSettings extends Pick<SendOptions, 'tryMs' | 'signal' | 'isRepeatable'> {
-  /** Without it, a call tries each broker once. */
+  /** Without a retry policy, a call tries each broker once. */
   readonly retry?: RetryPolicy
 }
 
@@ -54,7 +54,7 @@ export class ClusterClient {
     return copy
   }
 
-  /** The same settings at other brokers, or with other credentials. */
+  /** A client with the same settings, for other brokers or other credentials. */
   at(urls: readonly string[], credentials = this.credentials): ClusterClient {
     const copy = new ClusterClient(urls, credentials)
     copy.#settings = this.#settings
@@ -71,7 +71,7 @@ export class ClusterClient {
     }
   }
 
-  /** A call of the client library, which must pass on these options. */
+  /** Runs a call of the client library. `send` must pass on the options that it receives. */
   async call<Result>(send: (client: SynodClient, options: SendOptions) => Promise<Result>): Promise<Result> {
     const { callOptions, explain } = this.#beginCall()
     try {
@@ -83,7 +83,7 @@ export class ClusterClient {
 
   get #client(): SynodClient {
     const { key, tls } = this.credentials
-    // Patience reports the failures.
+    // The `Patience` class reports the failures, so the library need not.
     return (this.#shared.client ??= createSynodClient(this.urls, { key, tls: tls(), onWarning: () => {} }))
   }
 
@@ -124,7 +124,7 @@ export class ClusterClient {
   }
 }
 
-/** The body of a response. A call that fails rejects, so there is one. */
+/** The body of a response. Failed calls reject, so the body is always present. */
 export async function dataOf<Data>(call: Promise<{ data?: Data }>): Promise<Data> {
   return (await call).data as Data
 }

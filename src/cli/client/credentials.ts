@@ -3,7 +3,7 @@ import { checkServerIdentity, rootCertificates, type ConnectionOptions } from 'n
 import { parseCertificates, pemOf, trustAnchors } from '../../base/listener/trust-anchors.ts'
 import { CommandError, EXIT, messageOf } from '../process/errors.ts'
 
-/** What this process shows to brokers, and which of them it trusts. Both are read when they are needed. Errors: `usage`. */
+/** The credentials that this process sends to brokers, and the certificates that it trusts. Both are read on demand. Errors: `usage`. */
 export interface ClientCredentials {
   /** The key or token for the next request. */
   readonly key: () => string | undefined
@@ -13,7 +13,7 @@ export interface ClientCredentials {
 
 export const FROM_ENVIRONMENT: ClientCredentials = { key: keyFromEnvironment, tls: tlsFromEnvironment }
 
-/** For plain HTTP on this machine. The variables may belong to another cluster. */
+/** For plain HTTP on this machine. The credentials in the environment may belong to another cluster. */
 export const NO_CREDENTIALS: ClientCredentials = { key: () => undefined, tls: () => undefined }
 
 /** There is no flag for the key, because every local user can read a command line. The file may change at any time. */

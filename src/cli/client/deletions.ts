@@ -20,9 +20,9 @@ import { dataOf, type ClusterClient } from './cluster-client.ts'
 import { isProblemWith } from './errors.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 
-/** A new age limit also takes the records that reach it before the user can react. */
+/** A new age limit also deletes the records that reach it before the user can react. */
 const REACTION_MS = 60_000
-/** Counting the records of keys reads the topic. */
+/** The time limit for counting the records of given keys, which requires reading the topic. */
 const KEY_COUNT_MS = 10_000
 /** A new partition, or one that has just changed its leader, has no figures for a moment. */
 const FIGURES_MS = { wait: 3_000, poll: 100 }
@@ -157,7 +157,7 @@ export async function unconfirmedTopicDeletion(cluster: ClusterClient, name: str
   ])
 }
 
-/** Counts the first page of a list, which is undefined if it could not be read. */
+/** Describes how many items a list has, judging by its first page. `page` is undefined if it could not be read. */
 function listedText(
   page:
     | { readonly items: readonly unknown[]; readonly nextPageToken?: string; readonly incomplete?: boolean }

@@ -42,7 +42,7 @@ export function explainFailure(
 ): unknown {
   if (error instanceof SynodProblem) return new ProblemError(error.problem)
   if (!(error instanceof NoResponse)) return error
-  // A broker's reason says more than the silence of the next one.
+  // One broker's error response is more informative than the next broker's failure to respond.
   const rejection = earlier.findLast((each) => each instanceof SynodProblem)
   if (rejection !== undefined && !error.mayHaveArrived) return new ProblemError(rejection.problem)
   const failures = [...earlier.filter((each) => each instanceof NoResponse), error]

@@ -5,13 +5,13 @@ import { isProblemWith, isWorthRetrying, isUnauthenticated, UnreachableError } f
 
 /** How long to continue after transient failures. */
 export interface RetryPolicy {
-  /** Counted from the start, or from the last progress. */
+  /** How long to retry, counted from the start or from the last progress. */
   readonly seconds: number
-  /** Gets the reason for the wait. */
+  /** Called with the reason for the wait. */
   readonly note: (text: string) => void
 }
 
-/** A limit that holds this long will not lift by itself, so even an endless retry ends. */
+/** A rate limit that lasts this long will not lift by itself, so even an endless retry ends. */
 const RATE_LIMITED_SECONDS_MAX = 60
 
 /** Decides when to give up, and tells the user why the command waits. */
@@ -45,8 +45,8 @@ export class Patience {
 }
 
 /**
- * For work that is more than one request, which the client cannot retry: reading a stream to its end, or waiting for a condition.
- * `attempt` must be safe to repeat. Its call of `onProgress` restarts the time.
+ * Retries work that the client library cannot, because it spans several requests: reading a stream to its end, or waiting for a condition.
+ * `attempt` must be safe to repeat. Calling `onProgress` resets the deadline.
  */
 export async function keepTrying<Result>(
   policy: RetryPolicy,
@@ -63,7 +63,7 @@ export async function keepTrying<Result>(
     try {
       return await attempt(onProgress)
     } catch (error) {
-      // A stream ends when its credentials do, and SYNOD_KEY_FILE may already hold their successor.
+      // A stream ends when its credentials expire, and SYNOD_KEY_FILE may already hold new ones.
       if (isUnauthenticated(error) && keyFromEnvironment() !== key) continue
       const askedMs = isProblemWith(error, 'rate-limited') ? error.problem.retryAfterMs : undefined
       const pauseMs = Math.max(backoffMs(++failureCount), askedMs ?? 0)

@@ -1,4 +1,4 @@
-// Asks single brokers whether they run. These responses are not those of the API: a 503 is an answer, and the headers matter.
+// Checks whether individual brokers are running. Unlike in API calls, a 503 is a valid answer here, and the headers matter.
 import { Access } from '../../../clients/typescript/src/access.ts'
 import type { Schemas } from '../../../clients/typescript/src/api.ts'
 import { NO_CREDENTIALS, type ClientCredentials } from './credentials.ts'

@@ -5,7 +5,7 @@ import { CommandError, EXIT } from '../process/errors.ts'
 import { printable } from '../process/text.ts'
 import { given } from './cluster-client.ts'
 
-/** Named as in the client library and in the API. */
+/** The options that select records. They have the same names in the client library and the API. */
 export interface SelectionOptions {
   readonly key?: string[]
   readonly keyPrefix?: string[]

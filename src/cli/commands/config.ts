@@ -15,7 +15,7 @@ interface Shown {
   readonly setting: string
   readonly value: unknown
   readonly source: ConfigSource
-  /** The file, variable or option that it came from. */
+  /** The file, variable or option that the value came from. */
   readonly from: string | undefined
 }
 

@@ -25,14 +25,14 @@ export function withClientOptions(command: Command): Command {
   })
 }
 
-/** The same for a command that can use the cluster secret instead of a key. */
+/** Like `withClientOptions`, for a command that can use the cluster secret instead of a key. */
 export function withAdminOptions(command: Command): Command {
   return withAdminFlags(command).hook('preAction', async () => {
     command.setOptionValue('cluster', await adminClusterOf(command))
   })
 }
 
-/** For the help and the completion of a subcommand, whose parent parses and applies these options. */
+/** Declares the options only for the help and the completion of a subcommand, whose parent parses and applies them. */
 export function withAdminFlags(command: Command): Command {
   return withClientFlags(command)
     .option('--config <file>', 'use the address and the cluster secret in a broker’s settings')
@@ -66,7 +66,7 @@ function clusterOf(command: Command): ClusterClient {
   return new ClusterClient(command.opts<AdminFlags>().url, FROM_ENVIRONMENT)
 }
 
-/** With a broker's settings, this is that broker unless the user has named others. `flags` override those settings. */
+/** The client for an admin command. Given a broker's settings, it calls that broker unless the user names others. `flags` override those settings. */
 export async function adminClusterOf(
   command: Command,
   flags: Readonly<Record<string, string | boolean | undefined>> = {},

@@ -16,9 +16,9 @@ export type ConfigFlags = ConfigInput['flags']
 interface ServeOptions {
   readonly config?: string
   readonly readyJson?: boolean
-  /** From `synod dev`: after how many milliseconds it restarts a broker, or 'never'. */
+  /** Set by `synod dev`: its delay in milliseconds before restarting a broker, or 'never'. */
   readonly devRestart?: string
-  /** From the supervisor of a machine: which of its processes this is, such as '0/4'. */
+  /** Set by the supervisor of a machine: which of its processes this is, such as '0/4'. */
   readonly process?: string
 }
 

@@ -115,7 +115,7 @@ export async function tail(name: string, options: TailOptions, output: Output): 
       try {
         for await (const records of cluster.stream(topic, read)) await print(records)
       } catch (error) {
-        // The list also has topics that the caller may only see.
+        // The list also has topics that the caller may see but not read.
         if (!isPattern || !isProblemWith(error, 'forbidden', 'topic-not-found')) throw error
         output.note(`Skipped ${topic}. ${error.message}`)
       }

@@ -36,7 +36,7 @@ async function recover(options: Options, flags: ConfigFlags, output: Output): Pr
     )
     const by = `${userInfo().username}@${hostname()}`
     const lost = options.lost?.map(brokerId)
-    // As text, it is the response of the API: members that are undefined are left out.
+    // The JSON text equals the API's response, because undefined members are left out.
     const json = JSON.stringify(
       recoveryJson(await recoverUnsafely(processConfig(config, 0, count), { isDryRun, lost, by }, siblings)),
     )

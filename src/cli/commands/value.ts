@@ -109,7 +109,7 @@ function valueJson(key: string, { bytes, value, ...rest }: LatestValue): string 
     : `${line.slice(0, -1)},"value":${onOneLine(new TextDecoder().decode(bytes))}}`
 }
 
-/** Without bytes, it deletes the value. */
+/** Stores the value of a key, or deletes it if no bytes are given. */
 async function write(
   topic: string,
   key: string,

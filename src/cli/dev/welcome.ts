@@ -1,4 +1,4 @@
-// Finds out what a user of the dev cluster needs to get in, and says so.
+// Works out which credentials a user of the dev cluster needs, and builds the welcome message.
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { sh } from '../../base/codec/shell-word.ts'
@@ -30,8 +30,8 @@ function adminKeyPath(folder: string): string {
 }
 
 /**
- * Beyond loopback, this creates a key unless `admin.key` holds a valid one. Returns that key for the further calls of this process.
- * They do not use the cluster secret, because the audit log records each use.
+ * If the cluster listens beyond loopback, creates a key unless `admin.key` holds a valid one. Returns that key for the further calls of
+ * this process. They do not use the cluster secret, because the audit log records each use.
  */
 export async function prepareAccess({
   urls,

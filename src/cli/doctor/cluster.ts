@@ -114,7 +114,7 @@ function* checkBroker(
     )
 }
 
-/** No broker gets its heartbeats, and it has sent no report. */
+/** The finding for a broker whose heartbeats reach no other broker, and which has sent no report. */
 function silent({ id, url, state, own }: BrokerView, asked: string, hasController: boolean): Finding {
   if (own.broker === id || state !== 'dead')
     return problem(

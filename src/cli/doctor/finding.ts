@@ -31,7 +31,7 @@ export function warning(about: About, sentence: string, todo: string): Finding {
   return { about, level: 'warning', sentence, todo }
 }
 
-/** A broker's own account of an unhealthy state. A newer broker may name one that this version does not know. */
+/** An unhealthy condition that a broker reports itself. A newer broker may name one that this version does not know. */
 export function reported(about: About, broker: string, name: string, message: string): Finding {
   const { level, advice } = Object.hasOwn(CONDITIONS, name)
     ? CONDITIONS[name as ConditionName]

@@ -7,7 +7,7 @@ import { CommandError } from '../process/errors.ts'
 import { ok, warning, type Finding } from './finding.ts'
 
 const NAMED_MAX = 10
-/** A broker waits for shards without a leader. */
+/** The timeout is long, because a broker waits for shards that have no leader. */
 const TIMEOUT_MS = 15_000
 
 /** Reports the brokers' verdicts on the worst consumer groups, and counts the others. */

@@ -1,4 +1,4 @@
-// Collects what the doctor's checks of the cluster look at.
+// Collects the data for the doctor's cluster checks.
 import type { Schemas } from '../../../clients/typescript/src/api.ts'
 import { getTopic, listTopicNames, readCluster } from '../client/calls.ts'
 import { dataOf, type ClusterClient } from '../client/cluster-client.ts'
@@ -9,7 +9,7 @@ import { probeReadiness, withoutKey, type BrokerReadiness } from '../client/prob
 /** An entry of GET /v1/cluster/health. A part is missing if the broker did not send it. */
 export type HealthEntry = Schemas['BrokerHealth']
 
-/** A broker as the asked broker lists it, with its own view, and its response at its public URL. */
+/** One broker: its entry in the queried broker's list, its own report, and its response at its public URL. */
 export interface BrokerView
   extends
     HealthEntry,
@@ -20,7 +20,7 @@ export interface BrokerView
 
 export interface ProbedCluster {
   readonly id: string
-  /** The broker whose list this is. */
+  /** The broker that was queried for this list. */
   readonly asked: string
   readonly brokers: readonly BrokerView[]
 }
@@ -31,12 +31,12 @@ export type PartitionView = Schemas['Partition'] & {
 }
 
 const TOPICS_AT_ONCE = 8
-/** A broker waits for peers behind broken links. */
+/** The timeout is long, because a broker waits for peers behind broken links. */
 const HEALTH_TIMEOUT_MS = 30_000
 
 /**
- * Asks one broker for the views of all. The public URLs of the others may be unreachable from here, so they are only a
- * second way to a broker that the first cannot reach. Errors: those of `ClusterClient`.
+ * Asks one broker for the views of all. The public URLs of the others may be unreachable from here, so they are only a second way to a
+ * broker that the first cannot reach.
  */
 export async function probeCluster(cluster: ClusterClient): Promise<ProbedCluster> {
   const overview = await readCluster(cluster)
@@ -68,7 +68,7 @@ function readHealth(cluster: ClusterClient): Promise<Schemas['ClusterHealth']> {
   return dataOf(cluster.with({ tryMs: HEALTH_TIMEOUT_MS }).api.GET('/v1/cluster/health'))
 }
 
-/** Every partition of every topic. Errors: those of `ClusterClient`. */
+/** Every partition of every topic. */
 export async function probePartitions(cluster: ClusterClient): Promise<readonly PartitionView[]> {
   const names = await listTopicNames(cluster)
   const partitions: PartitionView[] = []

@@ -8,7 +8,7 @@ import { ANONYMOUS, CLUSTER_SECRET } from '../../services/access/principal.ts'
 import { messageOf } from '../process/errors.ts'
 import { ok, problem, warning, type Finding } from './finding.ts'
 
-/** What one broker has loaded. */
+/** The secrets and certificates that one broker has loaded. */
 interface SecretsView {
   readonly id: string
   readonly report?: Pick<Schemas['HealthReport'], 'fingerprints' | 'encryption' | 'certificates'> | undefined
@@ -18,7 +18,7 @@ const RENEW = 'Replace its files; no restart is needed (docs/encryption.md#renew
 const MOVE = 'docs/encryption.md#move-a-running-cluster-to-tls'
 const ROTATION = 'docs/encryption.md#change-the-cluster-secret'
 
-/** The files that a broker with these settings would load. */
+/** Checks the certificate files that a broker with these settings would load. */
 export function checkCertificateFiles(
   settings: Readonly<Record<'public' | 'internal', { readonly tls: TlsFiles }>>,
   dialledHost?: string,

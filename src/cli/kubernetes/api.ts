@@ -7,7 +7,7 @@ import { CommandError, EXIT, messageOf } from '../process/errors.ts'
 
 const ACCOUNT_FOLDER = '/var/run/secrets/kubernetes.io/serviceaccount'
 const TIMEOUT_MS = 10_000
-/** The pod's account lacks a right, or was deleted with its release. */
+/** Statuses that no retry can fix: the pod's service account lacks a right, or was deleted with its release. */
 const FINAL_STATUSES = [401, 403]
 
 export class KubernetesError extends CommandError {

@@ -167,13 +167,13 @@ async function askBrokers(
 interface BrokerPod {
   readonly name: string
   readonly broker: number
-  /** It runs an earlier image or earlier settings. */
+  /** The pod runs an earlier image or earlier settings. */
   readonly isOutdated: boolean
   readonly isReady: boolean
   readonly isTerminating: boolean
 }
 
-/** What Kubernetes reports. */
+/** The state of the pods, as Kubernetes reports it. */
 interface Pods<Pod> {
   readonly pods: readonly Pod[]
   readonly replicas: number
@@ -181,7 +181,7 @@ interface Pods<Pod> {
   readonly available: number
 }
 
-/** What a broker that knows a controller reports. */
+/** The state of the cluster, as reported by a broker that knows a controller. */
 interface BrokersReport {
   /** The members that are not dead. */
   readonly running: readonly number[]
@@ -194,13 +194,12 @@ type Step<Pod> =
   | { readonly kind: 'wait'; readonly reason: string }
   | { readonly kind: 'done' }
 
-/** Fewer brokers have no majority without one of them. */
+/** The smallest cluster that keeps a majority while one broker is down. */
 const REPLICAS_TO_SPARE_ONE = 3
 
 /**
- * Chooses the next step of a rollout (docs/kubernetes.md#upgrading). Broken pods go first, because the new version may be their
- * fix. A working pod restarts only while all others work, so a bad version stops at its first pod. `view` is the reason
- * if there is none.
+ * Chooses the next step of a rollout (docs/kubernetes.md#upgrading). Broken pods go first, because the new version may be their fix. A
+ * working pod restarts only while all others work, so a bad version stops at its first pod. If the brokers gave no report, `view` says why.
  */
 export async function nextStep<Pod extends BrokerPod>(
   { pods, replicas, available }: Pods<Pod>,

@@ -1,4 +1,4 @@
-// Gives garbage more room only while collecting it takes time, and only while the budget allows it.
+// Lets the heap grow further between collections only while they are costly, and only within the memory budget.
 import { constants, PerformanceObserver, type PerformanceEntry } from 'node:perf_hooks'
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8'
 
@@ -26,7 +26,7 @@ export function growthPercent(sinceFullMs: number, usedBytes: number, budgetByte
 /** The young generation is two semi-spaces. With smaller ones, too many running requests end up in the old generation. */
 const SEMI_SPACE_BYTES_MIN = 2 * 2 ** 20
 const SEMI_SPACE_BUDGET_SHARE_MAX = 1 / 64
-/** The part of the time that collections of the young generation may take before it grows. */
+/** The fraction of time that collections of the young generation may take before it grows. */
 const YOUNG_TIME_SHARE_MAX = 0.03
 
 /** By itself, V8 doubles the young generation under any lasting load, to 32 MiB or more. Dead buffers then wait longer too. */

@@ -26,7 +26,7 @@ export interface Output {
 /** A closed pipe (`synod tail … | head`) is not an error. A server also survives a closed terminal or a full log disk. */
 export function processOutput(isServer: boolean): Output {
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-    // A worker has a listener of its own, because it must first give its records back.
+    // A worker has its own error listener, because it must first release its records.
     if (isServer || process.stdout.listenerCount('error') > 1) return
     if (error.code !== 'EPIPE') throw error
     process.exit(EXIT.ok)

@@ -1,4 +1,4 @@
-// Numbers, tables and records as people read them.
+// Formats numbers, tables and records for display.
 import type { SynodRecord } from '../../../clients/typescript/src/client.ts'
 import { memberSources } from '../../base/codec/json-syntax.ts'
 import { listText } from '../../base/display/words.ts'
@@ -6,7 +6,7 @@ import { outColors } from './output.ts'
 
 const LINE_LENGTH = 80
 
-/** Columns as wide as their widest cell. */
+/** Formats a table with columns as wide as their widest cell. */
 export function table(header: readonly string[], rows: readonly (readonly string[])[]): string {
   const widths = header.map((title, column) =>
     Math.max(title.length, ...rows.map((row) => row[column]?.length ?? 0)),

@@ -1,4 +1,4 @@
-// What the supervisor of a machine and its brokers send over Node's IPC channel.
+// The messages that the supervisor of a machine and its brokers send over Node's IPC channel.
 
 export type ToSupervisor =
   /** `reason`: why the broker is not ready. It sends the next report only after the reply, so none pile up. */

@@ -10,28 +10,28 @@ import { SILENT_MS, type ToBroker, type ToSupervisor } from './messages.ts'
 
 interface Worker {
   readonly child: ChildProcess
-  /** Undefined until its first report. */
+  /** Undefined until the broker's first report. */
   reportedAtMs?: number
   reason: string | undefined
   isClosed: boolean
-  /** The connection that it has not confirmed yet. It gets no other meanwhile, so one that hangs holds only this one. */
+  /** The connection that the broker has not confirmed yet. It gets no other meanwhile, so a hung broker blocks only this one. */
   offered: Socket | undefined
   reportsSinceOffer: number
 }
 
 /**
- * The public port of a machine. It gives each connection to a broker before any byte is read, so TLS and the client's address
- * are the broker's own. It also tells the brokers whether all of them are ready. DESIGN.md says why it is not `reusePort`.
+ * The public port of a machine. It gives each connection to a broker before any byte is read, so the broker terminates TLS and sees the
+ * client's address. It also tells the brokers whether all of them are ready. DESIGN.md says why it is not `reusePort`.
  */
 export class SharedPort {
   readonly #server: Server
-  /** By broker id, the next in turn first. Undefined while a process does not run. */
+  /** The processes by broker id, in round-robin order. Undefined while a process does not run. */
   readonly #workers: Map<string, Worker | undefined>
-  /** The connections that no broker has been offered yet. Addresses take turns, and the one with most loses. */
+  /** Connections not yet offered to a broker. Client addresses take turns, and a full queue drops from the address with the most. */
   readonly #waiting = new FairQueue<{ readonly socket: Socket; readonly claim: Claim }>()
   readonly #places: Pool
 
-  /** By default, so few connections wait that descriptors are left to restart a broker. */
+  /** The default capacity leaves enough file descriptors free to restart a broker. */
   constructor(ids: readonly string[], capacity = Math.min(BACKLOG, connectionsWithin(openFilesMax()))) {
     this.#workers = new Map(ids.map((id) => [id, undefined]))
     this.#places = new Pool({ name: 'waiting', unit: 'waiting connections', capacity, loser: 'oldest' })
@@ -121,7 +121,7 @@ export class SharedPort {
     return reasons.sort()[0]
   }
 
-  /** Only if no broker is ready do the others get connections, so that a probe learns the reason. */
+  /** Hands waiting connections to ready brokers. If none is ready, unready ones get them, so that a probe learns the reason. */
   #distribute(): void {
     if (this.#waiting.size === 0) return
     const open = [...this.#workers].flatMap(([id, worker]) =>

@@ -31,17 +31,17 @@ export interface SupervisorOptions {
   /** The time between SIGTERM and SIGKILL. */
   readonly killAfterMs: number
   readonly onEvent: (event: BrokerEvent) => void
-  /** Gets each new process, which then has an IPC channel. */
+  /** Called with each new process, which then has an IPC channel. */
   readonly onSpawn?: (id: string, child: ChildProcess) => void
 }
 
 interface Broker {
   readonly spec: BrokerSpec
   child?: ChildProcess | undefined
-  /** Set while it is ready. */
+  /** Set while the broker is ready. */
   addresses?: Addresses | undefined
   isRemoved: boolean
-  /** A client has asked for its process to be killed. */
+  /** A client has asked for this broker's process to be killed. */
   isKillRequested?: boolean
   ended: Promise<void>
   restartTimer?: NodeJS.Timeout

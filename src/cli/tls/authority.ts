@@ -59,7 +59,7 @@ export class Authority {
     this.pair = { cert: certificate.toString(), key: pair.key }
   }
 
-  /** The certificate is for servers and clients. That of the CA follows it, so `cert` is a complete chain. */
+  /** Issues a certificate for both server and client use. The CA's certificate is appended, so `cert` is a complete chain. */
   async issue({ commonName, dns = [], ip = [], uri = [], expiresAtMs }: Subject): Promise<KeyPair> {
     const names = [
       ...dns.map((value) => ({ type: 'dns', value }) as const),

@@ -33,7 +33,7 @@ interface Counts {
 /** Consecutive records of one partition and one producer. They go in one request. */
 type Batch = readonly [ImportedRecord, ...ImportedRecord[]]
 
-/** About this much is read, and then sent to all its partitions at once. */
+/** The import reads about this many bytes at a time, and then sends them to all their partitions concurrently. */
 const ROUND_BYTES = 4 * 1024 * 1024
 const ID_PATTERN = /^[\x21-\x7e]{1,64}$/
 
@@ -142,7 +142,7 @@ class Loader {
   }
 }
 
-/** A record that exceeds the size of a batch is alone in its own. */
+/** A record that exceeds the batch size gets a batch of its own. */
 function batchesByPartition(records: readonly ImportedRecord[]): Batch[][] {
   const partitions = new Map<
     number,
@@ -198,8 +198,8 @@ function report(
 }
 
 /**
- * Validates every line before anything is stored. Otherwise, correcting a bad line and importing again would duplicate
- * the lines before it. Returns an import id derived from the content. Errors: as `recordOfLine`.
+ * Validates every line before anything is stored. Otherwise, correcting a bad line and importing again would duplicate the lines before it.
+ * Returns an import id derived from the content.
  */
 async function checkFile(file: string, placement: ImportPlacement): Promise<string> {
   const hash = createHash('sha256')
@@ -236,7 +236,7 @@ function unreadable(file: string, cause: unknown): CommandError {
   return new CommandError(EXIT.usage, `${file} cannot be read: ${String(cause)}.`, { cause })
 }
 
-/** Yields records in groups and skips blank lines. Errors: as `recordOfLine`. */
+/** Yields records in groups and skips blank lines. */
 async function* recordsOf(
   source: LineSource,
   placement: ImportPlacement,

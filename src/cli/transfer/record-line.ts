@@ -61,7 +61,7 @@ export function recordOfLine(line: string, lineNumber: number, placement: Import
   return { lineNumber, partition, isChosen, json: batchRecordJson(sources, partition) }
 }
 
-/** The record that stores the same content as a record that was read. `sources` are the members of that one. */
+/** Builds the JSON that produces a copy of a record that was read. `sources` holds the source text of that record's members. */
 export function batchRecordJson(
   sources: ReadonlyMap<string, string>,
   partition: number,

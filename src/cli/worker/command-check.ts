@@ -48,7 +48,7 @@ export function setupProblem(program: string): CommandError | undefined {
 }
 
 /**
- * The same for a program that a shell could not start, as in `sh -c './send-mail "$KEY"'`. Only the worker's own arguments
+ * Like `setupProblem`, for a program that a shell could not start, as in `sh -c './send-mail "$KEY"'`. Only the worker's own arguments
  * count, because a record that names a program must not be able to stop the worker.
  */
 export function innerProblem(

@@ -23,7 +23,7 @@ export interface Launch {
   readonly words: readonly string[]
   readonly env: NodeJS.ProcessEnv
   readonly input: Uint8Array | string
-  /** Without them, the command gets sockets. */
+  /** Without pipes, the command gets sockets. */
   readonly pipes: CommandPipes | undefined
   readonly guard: Guard
   /** Undefined lets the command write to the worker's terminal itself. */
@@ -162,7 +162,7 @@ export class CommandProcess {
   }
 }
 
-/** Passes on what a command writes, no faster than it is taken. */
+/** Forwards a command's output, with backpressure. */
 class Relay {
   readonly #source: Readable | null
   #lastWrite: unknown
@@ -186,7 +186,7 @@ class Relay {
     for (let seenBytes = -1; seenBytes < this.#readBytes && seenBytes < enoughBytes;) {
       seenBytes = this.#readBytes
       await this.#lastWrite
-      // Between two turns, Node reads what is in the pipe.
+      // Between two turns of the event loop, Node reads what is in the pipe.
       await nextTurn()
       await nextTurn()
     }
@@ -233,7 +233,7 @@ done
 while [ "$last" -ge 0 ]; do eval "kill_group \\$run_$last"; last=$((last - 1)); done
 kill_marked`
 
-/** The guard's hold on one run of a command. */
+/** One run of a command that the guard watches. */
 interface GuardedRun {
   started(pid: number): void
   /** Kills all processes of the run. */

@@ -39,7 +39,7 @@ export class Pipes {
         pipes.theirs.push(reopen(outputs[0], constants.O_WRONLY))
         const reader = new Socket({ fd: reopen(outputs[0], constants.O_RDONLY), writable: false })
         const output = outputs.shift() as number
-        // At its end, a pipe is empty and has no writer, so the next command can use it.
+        // Once read to its end, a pipe is empty and has no writer, so the next command can use it.
         reader.once('close', () => (reader.readableEnded ? this.#stock.push(output) : closeSync(output)))
         pipes.ours.push(reader)
       }

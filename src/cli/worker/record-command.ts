@@ -55,7 +55,7 @@ export class RecordCommand {
     return this.#running.size
   }
 
-  /** Their records are released once the processes are gone. */
+  /** Terminates all running commands. Their records are released once the processes have exited. */
   terminateAll(graceMs?: number): void {
     this.#isTerminating = true
     for (const run of this.#running.keys()) run.terminate(graceMs)
@@ -111,7 +111,7 @@ export class RecordCommand {
       },
     })
     let isOverdue = false
-    // The loss of one record must not cost the others of its batch their work.
+    // Losing the lease on one record must not abort the work on the rest of its batch.
     const endIfUseless = (): void => {
       const { open } = batch
       const isUseless = open.length === 0 ? isOverdue : open.every(({ signal }) => signal.aborted)
@@ -132,7 +132,7 @@ export class RecordCommand {
     })
   }
 
-  /** A failure counts only if the worker is in order. */
+  /** A failure counts against the records only if the worker itself did not cause it. */
   async #exitResult(ending: CommandEnding, recordCount: number): Promise<Result> {
     const result = exitResult(ending, recordCount)
     if (result.outcome !== 'failed') return result

@@ -10,7 +10,7 @@ import type { CommandEnding } from './command-process.ts'
 export interface Result {
   readonly outcome: 'done' | 'failed' | 'parked' | 'released' | 'lost'
   readonly reason?: string | undefined
-  /** For `released`. */
+  /** The delay before redelivery, if the outcome is `released`. */
   readonly delayMs?: number | undefined
 }
 
@@ -39,7 +39,7 @@ export function exitResult({ code, signal, stderr }: CommandEnding, recordCount:
 
 /** The results in the lines that a command writes to descriptor 3. */
 export class Answers {
-  /** By record. Only its first line counts. */
+  /** The results by record. Only the first line about a record counts. */
   readonly named = new Map<string, Result>()
   readonly #ids: ReadonlySet<string>
   #unnamed: Result | undefined
@@ -49,7 +49,7 @@ export class Answers {
     this.#ids = new Set(ids)
   }
 
-  /** For the records without a line. */
+  /** The result for the records that no line names. */
   get rest(): Result | undefined {
     if (this.#invalid === undefined) return this.#unnamed
     // The line may have been about any record, so exit code 0 must not acknowledge them.
@@ -87,7 +87,7 @@ function answerResult(verb: string | undefined, detail: string | undefined): Res
   }
 }
 
-/** The last line of standard error that says something. */
+/** The last meaningful line of standard error. */
 function messageIn(stderr: string): string {
   const lines = stripVTControlCharacters(stderr)
     .trimEnd()
@@ -112,7 +112,7 @@ export class BatchResults {
   readonly #open: Set<GroupRecord>
   readonly #stop: AbortSignal
   readonly #report: Report
-  /** In an ordered group, whose records have a fence, the records after one that is not done come again. */
+  /** In an ordered group, whose records have a fence, the records after one that is not done are redelivered. */
   #isBehind = false
 
   constructor(records: GroupBatch, stop: AbortSignal, report: Report) {
@@ -143,7 +143,7 @@ export class BatchResults {
     if (results.length > 0) this.#report(results)
   }
 
-  /** `others` is for the records without a line. */
+  /** Settles the remaining records. `others` is the result for those that no line names. */
   end(others: Result): void {
     this.#report(
       this.open.map((record) => {

@@ -4,9 +4,9 @@ import type { GroupConfig } from '../../services/groups/port/settings.ts'
 import { codeOf, CommandError, EXIT, messageOf } from '../process/errors.ts'
 import { STOP_SIGNALS, stopRequest } from '../process/signals.ts'
 
-/** The end of a worker: on a signal, or because it has trouble of its own, for which no record may be blamed. */
+/** Stops a worker: on a signal, or after an error of the worker itself, which must not count against any record. */
 export class WorkerStop {
-  /** The first trouble. The worker exits with it after it has given its records back. */
+  /** The first error. The worker exits with it after releasing its records. */
   trouble: CommandError | undefined
   readonly #abort = new AbortController()
   readonly signal = this.#abort.signal
@@ -36,7 +36,7 @@ const CAUSES: Readonly<Record<string, string>> = {
 export class WorkerOutput {
   readonly out: Outlet
   readonly err: Outlet
-  /** The group's settings as last seen. Its time limit would fail one record after another while the worker waits for a reader. */
+  /** The group's settings as last seen. The group's time limit would fail one record after another while the worker waits for a reader. */
   limits: Pick<GroupConfig, 'timeoutMs' | 'attemptsMax'> = { timeoutMs: null, attemptsMax: null }
 
   constructor(stop: WorkerStop) {
@@ -89,7 +89,7 @@ export class Outlet {
     stream.on('error', (error) => this.#fail(error))
   }
 
-  /** Resolves with whether the data was written. After one failure, nothing more is. */
+  /** Resolves with whether the data was written. After one failure, nothing more is written. */
   write(data: string | Uint8Array): Promise<boolean> {
     this.lastWrite = new Promise((resolve) => {
       if (this.#isBroken) return resolve(false)

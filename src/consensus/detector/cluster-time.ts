@@ -16,7 +16,7 @@ interface Reading {
 /** Clocks that are further apart than this do not agree. It allows for heartbeats that were held up. */
 const DOUBT_MS_MAX = 5 * CLOCK_TOLERANCE_MS
 
-/** What the clocks of a majority say, in epoch milliseconds. If most clocks are right, the true time is within the two bounds. */
+/** The time by a majority of the clocks, in epoch milliseconds. If most clocks are right, the true time is within the two bounds. */
 export interface AgreedTime {
   /** -Infinity until a majority has been heard. */
   readonly earliestMs: number
@@ -36,7 +36,7 @@ export class ClusterTime {
   readonly #peers = new Map<BrokerId, Reading | undefined>()
   #earliest = -Infinity
   #latest = Infinity
-  /** This time minus the monotonic one at the last reading, and when that last changed abruptly. */
+  /** Cluster time minus monotonic time at the last reading, and when that last changed abruptly. */
   #offsetMs: number
   #steadySinceMs: number
 
@@ -74,7 +74,7 @@ export class ClusterTime {
     return this.own.nowMs()
   }
 
-  /** What a heartbeat says about this clock. */
+  /** The clock fields for this broker's heartbeats. */
   reading(): Pick<Heartbeat, 'wallMs' | 'jumpMs'> {
     const wallMs = this.ownMs
     const jumpMs = Math.round(this.own.ignoredMs)
@@ -98,8 +98,8 @@ export class ClusterTime {
   }
 
   /**
-   * For what must not happen early. `nowMs` will not do for that: it follows a wrong clock that is only a second ahead, or that too
-   * few peers contradict. A clock that has jumped counts with both its settings, until it is known which one is right.
+   * The time to use for actions that must not happen early. `nowMs` will not do for that: it follows a wrong clock that is only a second
+   * ahead, or that too few peers contradict. A clock that has jumped counts with both its settings, until it is known which one is right.
    */
   agreed(): AgreedTime {
     const [ownMs, monotonicMs] = [this.ownMs, this.#options.nowMs()]
@@ -116,7 +116,7 @@ export class ClusterTime {
     return { earliestMs, latestMs, nowMs: isOwnWrong ? latestMs : Math.max(ownMs, earliestMs) }
   }
 
-  /** How much longer `nowMs` must run without a step before anything may be deleted by it; as of its last reading. */
+  /** How much longer `nowMs` must run without a jump before data may be expired by it, as of the last reading. */
   get settlesInMs(): number {
     return Math.max(0, this.#steadySinceMs + CLOCK_SETTLE_MS - this.#options.nowMs())
   }

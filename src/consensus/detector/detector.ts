@@ -29,7 +29,7 @@ interface PeerState {
   isBlocked: boolean
   /** The last heartbeat sent to the peer, the highest one that it acknowledged, and when it did so. */
   sentSequence: number
-  /** By sequence, modulo `SENT_TIMES`. */
+  /** When each heartbeat was sent, indexed by its sequence modulo `SENT_TIMES`. */
   readonly sentAtMs: number[]
   acknowledged: number
   acknowledgedAtMs: number
@@ -164,7 +164,7 @@ export class Detector {
 
   #hear(state: PeerState, nowMs: number): void {
     this.#nowMs = nowMs
-    // A peer that returns may be a new process on another store, and only its next heartbeat tells.
+    // A peer that returns may be a new process on another store, and only its next heartbeat shows which.
     if (!this.#isAlive(state)) state.report = { ...state.report, store: undefined }
     state.heardAtMs = nowMs
     state.isRefused = false

@@ -9,7 +9,7 @@ export const GOSSIP_MAX = 8
 export const SIGHTINGS_MAX = 4
 /** The LSN recorded for a fenced store. No start can ever recover that much. */
 export const FENCED = Number.MAX_SAFE_INTEGER
-/** The same for a store that an unsafe recovery has declared lost. Unlike a fenced store, it may hold a diverging log. */
+/** The LSN recorded for a store that an unsafe recovery declared lost. Unlike a fenced store, it may hold a diverging log. */
 export const GIVEN_UP = FENCED - 1
 
 /**

@@ -15,9 +15,9 @@ export interface Clocks {
 }
 
 export interface ClockJump {
-  /** Negative: backward. */
+  /** The size of the jump; negative if the clock went backward. */
   readonly byMs: number
-  /** Monotonic. */
+  /** When the clock jumped, in monotonic milliseconds. */
   readonly atMs: number
 }
 

@@ -9,7 +9,7 @@ interface LocalStore {
   readonly bootId: string
 }
 
-/** From the peer's latest heartbeat. */
+/** A peer's store, as described by its latest heartbeat. */
 export interface ReportedStore {
   readonly storeId: StoreId
   readonly bootId: string
@@ -106,7 +106,7 @@ export class StorageLossDetector {
   onHeartbeat(from: BrokerId, { bootId, store }: Heartbeat): boolean {
     const { storeId, durableLsn, isFenced, seen, starts } = store
     this.#peers.set(from, { storeId, bootId, starts, isFenced })
-    // It may remember more of this store than a restored backup holds, but the cluster has chosen that backup.
+    // A store that was given up may have seen more of this store than a restored backup holds, but the cluster chose that backup.
     if (this.givenUp.has(storeId)) return false
     for (const each of seen) if (each.storeId !== this.#options.storeId) this.#seen.note(each)
     // Fence a peer only on its own report. A delayed heartbeat from an earlier start also looks like a loss.

@@ -34,7 +34,7 @@ import type {
 /** A deadline that is not set. */
 export const NEVER = Infinity
 
-/** Per group. More than a cluster has brokers. */
+/** The limit of learners per group. It exceeds the number of brokers in any cluster. */
 export const LEARNERS_MAX = 1_024
 
 /**
@@ -289,9 +289,7 @@ export class Core {
     return this.persist([{ kind: 'state', state: this.stateRecord(this.log.lastSlot) }])
   }
 
-  /**
-   * Excludes a final stop-sign until it is activated. A restart must not find it chosen under the old configuration.
-   */
+  /** The chosen slot to store. It excludes a final stop-sign until activation: a restart must not find that chosen in the old configuration. */
   get #storedKnown(): Slot {
     const { known, lastSlot, endsWithStopSign } = this.log
     return endsWithStopSign && known === lastSlot ? ((lastSlot - 1) as Slot) : known

@@ -17,11 +17,11 @@ export interface PeerView {
   readonly bootId: string
   readonly stalled: boolean
   readonly draining: boolean
-  /** Its disk is nearly full. */
+  /** The peer's disk is nearly full. */
   readonly full: boolean
   /** The brokers that this peer has two-way links with, including itself. */
   readonly links: ReadonlySet<BrokerId>
-  /** Undefined until the peer's first heartbeat, also after it was dead. */
+  /** Undefined until the peer's first heartbeat, and again when it returns after being considered dead. */
   readonly store?: PeerStore | undefined
 }
 

@@ -64,7 +64,7 @@ export interface Prepare {
   readonly lastSlot: Slot
   readonly commit: Slot
 }
-/** Phase 1b. The natural name is taken by JavaScript. */
+/** Phase 1b. The name `Promise` is taken by JavaScript. */
 export interface Promised {
   readonly kind: 'promise'
   readonly ballot: Ballot

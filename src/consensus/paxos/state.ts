@@ -9,7 +9,7 @@ export type EntryKind = (typeof ENTRY_KIND)[keyof typeof ENTRY_KIND]
 export interface Entry {
   readonly slot: Slot
   readonly kind: EntryKind
-  /** The ballot that first proposed it. */
+  /** The ballot that first proposed the entry. */
   readonly origin: Ballot
   /** Records in the body; 0 for control entries. The state machine may drop some as duplicates. */
   readonly recordCount: number
@@ -52,7 +52,7 @@ export interface Checkpoint extends MachineFacts {
   readonly slot: Slot
   /** Chain value at slot-1. */
   readonly chain: number
-  /** In force at slot-1. */
+  /** The configuration in force at slot-1. */
   readonly configuration: Configuration
   readonly partCount: number
 }
@@ -84,7 +84,7 @@ export interface DamagedEntry {
   readonly chainBefore: number
 }
 
-/** What the core needs from the store at startup. */
+/** The state that the core needs from the store at startup. */
 export interface RecoveredState {
   readonly state: StateRecord
   /** The highest applied slot. */

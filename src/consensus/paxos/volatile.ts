@@ -41,22 +41,22 @@ export type PeerState = 'preparing' | 'syncing' | 'pulling' | 'synced'
 export interface Peer {
   readonly broker: BrokerId
   state: PeerState
-  /** The last slot at which its log is known to match the leader's before AcceptSync (docs/protocol.md#accept). */
+  /** The last slot at which the voter's log is known to match the leader's before AcceptSync (docs/protocol.md#accept). */
   base: Slot
-  /** The last slot that it has durably accepted at this ballot. */
+  /** The last slot that the voter has durably accepted at this ballot. */
   accepted: Slot
-  /** The last slot sent to it. */
+  /** The last slot sent to the voter. */
   next: Slot
-  /** The highest commit index sent to it. */
+  /** The highest commit index sent to the voter. */
   sentCommit: Slot
   /** Unacknowledged Accepts, oldest first. Limited by windowMessagesMax and windowBytesMax. */
   readonly inflight: { readonly end: Slot; readonly bytes: number }[]
   inflightBytes: number
-  /** When it last made progress or was sent a request. */
+  /** When the voter last made progress or was sent a request. */
   activeAtMs: number
-  /** The last slot that the leader has sent to it more than once, or -1. */
+  /** The last slot that the leader has sent to the voter more than once, or -1. */
   resentSlot: number
-  /** It has sent a PrepareRequest since the last SyncRequired. */
+  /** The voter has sent a PrepareRequest since the last SyncRequired. */
   hasCaughtUp: boolean
   isInSync: boolean
 }

@@ -1,10 +1,10 @@
 import { isMessage, type MessageTrace, type TraceEvent } from './event.ts'
 import { messageKey } from './pair-messages.ts'
 
-/** No message is shown faster than this. */
+/** The shortest transit time that is shown for a message. */
 export const FLIGHT_MS_MIN = 0.02
 
-/** For each arrival, the event of its sending. */
+/** Maps the receive event of each message to its send event. */
 type Flights = ReadonlyMap<TraceEvent, TraceEvent>
 
 /** The sort is stable, so the events of one broker keep their order. */

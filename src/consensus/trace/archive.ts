@@ -5,7 +5,7 @@ import { ARCHIVED_EVENTS_MAX, type Tracer } from './tracer.ts'
 export const QUIET_MS = 3_000
 
 export const CHAPTERS_MAX = 32
-/** A longer chapter loses its middle, because the start and the end of a long catch-up tell its story. */
+/** A longer chapter loses its middle, because the start and the end of a long catch-up are the most informative. */
 const RARE_EVENTS_MAX = 96
 const ROUTINE_EVENTS_MAX = 64
 
@@ -84,7 +84,7 @@ export class Archive {
     const chapter = this.#chapters.at(-1)
     if (chapter === undefined) return
     chapter.version = ++this.#version
-    // Unlike `push`, `concat` reserves no spare room, which matters with thousands of replicas.
+    // Unlike `push`, `concat` reserves no spare capacity, which matters with thousands of replicas.
     const numbers = chapter[list].concat(added)
     const excess = numbers.length - countMax * EVENT_NUMBERS
     if (excess > 0) numbers.splice((countMax / 2) * EVENT_NUMBERS, excess)

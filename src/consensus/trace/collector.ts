@@ -15,7 +15,7 @@ const DRIFT_MS = 5
 export interface TimedReport extends TraceReport {
   /** Changes when the replica's process restarts. */
   readonly bootId: string
-  /** On the replica's clock. */
+  /** The time of the report on the replica's clock. */
   readonly nowMs: number
 }
 
@@ -65,7 +65,7 @@ export class Collector {
     }
     this.#sources.set(broker, source)
     source.request = request
-    // The fastest exchange says most about the other clock. The bound ages, so that drift is followed.
+    // The fastest exchange gives the best estimate of the other clock. The bound ages, so that drift is followed.
     source.roundTripMs *= 1.05
     if (nowMs - askedAtMs <= source.roundTripMs) {
       source.roundTripMs = nowMs - askedAtMs

@@ -2,7 +2,7 @@ import { byTime, FLIGHT_MS_MIN } from './align.ts'
 import { isMessage, type MessageTrace, type TraceEvent } from './event.ts'
 import { messageKey, pairMessages } from './pair-messages.ts'
 
-/** The flight of a message with an inferred end, if no other message shows how long one takes. */
+/** The assumed transit time of a message with an inferred end, if no other message gives a measurement. */
 const FLIGHT_MS_GUESS = 0.5
 
 /** Takes aligned events, and makes sure that each message and each write has both of its ends. */

@@ -6,7 +6,7 @@ export type TraceEvent = MessageTrace | SyncTrace | RoleTrace | ChosenTrace | Li
 
 interface Occurrence {
   readonly atMs: number
-  /** The broker at which it happened. */
+  /** The broker at which the event happened. */
   readonly broker: number
 }
 
@@ -66,7 +66,7 @@ export interface LivenessTrace extends Occurrence {
   readonly kind: 'down' | 'up'
 }
 
-/** The events of all replicas that belong to one story, in the order of time. */
+/** The events of all replicas that belong to one slot, election or catch-up, in chronological order. */
 export interface Episode {
   /** `slot`: the path of one slot. */
   readonly kind: 'slot' | 'election' | 'catch-up'

@@ -26,6 +26,6 @@ export interface TermStart {
   readonly sinceMs: number
   /** How long the group had no leader. After a failure, it counts from the last message of the previous leader. */
   readonly leaderlessMs: number | undefined
-  /** The leader's own account is exact. A follower's is late if the follower was cut off during the election. */
+  /** The broker that observed the election. The leader's times are exact; a follower's are late if it was cut off. */
   readonly seenBy: BrokerId
 }

@@ -7,7 +7,7 @@ export interface OriginRun {
   lastSlot: number
 }
 
-/** What the running replicas of a group remember. */
+/** The recent elections and slots that the running replicas of a group remember. */
 export interface RecentPast {
   /** Newest first. */
   readonly leaderships: readonly TermStart[]

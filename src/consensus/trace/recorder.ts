@@ -17,7 +17,7 @@ const EVENTS_AFTER = 20
 /** The number of slots for which a replica remembers who proposed them. */
 export const LOG_END_SLOTS = 64
 
-/** What a watcher already has, and a slot that it is looking for. */
+/** The position up to which a watcher has the events, and a slot that it is looking for. */
 export interface TraceRequest {
   readonly position: number
   readonly version: number
@@ -52,7 +52,7 @@ export class Recorder {
   #areLinksNew = false
   /** The last write that a rare input caused. Writes end in order, so those up to it end as rare events. */
   #rareWrite = 0
-  /** The brokers with which an Accepted is due that ends a synchronization, and the slot that it must reach. */
+  /** For each peer in a synchronization, the slot that an Accepted must reach to complete it. */
   #awaited: Map<number, number> | undefined
   #eventsAfter = 0
   #eventsAfterUntilMs = 0

@@ -2,10 +2,10 @@ import { Ring } from './ring.ts'
 
 /** All groups of a broker together keep at most this many routine events per second, unless they are watched. */
 const ROUTINE_EVENTS_PER_SECOND = 4_096
-/** Above this many archived events (48 bytes each), a replica keeps only its last election and what came last. */
+/** Above this many archived events (48 bytes each), a replica keeps only its last election and its newest chapter. */
 export const ARCHIVED_EVENTS_MAX = 65_536
 
-/** What the recorders of one broker share. */
+/** The state that the recorders of one broker share. */
 export class Tracer {
   readonly ring = new Ring()
   readonly broker: number

@@ -57,7 +57,7 @@ interface Pair {
   /** The peer's position, if it is ahead. It is compared once its slot is applied here. */
   awaited: AppliedPosition | undefined
   isReported: boolean
-  /** The latest that the peer has sent. */
+  /** The latest state checksum that the peer has sent. */
   state?: StateChecksum | undefined
   /** The result of the last comparison of states. */
   hasOtherState?: boolean
@@ -104,7 +104,7 @@ export class ConsistencyChecks {
     return this.#differenceCount
   }
 
-  /** The groups in which a voter had another state than this replica, after the same entries. */
+  /** The groups in which a voter had a different state from this replica, after the same entries. */
   get differingGroups(): GroupId[] {
     const differing: GroupId[] = []
     for (const [group, { pairs }] of this.#groups)
@@ -206,7 +206,7 @@ export class ConsistencyChecks {
     }
   }
 
-  /** A bug that a caller can trigger may give each replica its own state. So only one that a majority contradicts stops. */
+  /** A bug that a caller can trigger may give each replica its own state. So a replica stops only if a majority contradicts it. */
   #compareStates(replica: ComparedReplica): void {
     const { group, state: own } = replica.position
     if (own === undefined) return

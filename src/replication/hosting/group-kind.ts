@@ -20,7 +20,7 @@ export interface GroupKind<Group extends HostedGroup = HostedGroup> {
   replayMachine?(config: TopicConfig): StateMachine<unknown>
 }
 
-/** A topic whose partitions run another state machine than that of records. */
+/** A topic whose partitions run a state machine other than the one for records. */
 export interface InternalTopic extends GroupKind {
   readonly name: `${typeof RESERVED_TOPIC_PREFIX}${string}`
   /** The topic is not created below this level, because older brokers could not host it. The default is the first level. */

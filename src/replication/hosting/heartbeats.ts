@@ -265,7 +265,7 @@ export class Peers {
     this.#metadata = metadata
   }
 
-  /** It is alive and not fenced. A broker on a new store counts, because it is about to get its votes back. */
+  /** Whether the broker is alive and not fenced. A broker on a new store counts, because it is about to get its votes back. */
   readonly isVoting = (broker: BrokerId): boolean =>
     broker === this.#self || this.#heartbeats.votesWith(broker, this.#metadata.presentStore(broker))
 

@@ -53,12 +53,12 @@ export class Hosting {
     this.#options = options
   }
 
-  /** Decides what the partitions of one internal topic run. Call it before `load`. */
+  /** Sets the kind of group for the partitions of one internal topic. Call it before `load`. */
   addKind(kind: GroupKind & Pick<InternalTopic, 'name'>): void {
     this.#kinds.set(kind.name, kind)
   }
 
-  /** Decides what the partitions of the users' topics run. Call it before `load`. */
+  /** Sets the kind of group for the partitions of users' topics. Call it before `load`. */
   setDefaultKind(kind: GroupKind): void {
     this.#defaultKind = kind
   }

@@ -44,7 +44,7 @@ export class MachineGroup<Machine extends StateMachine<Result>, Result> implemen
     })
   }
 
-  /** Replicates a command from the leader, and resolves with the machine's result. Errors: those of `Replica.propose`. */
+  /** Replicates a command from the leader, and resolves with the machine's result. */
   propose(body: Uint8Array, timeoutMs: number): Promise<{ result: Result; slot: Slot }> {
     return this.replica.propose({ kind: ENTRY_KIND.DATA, recordCount: 0, body, timeoutMs })
   }

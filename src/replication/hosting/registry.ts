@@ -83,7 +83,7 @@ export class Registry {
     return this.#partitions.get(group)
   }
 
-  /** Undefined also if the group is of another class. */
+  /** Undefined if the group is not hosted here, or is of another class. */
   get<Group extends HostedGroup>(group: GroupId, groupClass: GroupClass<Group>): Group | undefined {
     const hosted = this.#partitions.get(group)
     return hosted instanceof groupClass ? hosted : undefined
@@ -165,7 +165,7 @@ export class Registry {
     return this.#stopped.get(broker)?.has(group) === true
   }
 
-  /** Whether so many of these replicas have stopped that the others are no majority. */
+  /** Whether so many of these replicas have stopped that the others cannot form a majority. */
   isStopped(group: GroupId, replicas: readonly BrokerId[]): boolean {
     if (this.#stopped.size === 0) return false
     return replicas.filter((broker) => !this.hasStopped(group, broker)).length < majority(replicas.length)

@@ -137,12 +137,12 @@ export class Applier<Result> {
     })
   }
 
-  /** Begins a checksum of the present state, unless it has one or has just spent time on one. */
+  /** Starts a checksum of the current state, unless this slot already has one or the last one was computed too recently. */
   checksumState(): void {
     if (this.#checksums.isDue(this.#appliedSlot)) this.#host.snapshots.read(this, this.#rowsNow())
   }
 
-  /** The machine encodes them in later turns, where it can fail too. */
+  /** The machine's current rows. It encodes them lazily in later turns, so it can also fail then. */
   #rowsNow(): Iterable<Row> {
     try {
       return this.#untilFailure(this.#checksums.watch(this.#appliedSlot, this.#machine.allRows()))

@@ -52,7 +52,7 @@ export class CatchUpPace implements TurnTaker {
     if (this.#waiting.size > 0) this.#loop.wake(this)
   }
 
-  /** Call this before each message is processed: a response makes room for the next request. */
+  /** Call this before each message is processed: a response frees capacity for the next request. */
   heard(group: GroupId, { kind }: Message): void {
     if (kind !== 'syncChunk' && kind !== 'syncReset') return
     if (this.#askedAtMs.delete(group)) this.#sendWaiting()

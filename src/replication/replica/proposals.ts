@@ -21,7 +21,7 @@ export interface Waiting<Result> {
   readonly kind: EntryKind
   readonly recordCount: number
   readonly body: Uint8Array
-  /** Monotonic, like the deadline. */
+  /** When the proposal was queued, in monotonic milliseconds like the deadline. */
   readonly queuedAtMs: number
   readonly deadlineMs: number
   resolve(outcome: { result: Result; slot: Slot }): void
@@ -33,7 +33,7 @@ interface Appended<Result> {
   readonly waiting: Waiting<Result>
 }
 
-/** Nothing was appended, for certain. */
+/** The errors for proposals that were definitely not appended. */
 export const REFUSALS: Record<RefusalReason, () => SynodError> = {
   'not-leader': () => new SynodError('no-leader', 'This broker does not lead the partition.'),
   'not-enough-in-sync': () =>

@@ -14,7 +14,7 @@ export interface ReplicaEvents {
   leaderState: []
 }
 
-/** What the histories of a broker's replicas need, and where they report. Nothing here affects the protocol. */
+/** Supplies the histories of a broker's replicas with facts, and receives their reports. Nothing here affects the protocol. */
 export interface ReplicaObserver {
   readonly events: EventEmitter<ReplicaEvents>
   wallMs(): number

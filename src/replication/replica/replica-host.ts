@@ -25,7 +25,7 @@ export interface ReplicaHost {
   readonly bootNumber: number
   readonly queued: QueuedBytes
   readonly stages: Pick<Stages, 'queue' | 'replication' | 'apply'>
-  /** Without it, the replicas keep no trace. */
+  /** Without a tracer, the replicas keep no trace. */
   readonly tracer?: Tracer
   readonly observer?: ReplicaObserver
   send(to: BrokerId, group: GroupId, message: Message): void

@@ -189,7 +189,7 @@ export class Replica<Result> implements TurnTaker {
 
   /**
    * Resolves with the commit index at the time of the call, once it is applied and a quorum has confirmed this leader.
-   * Errors: 'overloaded'; 'no-leader', also from a new leader that does not know its commit index yet.
+   * Errors: 'overloaded'; 'no-leader', including from a new leader that does not know its commit index yet.
    */
   readBarrier(): Promise<Slot> {
     return this.#requests.readBarrier()

@@ -18,7 +18,7 @@ const NO_ROWS: readonly Row[] = []
 /** All stored state of one machine. Each part adds itself when it is created, so none can be missing from the rows. */
 export class StoredState {
   readonly #byTag = new Map<number, StoredPart>()
-  /** What `restore` does, in the order of definition. */
+  /** The steps that `restore` runs, in the order of definition. */
   readonly #steps: (StoredPart | (() => void))[] = []
   #changed: StoredPart[] = []
 
@@ -98,7 +98,7 @@ export class Cell<Value> implements StoredPart {
     this.#isChanged = true
   }
 
-  /** For a number that never falls. */
+  /** Raises the cell to `value` if that is higher. Use it for a number that never decreases. */
   raise(this: Cell<number>, value: number): void {
     if (value > this.value) this.set(value)
   }

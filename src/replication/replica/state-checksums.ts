@@ -3,12 +3,12 @@ import type { Slot } from '../../base/ids.ts'
 import type { StateChecksum } from '../digest.ts'
 import type { Row, StateMachine } from './state-machine.ts'
 
-/** A row takes about 10 µs, so a group that is idle again and again spends at most a thousandth of the time on checksums. */
+/** A row takes about 10 µs, so a group that often goes idle spends at most a thousandth of the time on checksums. */
 const PAUSE_MS_PER_ROW = 10
 
 /** Computes checksums of one machine's state, by watching its rows pass. They do not depend on the order of the rows. */
 export class StateChecksums {
-  /** Undefined until the first one is complete. */
+  /** Undefined until the first checksum is complete. */
   latest: StateChecksum | undefined
   readonly #machine: Pick<StateMachine<unknown>, 'checksumOf'>
   readonly #nowMs: () => number

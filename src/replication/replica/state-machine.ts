@@ -51,7 +51,7 @@ export class MachineFailure extends Error {
   override readonly name = 'MachineFailure'
 }
 
-/** What to throw if a machine has thrown `cause` at this slot. A broker that is too old must still exit, and say so. */
+/** The error to throw if a machine has thrown `cause` at this slot. A broker that is too old must still exit, and say so. */
 export function machineFailure(cause: unknown, slot: number): Error {
   if (cause instanceof IncompatibleVersionError) return cause
   return new MachineFailure(`The state machine failed at slot ${slot}: ${String(cause)}`, { cause })

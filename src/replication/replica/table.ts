@@ -27,7 +27,7 @@ export class Table<Key, Value> implements StoredPart {
     this.#format = format
   }
 
-  /** Maintains secondary indexes. It runs before each change, also in `restore`. Undefined means no entry. */
+  /** Maintains secondary indexes. It runs before each change, including those in `restore`. Undefined means no entry. */
   protected reindex?(before: Value | undefined, after: Value | undefined): void
 
   get size(): number {

@@ -8,7 +8,7 @@ export interface Ticket {
   readonly number: number
   /** Undefined while the append waits to be sent. */
   reservation: Reservation | undefined
-  /** When it began to wait for earlier appends at another broker. */
+  /** When the append began to wait for earlier appends at another broker. */
   heldUpSinceMs: number | undefined
 }
 
@@ -21,7 +21,7 @@ interface Reservation {
 /** All pending appends of one group. */
 interface Queue {
   readonly group: GroupId
-  /** Those that wait to be sent, oldest first. */
+  /** The appends that wait to be sent, oldest first. */
   readonly waiting: Ticket[]
   /** The reservation of the append that was sent last. */
   reservation: Reservation | undefined
@@ -109,7 +109,7 @@ export class AppendSequencer {
 
   #holdsUp({ route, count }: Reservation, nextRoute: CallRoute, next: Ticket, nowMs: number): boolean {
     if (count === 0) return false
-    // Unlike a former leader, the same leader would still store what arrives late on the old route.
+    // Unlike a former leader, the same leader would still store an append that arrives late on the old route.
     if (route.to === nextRoute.to) return true
     if (!this.#isReachable(route.to)) return false
     next.heldUpSinceMs ??= nowMs

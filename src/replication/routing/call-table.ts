@@ -178,7 +178,7 @@ export class CallTable {
   }
 }
 
-/** Whether the error is one with which any call can end. */
+/** Whether the error is an expected failure that any call can have. */
 export function isCallFailure(error: unknown): boolean {
   return error instanceof PeerLost || error instanceof PeerUnreachable || error instanceof SynodError
 }

@@ -12,7 +12,7 @@ export interface Call<Request, Reply> {
   readonly reply: Codec<Reply>
   /** Decides whether the router may send the request again after a lost reply. */
   effect(request: Request): CallEffect
-  /** Ordered calls to one group reach its leader in the order in which they were made, also across a leader change. */
+  /** Ordered calls to one group reach its leader in the order in which they were made, even across a leader change. */
   readonly isOrdered?: boolean
   /** Runs the call at this broker. If it throws 'no-leader', the router tries another broker. */
   run(request: Request, context: CallContext): Reply | Promise<Reply>

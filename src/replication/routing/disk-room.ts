@@ -20,7 +20,7 @@ const BORROWED_SHARE = 1 / 2
 export interface RoomClaim {
   /** A claim replaces an earlier one with this name. */
   readonly name: string
-  /** What the work has yet to write. 0 ends the reservation. */
+  /** The bytes that the work has yet to write. 0 ends the reservation. */
   readonly bytes: number
   /**
    * - `new`: the work must fit beside all other reservations, and leave the disk open for writes.
@@ -53,7 +53,7 @@ export class DiskRoom {
     })
   }
 
-  /** Reserves the room on all of these brokers that respond, or on none. Error: 'disk-full'. */
+  /** Reserves the space on all of these brokers that respond, or on none. Error: 'disk-full'. */
   async reserve(brokers: readonly BrokerId[], claim: RoomClaim): Promise<void> {
     const replies = await this.#calls.askAll(brokers, this.#call, claim, { timeoutMs: TIMEOUT_MS })
     const [broker, missing] = [...replies].find(([, bytes]) => bytes > 0) ?? []
@@ -70,7 +70,7 @@ export class DiskRoom {
     await this.#calls.askAll(brokers, this.#call, { name, bytes: 0, stage: 'new' }, { timeoutMs: TIMEOUT_MS })
   }
 
-  /** Whether further records would leave too little for the work that has begun. Without it, that work could never give its room back. */
+  /** Whether further records would leave too little space for work in progress, which could then never finish and free its own. */
   isNeeded({ freeBytes, reserveBytes = 0 }: DiskSpace): boolean {
     const reserved = this.#reservedBytes()
     return reserved > 0 && freeBytes - reserved < reserveBytes * (1 - BORROWED_SHARE) + 2 * MARGIN.bytes
@@ -103,7 +103,7 @@ export class DiskRoom {
   }
 }
 
-/** Two digits are enough, and keep a message the same while the free space wavers. */
+/** Two digits are enough, and keep a message the same while the free space fluctuates. */
 function mebibytes(bytes: number): string {
   const count = Math.ceil(bytes / MIB)
   const step = 10 ** Math.max(0, String(count).length - 2)

@@ -76,8 +76,8 @@ export class GroupAdmin {
   }
 
   /**
-   * Resolves when these voters are in force. It replaces only configuration `after`, so that a delayed request changes nothing.
-   * Errors: 'etag-mismatch' if another configuration is in force; those of `Replica.reconfigure`; 'no-leader', 'no-quorum'.
+   * Resolves when these voters are in force. It replaces only configuration `after`, so that a delayed request changes nothing. Errors:
+   * 'etag-mismatch' if another configuration is in force; 'no-leader', 'no-quorum'.
    */
   reconfigure(routed: RoutedGroup, voters: readonly ReplicaId[], after: number): Promise<void> {
     return this.#router.atLeader(routed, this.#reconfigure, { voters, after }, RECONFIGURE_TIMEOUT_MS)

@@ -14,7 +14,7 @@ export interface PaxosGroupState extends PaxosState {
   readonly configuration: number
   /** This replica was elected leader in that configuration, so the former voters are no longer needed. */
   readonly isElected: boolean
-  /** Of this replica's log on its disk. */
+  /** The size of this replica's log on disk. */
   readonly sizeBytes: number
 }
 
@@ -82,8 +82,8 @@ export class Inspector {
   }
 
   /**
-   * A group's state at its leader, or undefined if no replica leads. It asks all replicas in turn, because right after a
-   * reconfiguration none of the others may know the new leader. It keeps no cache, because copies are deleted on its word.
+   * A group's state at its leader, or undefined if no replica leads. It asks all replicas in turn, because right after a reconfiguration
+   * none of the others may know the new leader. It keeps no cache, because copies are deleted based on its result.
    */
   async leaderState({ group, replicas }: RoutedGroup): Promise<PaxosGroupState | undefined> {
     const asked = new Set<BrokerId>()

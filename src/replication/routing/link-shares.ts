@@ -4,9 +4,9 @@ import type { Holder } from '../../base/pools/holder.ts'
 import type { BrokerId } from '../../base/ids.ts'
 import { withAbort } from './call.ts'
 
-/** A larger call takes several places, so that a full pool still fits into the transport's queue. */
+/** A larger call takes several slots in the pool, so that a full pool still fits into the transport's queue. */
 const PLACE_BYTES = 6 * 1024
-/** Up to this use, calls cannot be evicted. That saves each of them an AbortController. */
+/** While the pool's usage is within this limit, calls cannot be evicted. That saves each of them an AbortController. */
 const PINNED_MAX = OUTSTANDING_REQUESTS_MAX / 8
 
 /**
@@ -20,7 +20,7 @@ export class LinkShares {
     return [...this.#pools.values()]
   }
 
-  /** An eviction aborts the signal of `send`. Errors: 'overloaded' if nothing was sent, and those of `send`. */
+  /** An eviction aborts the signal of `send`. Errors: 'overloaded' if nothing was sent. */
   async run<Reply>(
     peer: BrokerId,
     call: { readonly holder: Holder; readonly byteLength: number; readonly signal: AbortSignal | undefined },

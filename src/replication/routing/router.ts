@@ -21,10 +21,10 @@ export interface RoutedGroup {
   readonly configuration?: number
 }
 
-/** For whom a call is made. */
+/** The caller on whose behalf a call is made. */
 export interface CallSource {
   readonly holder?: Holder | undefined
-  /** Cancels the call, also at another broker. Only for calls without effect. */
+  /** Cancels the call, even if it runs at another broker. Only for calls without effect. */
   readonly signal?: AbortSignal | undefined
 }
 
@@ -32,7 +32,7 @@ export interface CallSource {
 const LEADER_WAIT_MS = 1_500
 /** The pause between two attempts. */
 const RETRY_MS = 50
-/** Added to the timeout of a remote call, for the way there and back. */
+/** Added to the timeout of a remote call, for the network round trip. */
 const HOP_MS = 500
 /** The router remembers the leaders of at most this many groups that have no replica here. */
 const HINTS_MAX = 100_000
@@ -55,7 +55,7 @@ type Obstacle = 'leader' | 'turn' | 'earlier-replies'
 interface Search {
   readonly routed: RoutedGroup
   readonly effect: CallEffect
-  /** Only ordered calls have one. */
+  /** Only ordered calls have a ticket. */
   readonly ticket: Ticket | undefined
   /** The replicas that were asked in this round. Undefined while the leader is known. */
   tried: Set<BrokerId> | undefined

@@ -1,7 +1,7 @@
 import type { LinkView } from '../../consensus/paxos/link-view.ts'
 import type { BrokerId } from '../../base/ids.ts'
 
-/** The way of a call. Routes are compared by identity. */
+/** The path that a call takes to a broker. Routes are compared by identity. */
 export interface CallRoute {
   readonly to: BrokerId
   /** The brokers that pass the call on, in order. Empty if it goes directly. */

@@ -50,7 +50,7 @@ export class StoppedReplicas {
     })
   }
 
-  /** The replicas that have stopped on this broker are now these. */
+  /** Sets the full list of replicas that have stopped on this broker. */
   changed(groups: readonly GroupId[]): void {
     this.#parts.registry.setStopped(this.#parts.calls.self, groups)
     this.#ticker.intervalMs = REPEAT_MS
@@ -61,7 +61,7 @@ export class StoppedReplicas {
     this.#ticker.stop()
   }
 
-  /** It repeats the notice for peers that restart, and ends once all have heard that no replica is stopped. */
+  /** Repeats the notice for peers that restart, and ends once all have heard that no replica is stopped. */
   async #announce(): Promise<void> {
     const { registry, heartbeats, calls } = this.#parts
     const peers = [...(heartbeats.view?.peers.keys() ?? [])]

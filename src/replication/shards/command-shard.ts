@@ -7,10 +7,10 @@ import { joinEntries, stampEntry } from './command-entries.ts'
 import { ShardTime } from './shard-time.ts'
 
 const JOINED_BYTES_MAX = 64 * 1024
-/** The log between two checkpoints. It grows with the state, by four times the size of a checkpoint's part. */
+/** The minimum size of the log between two checkpoints. A large state raises it to about four times the checkpoint's size. */
 const LOG_BYTES_MIN = 4 * 1024 * 1024
 const LOG_BYTES_PER_PART = 1024 * 1024
-/** What an entry costs besides its body. */
+/** The approximate size of an entry without its body. */
 const ENTRY_OVERHEAD_BYTES = 256
 
 export interface ShardOptions {
@@ -20,7 +20,7 @@ export interface ShardOptions {
 }
 
 interface WithResults {
-  /** One for each command of the entry. */
+  /** One result for each command of the entry. */
   readonly results: readonly unknown[]
 }
 

@@ -50,8 +50,8 @@ export class ShardTime {
   }
 
   /**
-   * What to add to a shard time to get a time of the monotonic clock. Read it before proposing a lease. Shard time never
-   * runs faster than the clock, so the lease cannot end before the converted time, whichever broker leads by then.
+   * The offset to add to a shard time to get a time of the monotonic clock. Read it before proposing a lease. Shard time never runs faster
+   * than the clock, so the lease cannot end before the converted time, whichever broker leads by then.
    */
   toClockMs(): number {
     const atMs = this.atMs()

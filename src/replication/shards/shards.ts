@@ -11,7 +11,7 @@ import type { Call, CallContext, CallDefinition } from '../routing/call.ts'
 import type { Router } from '../routing/router.ts'
 import type { Coordinators } from './coordinators.ts'
 
-/** For each shard. */
+/** The queue of waiting calls. Each shard has its own. */
 const QUEUE = { capacity: 20_000, unit: 'places for calls that wait for a coordinator' }
 const QUEUED_MS_MAX = 5_000
 
@@ -89,7 +89,7 @@ export class Shards<Coordinator> {
     })
   }
 
-  /** For calls whose number depends on clients. Callers take turns, so such a call must not wait long at the coordinator. */
+  /** Runs a call of a kind whose number depends on clients. Callers take turns, so such a call must not wait long at the coordinator. */
   limited<Request, Reply>(
     shard: PartitionPlacement,
     call: Call<Request, Reply>,
@@ -111,7 +111,7 @@ export class Shards<Coordinator> {
     )
   }
 
-  /** For calls whose number is bounded elsewhere. `waitMs` is how long the call may wait for events at the coordinator. */
+  /** Runs a call of a kind whose number is bounded elsewhere. `waitMs` is how long the call may wait for events at the coordinator. */
   async atShard<Request, Reply>(
     shard: PartitionPlacement,
     call: Call<Request, Reply>,

@@ -42,8 +42,8 @@ export interface KeyValue {
    */
   compact(range: KeyRange): Promise<void>
   /**
-   * Waits for the reads in progress, and says whether any read has run since the last call. A read keeps the values and files
-   * that it can see, also through a compaction. A database in memory does not need this.
+   * Waits for the reads in progress, and says whether any read has run since the last call. A read keeps the values and files that it can
+   * see, even during a compaction. A database in memory does not need this.
    */
   outlastReads?(): Promise<boolean>
   close(): Promise<void>
@@ -52,11 +52,11 @@ export interface KeyValue {
 /** A database for data that a service derives from the logs. It exists only once it was opened, and losing it loses nothing. */
 export interface DerivedDatabase {
   exists(): Promise<boolean>
-  /** Creates it if necessary, and replaces it if its files are damaged. Call it again only after `destroy`. */
+  /** Creates the database if necessary, and replaces it if its files are damaged. Call it again only after `destroy`. */
   open(): Promise<KeyValue>
-  /** Closes it and deletes its files. */
+  /** Closes the database and deletes its files. */
   destroy(): Promise<void>
-  /** It cannot be opened afterwards. */
+  /** Closes the database permanently. */
   close(): Promise<void>
 }
 

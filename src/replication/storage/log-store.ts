@@ -120,7 +120,7 @@ export interface LogStore {
   /** The journal is shorter than at the last clean shutdown. The disk lost writes, so the store must not vote. */
   readonly hasLostWrites: boolean
   readonly notes: Notes
-  /** For the key indexes of topics. The store only closes it. */
+  /** The database for the key indexes of topics. The store only closes it. */
   readonly keyDatabase: DerivedDatabase | undefined
 
   /** Durably sets the cluster id, which can never change afterwards. */

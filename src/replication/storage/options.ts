@@ -80,7 +80,7 @@ export interface StoreOptions extends IdentityOptions {
 export interface StoreFiles {
   readonly journal: KeyValue
   readonly index: KeyValue
-  /** Only topics with a key index need it. */
+  /** The database of key indexes. Only topics with a key index need it. */
   readonly keys?: DerivedDatabase
   readonly identity: IdentityFile
   readonly notes: Notes

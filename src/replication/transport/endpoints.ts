@@ -18,7 +18,7 @@ export interface InternalEndpointsOptions {
   readonly incoming: IncomingLanes
 }
 
-/** What the internal port serves to brokers and operators: lanes, bootstrap requests and JSON messages. */
+/** The endpoints that the internal port serves to brokers and operators: lanes, bootstrap requests and JSON messages. */
 export class InternalEndpoints {
   readonly #options: InternalEndpointsOptions
   readonly #bootstrap: BootstrapEndpoints

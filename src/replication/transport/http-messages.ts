@@ -27,7 +27,7 @@ export const HEADER = {
   PROOF: 'synod-proof',
 } as const
 
-/** Every request and every finite response has them. */
+/** Every request and every finite response carries these headers. */
 export const VERSION_HEADERS = {
   [HEADER.VERSION]: String(PROTOCOL_VERSIONS.min),
   [HEADER.VERSION_MAX]: String(PROTOCOL_VERSIONS.max),
@@ -129,7 +129,7 @@ export function readFiniteBody(
 
 /** Throws RequestProblem 400. */
 export function parseJsonBody(body: Buffer): unknown {
-  // Commas, braces and brackets. Large messages are large because of their base64, which has none.
+  // Counts commas, braces and brackets. Large messages are large because of their base64, which has none.
   let valueCount = 0
   for (let at = 0; at < body.length; at++)
     if ((body[at] === 0x2c || (body[at]! | 0x20) === 0x7b) && ++valueCount > JSON_VALUES_MAX)

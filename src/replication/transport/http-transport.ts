@@ -35,7 +35,7 @@ export interface HttpTransportOptions {
   readonly bootId: string
   /** Empty before bootstrap. Lanes reconnect when the id changes. */
   readonly clusterId: () => string
-  /** Each has at least 32 random bytes. Empty only when bound to loopback. */
+  /** Each secret has at least 32 random bytes. Empty only when bound to loopback. */
   readonly secrets: ClusterSecrets
   readonly clock: Clock
   readonly sockets: Sockets

@@ -7,7 +7,7 @@ export type LaneName = (typeof LANES)[number]
 const KIB = 1024
 const MIB = 1024 * KIB
 
-/** Includes the header. A larger frame is never sent, and receiving one closes the lane. */
+/** The maximum size of a frame, including its header. A larger frame is never sent, and receiving one closes the lane. */
 export const FRAME_BYTES_MAX = 48 * MIB
 /** Maximum announced length of a flush, checked before it is buffered. */
 export const FLUSH_BYTES_MAX = 64 * MIB

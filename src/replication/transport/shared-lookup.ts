@@ -4,12 +4,12 @@ import { plainAddress } from '../../base/pools/holder.ts'
 
 type LookupCallback = Parameters<LookupFunction>[2]
 
-/** How long a query may take before the known addresses are used. It leaves a dial most of its second. */
+/** How long a query may take before the known addresses are used. That leaves a dial most of its one-second timeout. */
 const PATIENCE_MS = 200
 
 interface Query {
   readonly waiting: LookupCallback[]
-  /** Later callers do not wait for it either. */
+  /** The query has exceeded `PATIENCE_MS`, so later callers use the known addresses without waiting. */
   isOverdue: boolean
 }
 
@@ -38,7 +38,7 @@ export class SharedLookup {
     if (running.isOverdue) process.nextTick(() => this.#useKnown(host, options, running))
   }
 
-  /** A broker that goes by this name has connected from this address. It is all that a restart without DNS can know. */
+  /** Records the address from which the named broker connected. After a restart without DNS, no other address is known. */
   heardFrom(host: string, address: string): void {
     if (isIP(host) !== 0 || this.#known.has(host)) return
     const plain = plainAddress(address)

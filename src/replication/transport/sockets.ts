@@ -23,7 +23,7 @@ export interface Sockets {
 
 export interface InternalServer {
   serve(connection: IncomingConnection): void
-  /** For what goes wrong before a request has arrived. */
+  /** Logs failures that happen before a request has arrived. */
   readonly log: QuietLog
   readonly counters: TransportCounters
 }
@@ -35,7 +35,7 @@ export interface OutgoingRequest {
   /** Includes the query. */
   readonly path: string
   readonly headers: HttpHeaders
-  /** Without it, the body stays open for `write`. */
+  /** If omitted, the body stays open for `write`. */
   readonly body?: string
 }
 
@@ -57,7 +57,7 @@ export interface IncomingConnection extends HttpConnection {
   readonly path: string
   readonly headers: HttpHeaders
   readonly remoteAddress: string | undefined
-  /** Call it at once, or never. */
+  /** Starts reading the body. Call it immediately or not at all. */
   read(events: BodyEvents): void
   /** With a body, closes the connection afterwards. Without one, the body stays open for `write`. */
   respond(status: number, headers: HttpHeaders, body?: string): void

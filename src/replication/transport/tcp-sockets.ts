@@ -35,9 +35,9 @@ import type { PeerAddress } from './transport.ts'
 export type DialTls = () => ConnectionOptions
 
 export interface TcpSocketsOptions {
-  /** For incoming connections. Undefined for plain HTTP. */
+  /** TLS for incoming connections. Undefined for plain HTTP. */
   readonly listenTls?: ListenerTls | undefined
-  /** For outgoing connections. Undefined for plain HTTP. A peer's certificate must name the dialled host. */
+  /** TLS for outgoing connections. Undefined for plain HTTP. A peer's certificate must name the dialled host. */
   readonly dialTls?: DialTls | undefined
   /** Lowers the limit on incoming connections, for a process with few file descriptors. */
   readonly connectionsMax?: number | undefined
@@ -186,7 +186,7 @@ function incoming(
     trust(peer, host) {
       if (host !== undefined && socket.remoteAddress !== undefined)
         brokerNames.heardFrom(host, socket.remoteAddress)
-      // A peer has one proven lane of each kind, so no flood of connections needs to end one.
+      // A peer has only one authenticated lane of each kind, so it is safe to exempt these connections from eviction.
       const place = listener.placeOf(socket)
       place.moveTo({ group: 'brokers', caller: String(peer), isAdmin: true })
       place.pin()

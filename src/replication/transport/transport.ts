@@ -57,7 +57,7 @@ export interface TransportHandlers {
   onDigest(from: BrokerId, digest: Digest): void
   /** The peer's process is dead: it refused two connections in a row (docs/protocol-leaders.md#leader-election). */
   onRefused(peer: BrokerId): void
-  /** Heartbeats reach the peer, but another lane cannot be opened; or that has ended. */
+  /** Called when a link becomes blocked (heartbeats reach the peer, but another lane cannot be opened), and when it recovers. */
   onBlocked?(peer: BrokerId, isBlocked: boolean): void
   /** A peer rejected a lane because another process uses this broker's id. Called after each attempt. */
   onDuplicateBrokerId(detail: string): void

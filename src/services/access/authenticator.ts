@@ -21,7 +21,7 @@ import {
   type TokenClaims,
 } from './tokens.ts'
 
-/** What a request offers to identify its caller. Only the needed members are read, so they can be getters. */
+/** The credentials that a request presents. Only the needed members are read, so they can be getters. */
 export interface PresentedCredentials {
   /** The Authorization header. */
   readonly authorization: string | undefined
@@ -86,7 +86,7 @@ export class Authenticator {
     this.#options = options
   }
 
-  /** Wrong credentials never fall back to anonymous. Errors: 'unauthenticated', 'token-expired', and those of `Jwts`. */
+  /** Invalid credentials never fall back to anonymous. Errors: 'unauthenticated', 'token-expired'. */
   identify(caller: PresentedCredentials): Principal | Promise<Principal> {
     const { authorization } = caller
     if (authorization === undefined)
@@ -343,7 +343,7 @@ export class Authenticator {
   }
 }
 
-/** Empty for other schemes. Basic is not supported, because browsers would resend it on their own. */
+/** The Bearer credential, or '' for other schemes. Basic is not supported, because browsers would resend it on their own. */
 function bearerOf(authorization: string): string {
   return BEARER.test(authorization) ? authorization.replace(BEARER, '') : ''
 }

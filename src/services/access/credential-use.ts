@@ -75,7 +75,7 @@ export class CredentialUse {
   }
 }
 
-/** What a rejected credential looks like. */
+/** Guesses the kind of a rejected credential from its form. */
 function kindOf({ authorization, scram, ticket, login }: PresentedCredentials): string {
   if (scram !== undefined) return 'key'
   if (authorization === undefined && ticket !== undefined) return 'ticket'

@@ -35,13 +35,13 @@ export type PublicJwk = Readonly<Record<string, string>>
 export interface Rule {
   /** A name, or a JSON pointer if it begins with a slash. */
   readonly claim: string
-  /** Exact, or a prefix followed by `*`. Without it, any value matches. */
+  /** An exact value, or a prefix followed by `*`. Without it, any value matches. */
   readonly value?: string | undefined
   /** May contain `{sub}`. */
   readonly grants?: readonly Grant[] | undefined
-  /** The claim lists grants, and each counts if these cover it. */
+  /** The claim's values are themselves grants. Each applies only if the grants listed here cover it. */
   readonly within?: readonly Grant[] | undefined
-  /** For each subject. */
+  /** These limits apply to each subject separately. */
   readonly limits?: Limits | undefined
 }
 
@@ -59,7 +59,7 @@ export interface KeySource {
   readonly issuer: string
   readonly jwks?: { readonly keys: readonly PublicJwk[] } | undefined
   readonly jwksUrl?: string | undefined
-  /** PEM. Replaces the system's certificate authorities for this issuer. */
+  /** CA certificates in PEM format. They replace the system's certificate authorities for this issuer. */
   readonly ca?: string | undefined
 }
 
@@ -70,14 +70,14 @@ export interface ProviderLogin {
   /** Added to the authorization request. */
   readonly parameters?: Readonly<Record<string, string>> | undefined
   readonly useIdToken?: boolean | undefined
-  /** A stored issuer has both. Discovery fills in what the administrator leaves out. */
+  /** A stored issuer has both endpoint URLs. Discovery fills in what the administrator leaves out. */
   readonly authorizationUrl?: string | undefined
   readonly tokenUrl?: string | undefined
 }
 
 export interface JwtIssuerSpec extends Policy, KeySource {
   readonly kind: 'jwt'
-  /** A JWT must name one of them. */
+  /** A JWT must name one of these audiences. */
   readonly audience: string | readonly string[]
   readonly audienceClaim?: string | undefined
   readonly subjectClaim?: string | undefined
@@ -85,7 +85,7 @@ export interface JwtIssuerSpec extends Policy, KeySource {
   readonly algorithms: readonly Algorithm[]
 }
 
-/** Someone else who says who a caller is: a signer of JWTs, or the client CAs of the public port. */
+/** An external identity provider: a signer of JWTs, or the client CAs of the public port. */
 export type IssuerSpec = JwtIssuerSpec | (Policy & { readonly kind: 'certificate' })
 
 /** An issuer in the metadata. */
@@ -106,7 +106,7 @@ export interface Jwts {
 
 /** The state of an issuer's keys at one broker. */
 export interface KeyStatus {
-  /** The keys that the broker can use. */
+  /** The number of keys that the broker can use. */
   readonly count: number
   readonly fetchedAtMs?: number | undefined
   /** Why the last fetch failed. */

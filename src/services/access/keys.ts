@@ -16,7 +16,7 @@ const SECRET_LENGTH = 43
 const CHECKSUM_LENGTH = 6
 
 export interface KeySpec {
-  /** For people. It need not be unique, so the successor of a key can keep its name. */
+  /** A display name. It need not be unique, so the successor of a key can keep its name. */
   readonly name: string
   readonly grants: readonly Grant[]
   readonly limits: Limits

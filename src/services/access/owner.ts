@@ -5,22 +5,22 @@ import { missingGrants, type Requirement, type Target } from './requirements.ts'
 import { namesOf, neededValues } from './rules.ts'
 import type { Statement } from './statement.ts'
 
-/** Each schedule, webhook and transactional id stores its owner. */
+/** Limits the size of an owner, because each schedule, webhook and transactional id stores one. */
 const OWNER_LENGTH_MAX = 4_096
 
 /**
- * On whose behalf the brokers do work that outlives its request: a transaction, a schedule, a webhook or the copying of dead
- * letters. It is plain JSON, and holds no rights, because those are looked up whenever the work happens. It outlives the token,
- * JWT or certificate of the request.
+ * The caller on whose behalf the brokers do work that outlives its request: a transaction, a schedule, a webhook or the copying of dead
+ * letters. It is plain JSON, and holds no rights, because those are looked up whenever the work happens. It outlives the token, JWT or
+ * certificate of the request.
  */
 export interface Owner {
   /** The id of the principal. */
   readonly id: string
   /** Its key or issuer: `key:ID`, `issuer:NAME`, `anonymous` or `cluster-secret`. */
   readonly group: string
-  /** Of a token, a JWT or a certificate. */
+  /** The subject of a token, a JWT or a certificate. */
   readonly subject?: string | undefined
-  /** The rest is for the rules of an issuer: the claims that have matched them, and the names that can be blocked. */
+  /** The remaining fields are for the rules of an issuer: the claims that have matched them, and the names that can be blocked. */
   readonly matched?: Statement['matched']
   readonly names?: readonly string[] | undefined
   readonly issuedAtMs?: number | undefined
@@ -35,9 +35,9 @@ export function keyOwner(keyId: string): Owner {
 
 export type OwnerRights = Pick<Principal, 'grants' | 'limits'>
 
-/** What the services that do owned work need from access control. */
+/** The part of access control that services need to work on an owner's behalf. */
 export interface Owners {
-  /** By this broker's metadata. A string says why the owner has no rights at all. */
+  /** The owner's rights according to this broker's metadata. A string says why the owner has no rights at all. */
   rightsOf(owner: Owner): OwnerRights | string
   /** As `Access.onChange`. */
   onChange(listener: () => Promise<void> | undefined): () => void
@@ -63,7 +63,7 @@ export function ownerOf(principal: Principal, issuers: readonly Issuer[]): Owner
   )
 }
 
-/** Equal for the same owner. Tokens of one key are different owners if their subjects differ. */
+/** A string that identifies an owner. Tokens of one key are different owners if their subjects differ. */
 export function ownerKey({ id, subject = '' }: Pick<Owner, 'id' | 'subject'>): string {
   return `${id}\n${subject}`
 }

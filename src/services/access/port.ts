@@ -44,13 +44,13 @@ export interface Access extends Owners {
   /** The owner of the transactions, schedules and webhooks that this caller creates. Errors: 'invalid-config'. */
   ownerOf(principal: Principal): Owner
 
-  /** What counts against the principal's limit `partitions`. */
+  /** The number of partitions that count against the principal's limit `partitions`. */
   partitionsCreatedBy(principal: Principal): number
 
   /** The anonymous entry, then the keys sorted by id. */
   keys(): readonly Key[]
   key(id: string): Key | undefined
-  /** The key has an open connection, which counts as a use. */
+  /** Records that the key has an open connection, which counts as a use. */
   noteUse(id: string): void
   /** The latest use of the key or its tokens, at all brokers that respond, since they started. Never rejects. */
   lastUsedAtMs(id: string): Promise<number | undefined>
@@ -63,7 +63,7 @@ export interface Access extends Owners {
     ifRevision: number | undefined,
     by: Author,
   ): Promise<Propagated<Key>>
-  /** Errors: those of `alterKey`. */
+  /** Errors: 'not-found', 'etag-mismatch', 'invalid-config'. */
   revokeKey(id: string, ifRevision: number | undefined, by: Author): Promise<Propagated<Key>>
   /** Like `keys`, for a backup: it includes every change that was confirmed before the call. */
   currentKeys(): Promise<readonly Key[]>

@@ -13,13 +13,13 @@ export interface Limits {
   readonly readBytesPerSecond?: number | undefined
   /** Open WebSockets, streams and ingests. */
   readonly streams?: number | undefined
-  /** Those that the principal has created, in all existing topics. */
+  /** The most partitions that the principal may have created, counted over all existing topics. */
   readonly partitions?: number | undefined
 }
 
 /**
- * What a verified credential has established. It is plain JSON and contains no secret, so it can be kept for the life
- * of a connection, or sent to another broker. The grants follow from it and the current metadata.
+ * The facts that a verified credential has established. It is plain JSON and contains no secret, so it can be kept for the life of a
+ * connection, or sent to another broker. The grants follow from it and the current metadata.
  */
 export type Identity =
   | {
@@ -45,7 +45,7 @@ export type Identity =
 export interface Principal {
   /** `key:ID`, `jwt:ISSUER/SUBJECT`, `certificate:SUBJECT`, `anonymous` or `cluster-secret`. A token has the id of its key. */
   readonly id: string
-  /** For people: the name of the key, followed by the subject of a token. For others, the end of the id. */
+  /** A display name: the name of the key, followed by the subject of a token. For other principals, the end of the id. */
   readonly name: string
   readonly identity: Identity
   readonly grants: readonly Grant[]
@@ -73,7 +73,7 @@ export function isStranger({ id, grants }: Principal): boolean {
   return id === ANONYMOUS && grants.length === 0
 }
 
-/** To whom pools charge the work of a principal. `address` separates callers that have no subject. */
+/** The holder that pools charge for the work of a principal. `address` separates callers that have no subject. */
 export function holderOf(principal: Principal, address: string): Holder {
   const { id, identity, issuer, grants } = principal
   if (id === ANONYMOUS) return strangerAt(address)
@@ -94,7 +94,7 @@ export interface Author {
   readonly principal: string
   readonly keyId?: string | undefined
   readonly issuer?: Principal['issuer'] | undefined
-  /** The limit `partitions` of an issuer's principal. Apply looks that of a key up. */
+  /** The limit `partitions` of an issuer's principal. A key's limit is looked up when the command is applied. */
   readonly partitionsMax?: number | undefined
 }
 

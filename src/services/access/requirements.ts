@@ -5,8 +5,8 @@ import { includesKeys, patternOfKey, type KeyPattern } from './key-patterns.ts'
 import { ANONYMOUS, type Principal } from './principal.ts'
 
 /**
- * What an operation can require. Each requirement lists alternatives, and an alternative lists rights that are all
- * needed. Errors suggest the first alternative, so it is the narrowest.
+ * The rights that an operation can require. Each requirement lists alternatives, and an alternative lists rights that are all needed.
+ * Errors suggest the first alternative, so it is the narrowest.
  */
 export const REQUIREMENTS = {
   'see-topic': [['read'], ['produce'], ['manage'], ['observe']],
@@ -37,7 +37,7 @@ export const REQUIREMENTS = {
 
 export type Requirement = keyof typeof REQUIREMENTS
 
-/** Only these requirements are met by a key grant. An operation that names one must keep the caller to its keys. */
+/** Only these requirements are met by a key grant. An operation that names one must restrict the caller to its granted record keys. */
 export function acceptsKeyGrants(requirement: string): requirement is 'read-keys' | 'produce-keys' {
   return requirement === 'read-keys' || requirement === 'produce-keys'
 }
@@ -92,7 +92,7 @@ export function missingGrants(
   const rights: readonly Right[] = REQUIREMENTS[requirement][0]
   if (acceptsKeyGrants(requirement) && target.keys !== undefined) {
     const [right] = REQUIREMENTS[requirement][0]
-    // One is enough, because the list goes into a header. No key grant can name an empty or a very long key.
+    // Name only one missing key, because the list goes into a header. No key grant can name an empty or a very long key.
     const grant = `${grantOf(right, target)}/${firstBeyond(grantedKeys(grants, right, target.topic ?? ''), target) ?? ''}`
     if (GRANT.test(grant)) return [grant]
   }
@@ -145,7 +145,7 @@ function isNarrowedToken({ identity }: Principal): boolean {
   return identity.kind === 'token' && identity.grants !== undefined
 }
 
-/** The usual hint is about keys. */
+/** A hint about the issuer's rules, for callers to whom the usual hint about keys does not apply. */
 function rulesHint(principal: Principal): string | undefined {
   const { issuer, grants } = principal
   if (isNarrowedToken(principal))
@@ -165,7 +165,7 @@ function isForAnyText(right: Right): boolean {
   return right === 'join' || right === 'transact'
 }
 
-/** That name as a grant spells it. */
+/** The result of `nameFor`, encoded as it appears in a grant. */
 function spelled(right: Right, target: Target): string | undefined {
   const name = nameFor(right, target)
   return isForAnyText(right) && name !== undefined && /[^\w.-]/.test(name) ? patternOfKey(name) : name
@@ -175,6 +175,6 @@ function grantOf(right: Right, target: Target): Grant {
   if (!isNamedRight(right)) return right
   const grant = `${right}:${spelled(right, target)}`
   if (isForAnyText(right) && target.group !== undefined && GRANT.test(grant)) return grant
-  // The name comes from the request, and the grant goes into a header.
+  // Sanitize the name, because it comes from the request and the grant goes into a header.
   return `${right}:${(nameFor(right, target) ?? '').slice(0, 249).replaceAll(/[^\w.-]/g, '?')}`
 }

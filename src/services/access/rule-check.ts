@@ -10,7 +10,7 @@ export type Flaw = readonly [what: string, hint: string]
 const DOTTED_PATH = /^(?:\$\.|(?=(?:realm|resource)_access\.))(.*)$/s
 const BAD_POINTER = /\/\/|\/$|~(?![01])/
 
-/** Finds what keeps a rule from ever giving anything. `rule-outcomes.ts` explains what depends on the caller. */
+/** Finds a mistake that keeps a rule from ever granting anything. `rule-outcomes.ts` explains failures that depend on the caller. */
 export function flawOf(rule: Rule, issuer: IssuerSpec): Flaw | undefined {
   const { grants = [], within = [], limits = {} } = rule
   if (grants.length + within.length + Object.keys(limits).length === 0)

@@ -15,7 +15,7 @@ export const RULE_OUTCOMES = [
   'not-in-login',
 ] as const
 
-/** What one rule does for one caller. */
+/** The result of applying one rule to one caller. */
 export interface RuleOutcome {
   readonly claim: string
   readonly outcome: (typeof RULE_OUTCOMES)[number]
@@ -29,8 +29,8 @@ const SHOWN = { values: 3, characters: 80 }
 const SEARCHED = { claims: 100, depth: 3 }
 
 /**
- * Explains each rule of the caller's issuer. Anyone can get a JWT from Google or GitHub, so this repeats only the
- * caller's own claims and grants. Of a rule that does not match, it reveals the claim, but no value and no grant.
+ * Explains each rule of the caller's issuer. Anyone can get a JWT from Google or GitHub, so this repeats only the caller's own claims and
+ * grants. For a rule that does not match, it reveals the claim, but no value and no grant.
  */
 export function explainRules({ identity }: Principal, issuers: readonly Issuer[]): RuleOutcome[] | undefined {
   if (identity.kind !== 'jwt' && identity.kind !== 'certificate') return undefined

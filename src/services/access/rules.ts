@@ -16,7 +16,7 @@ export const RULE_GRANT = new RegExp(
     `^${KEY_GRANT_START}${ENCODED_BYTE}{0,60}\\{sub\\}(?:${ENCODED_BYTE}{1,60}\\*?)?$`,
 )
 export const PLACEHOLDER = '{sub}'
-/** Has no dot and no asterisk, so it cannot reach into the names of another subject. */
+/** A subject used in a name has no dot and no asterisk, so it cannot reach into the names of another subject. */
 const SUBJECT_IN_NAME = /^[\w-]{1,64}$/
 
 /**
@@ -91,7 +91,7 @@ export function isMatch(pattern: string, value: string): boolean {
   return pattern.endsWith('*') ? value.startsWith(pattern.slice(0, -1)) : value === pattern
 }
 
-/** What a rule gives to a caller whose `values` match it. */
+/** The grants that a rule gives to a caller whose `values` match it. */
 export function grantsOf(rule: Rule, values: readonly Scalar[], subject: string): Grant[] {
   return [...filledIn(rule, rule.grants, subject), ...namedGrants(rule, values, subject)]
 }
@@ -149,7 +149,7 @@ function rejectRevoked(issuer: Issuer, statement: Statement, names: readonly str
   )
 }
 
-/** A subject that fits a name is its own encoding. */
+/** Substitutes the subject for `{sub}`. A subject that is valid in a name needs no percent-encoding. */
 function filledIn(rule: Rule, grants: readonly Grant[] = [], subject: string): readonly Grant[] {
   return grants
     .filter((grant) => !grant.includes(PLACEHOLDER) || whyUnfitFor(rule, grant, subject) === undefined)

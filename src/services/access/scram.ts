@@ -2,7 +2,7 @@ import { createHmac, hash, pbkdf2Sync, randomBytes, timingSafeEqual } from 'node
 
 // SCRAM (RFC 5802), with a key as the password and its id as the user name.
 
-/** The fewest that Kafka's clients accept. A key cannot be guessed, so more would add nothing. */
+/** The fewest iterations that Kafka's clients accept. A key cannot be guessed, so more would add nothing. */
 export const SCRAM_ITERATIONS = 4_096
 const DIGEST_BYTES = { sha256: 32, sha512: 64 }
 

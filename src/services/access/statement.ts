@@ -6,7 +6,7 @@ export type Scalar = string | number | boolean
 /** What a JWT or a client certificate says about its holder. */
 export interface Statement {
   readonly subject: string
-  /** All of them, because a rule that is added later may ask for any. */
+  /** All claims are kept, because a rule that is added later may ask for any. */
   readonly claims: Claims
   /** A login has these instead of claims: the `claim` of each rule that matched, followed by the values that did. */
   readonly matched?: readonly (readonly [claim: string, ...values: Scalar[]])[] | undefined

@@ -12,10 +12,10 @@ const TICKET_BYTES_MAX = 16 * 1024 * 1024
 /** The memory of an entry, besides its content. */
 const ENTRY_BYTES = 600
 
-/** What a ticket stands for. */
+/** The data stored for a ticket. */
 export interface TicketContent {
   readonly identity: Identity
-  /** The only page that may use it. Undefined for a program. */
+  /** The only origin that may use the ticket. Undefined if the client is not a web page. */
   readonly origin?: string | undefined
 }
 

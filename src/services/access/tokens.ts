@@ -5,7 +5,7 @@ export const TOKEN_PREFIX = 'synod_token_'
 /** A match ends at the next prefix. Otherwise a URL full of prefixes would take quadratic time. */
 export const TOKEN_TEXT = /synod_token_(?:(?!synod_token_)[\w-])+\.[\w-]{43}/
 export const TOKEN_LIFETIME_MS = { default: 3_600_000, max: 24 * 3_600_000 }
-/** How long a login lasts at most, and a token that it creates. Unlike the cookie, scripts can read that token. */
+/** The maximum lifetimes of a login and of a token that it creates. Scripts can read that token, unlike the cookie. */
 export const LOGIN_MS = { max: 12 * 3_600_000, token: 600_000 }
 /** Browsers drop a cookie of more than 4,096 bytes, including its name. */
 export const LOGIN_LENGTH_MAX = 4_000
@@ -49,7 +49,7 @@ export function verifyToken(clusterSecrets: readonly Buffer[], token: string): V
   return Object.assign(JSON.parse(json) as TokenClaims, { signer: signerOf(secret) })
 }
 
-/** Names a cluster secret alike at all brokers, without revealing it. */
+/** A fingerprint of a cluster secret. It is the same at all brokers, and does not reveal the secret. */
 export function signerOf(clusterSecret: Buffer): string {
   return derivedFrom(clusterSecret).signer
 }

@@ -242,7 +242,7 @@ export class Administration {
         ...more,
       })
     } catch (error) {
-      // Another client may have taken the last free place for the same group.
+      // Another client may have just created the same group, and so reached the limit.
       const group = hasCode(error, 'too-many-groups') ? await this.find(ref) : undefined
       if (group === undefined) throw error
       return { group, created: false }

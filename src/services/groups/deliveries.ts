@@ -26,9 +26,9 @@ import { groupKey, type ShardRouter } from './shard-router.ts'
 
 /** After a leader change, the waiting fetches return to the new coordinator spread over this time. */
 const RETRY_SPREAD_MS = 250
-/** Meanwhile, the workers of a queue get the records of other partitions. */
+/** How long unreadable records are delayed. Meanwhile, the workers of a queue get the records of other partitions. */
 const UNREADABLE_DELAY_MS = 5_000
-/** A fetch asks again at once for this many leases whose records have all vanished. */
+/** How many times a fetch retries at once after a lease whose records have all vanished. */
 const VANISHED_LEASES_MAX = 100
 
 /** One fetch of a client, across its attempts. */
@@ -195,7 +195,7 @@ export class Deliveries {
     const content = await readLease(log, origin, lease, options)
     const { records, read, error } = content
     const failure = error?.code === 'offset-trimmed' ? undefined : error
-    // A repetition of the request at another broker may have delivered the records that failed here, found no room, or are gone by now.
+    // A repetition of the request at another broker may have delivered the records that failed here, did not fit, or are gone by now.
     const isPartial = failure !== undefined || !content.hasRoom || content.gaps.length > 0
     const unlessRepeated = (isPartial && options.idempotencyKey !== undefined) || undefined
     const base = { kind: 'settle', group: group.id, delivery: lease.delivery, unlessRepeated } as const
@@ -273,7 +273,7 @@ function settleCommand(
   { delivery: token, done, failed, released, delayMs, rest, extend }: Settlement,
 ): SettleCommand {
   const { group, delivery, runs } = decodeToken(ref, token)
-  // The machine cuts a reason exactly. This keeps a long one out of the log.
+  // The machine truncates a reason to its exact limit. This rough cut only keeps a long one out of the log.
   const short = <Own extends { reason?: string | undefined }>(failure: Own): Own =>
     failure.reason === undefined
       ? failure

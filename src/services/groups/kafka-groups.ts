@@ -24,7 +24,7 @@ import { shardIndex, type ShardRouter } from './shard-router.ts'
 
 /** A waiting request asks again after this share of the time that it has waited, within these bounds. */
 const POLL = { share: 1 / 8, minMs: 10, maxMs: 500 }
-/** It outlasts a failover of this length. A client that gets an error may join under a new id, and leave a ghost behind. */
+/** Polling outlasts a failover of this length. After an error, a client may join under a new id, and leave a stale member behind. */
 const FAILOVER_MS_MAX = 10_000
 
 function defineCalls(shards: ShardRouter) {
@@ -93,7 +93,7 @@ export class KafkaGroupCalls implements KafkaGroups {
   }
 
   async offsets(ref: KafkaGroupRef, topics: readonly Topic[] | undefined) {
-    // A consumer that finds no offsets starts over.
+    // Refuse during a restore, because a consumer that finds no offsets starts over.
     topics?.forEach(requireWhole)
     const request = { name: ref.name, topicIds: topics?.map(({ id }) => id) }
     return this.look(ref, this.#calls.offsets, request, { topics: [] })
@@ -151,7 +151,7 @@ export class KafkaGroupCalls implements KafkaGroups {
     return all.length === 0 ? undefined : all[shardIndex(name, all.length)]
   }
 
-  /** Like `call`, for one that only reads. A cluster that has never had a group gets no shards for it, and responds with `none`. */
+  /** Like `call`, but read-only. If the cluster has no shards yet, it returns `none` instead of creating them. */
   async look<Request, Reply>(
     ref: KafkaGroupRef,
     call: Call<Request, Reply>,
@@ -171,7 +171,7 @@ export class KafkaGroupCalls implements KafkaGroups {
     return (await this.call(ref, this.#calls.submit, command)) as KafkaResults[Own['kind']]
   }
 
-  /** A long call for each waiting member would use up the links between brokers, and would have to survive a failover. */
+  /** Polls, because a long call per waiting member would use up the links between brokers, and would have to survive a failover. */
   async #poll<Result>(wait: ClassicWait, ask: (isWaiting: boolean) => Promise<Pending<Result>>) {
     const { clock } = this.#parts.host
     const startMs = clock.nowMs()

@@ -16,14 +16,14 @@ import { outputSource } from './delivery-token.ts'
 export interface LeaseContent {
   readonly records: LeasedRecord[]
   readonly read: GrowingRun[]
-  /** They have vanished, or follow the last record that fits, or the last one of their run that could be read. */
+  /** Leased records that are not delivered: they have vanished, exceed the limits, or follow the last readable one of their run. */
   readonly cut: RecordRun[]
   readonly unreadable: RecordRun[]
   /** The gaps that were met. They can reach beyond the lease. Their leased offsets are in `cut`. */
   readonly gaps: RecordRun[]
   /** Why a record could not be read. */
   error: SynodError | undefined
-  /** False if the client's share has ended the reading. */
+  /** False if reading stopped because the client's share of the pool was used up. */
   hasRoom: boolean
 }
 
@@ -56,7 +56,7 @@ export async function readLease(
   let bytes = 0
   let runStart = 0
   let isFull = false
-  /** Returns where the run goes on. An ordered delivery gives back all records behind one that it gives back. */
+  /** Returns the offset at which the run continues. An ordered delivery ends here: releasing a record releases all later ones. */
   const passGap = (partition: number, from: number, to: number, runEnd: number): number => {
     const end = Math.min(to, runEnd)
     content.gaps.push([partition, from, to - from])

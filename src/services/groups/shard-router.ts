@@ -10,7 +10,7 @@ import type { PartitionPlacement } from '../../base/topic.ts'
 import type { Coordinator } from './coordinator/coordinator.ts'
 import { COMMAND_TIMEOUT_MS, groupNotFound, type GroupKey } from './coordinator/leadership.ts'
 
-/** For all shards together. It is below a caller's share of a link, so that a burst of calls waits instead of failing. */
+/** The limit of calls to all shards together. It is below a caller's share of a link, so that a burst of calls waits instead of failing. */
 const CALLS_MAX = 4_096
 
 /** Finds the shard of a group, and runs calls at its coordinator. All of these calls must be safe to repeat. */

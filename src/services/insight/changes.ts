@@ -22,7 +22,7 @@ interface KnownBroker {
 
 /** Turns what this broker sees into changes. It runs on the events of other parts, and has no timer. */
 export class ChangeRecorder {
-  /** When this broker had caught up with the metadata. Until then, it would mistake old news for new. */
+  /** The time at which this broker caught up with the metadata. Until then, it would mistake replayed changes for new ones. */
   caughtUpAtMs = Infinity
   readonly #parts: RecorderParts
   readonly #record: (key: string, change: ClusterChange) => void
@@ -143,7 +143,7 @@ export class ChangeRecorder {
   }
 }
 
-/** Of changes to partitions, and again of all others. A failure with 20,000 elections thus cannot push out its own cause. */
+/** How many partition changes are kept, and separately how many others, so that 20,000 elections cannot evict their own cause. */
 const KEPT_MAX = 1_000
 
 /** A change with a key that is equal at all brokers that have seen it. */
@@ -154,7 +154,7 @@ export interface KeyedChange {
 
 export interface LoggedChange extends KeyedChange {
   readonly sequence: number
-  /** This broker has seen the change. Only such changes go to peers, so none can circle. */
+  /** This broker saw the change itself. Only such changes are sent to peers, so none is forwarded in a loop. */
   readonly isOwn: boolean
 }
 
@@ -200,10 +200,10 @@ export class ChangeLog {
 }
 
 class Shelf {
-  /** In order of their sequence numbers. */
+  /** The changes, in order of their sequence numbers. */
   readonly byKey = new Map<string, LoggedChange>()
   droppedSequence = 0
-  /** A peer's change from before this time may be one that was already here. */
+  /** A peer's change from before this time may be one that this log has already evicted. */
   droppedThroughMs = -Infinity
 
   put(logged: LoggedChange): void {

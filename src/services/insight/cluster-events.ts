@@ -21,7 +21,7 @@ import { PeerReports, POLL_MS, type ReportPosition, type PeerReport } from './pe
 
 /** A stalled peer must not delay the first snapshot for long. */
 const FIRST_REPORTS_MS = 500
-/** Between two batches of a feed, so that a burst of changes becomes one batch. */
+/** The pause between two batches of a feed, so that a burst of changes becomes one batch. */
 const PAUSE_MS = 25
 /** Above this number, a snapshot only counts the partitions. */
 const LISTED_PARTITIONS_MAX = 200
@@ -41,9 +41,9 @@ export class ClusterEvents {
   readonly #throttle: Throttle
   readonly #waiters = new Waiters<'own' | 'any' | 'pause'>()
   readonly #latest = new Map<BrokerId, BrokerChange & { readonly timeMs: number }>()
-  /** It counts the changes of this broker's own report. */
+  /** Counts the changes of this broker's own report. */
   #ownVersion = 0
-  /** It counts everything that can change a feed. */
+  /** Counts everything that can change a feed. */
   #version = 0
   #states: PartitionStates | undefined
   #watcherCount = 0
@@ -254,7 +254,7 @@ export class PartitionStates {
   }
 }
 
-/** The fewest copies come first. */
+/** Counts partitions by their numbers of copies, the fewest copies first. */
 function countCopies(topics: readonly TopicSummary[]): CopiesCount[] {
   const counts = new Map<number, number>()
   for (const { partitions, minInSync } of topics)

@@ -72,7 +72,7 @@ function replacementProgress(metadata: Metadata, broker: BrokerId): string {
 function stateOf({ self, heartbeats }: Node, broker: BrokerId): BrokerStatus['state'] {
   if (broker === self.broker) return 'alive'
   const peer = heartbeats.view?.peers.get(broker)
-  // Without its store, nothing shows that the broker can vote.
+  // Until its store id is known, nothing shows that the broker can vote.
   if (peer?.store === undefined || !peer.alive) return 'dead'
   return peer.draining ? 'draining' : 'alive'
 }

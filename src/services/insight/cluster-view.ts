@@ -87,12 +87,12 @@ export class ClusterView {
     return this.#claims.keys()
   }
 
-  /** A deposed leader may not know it yet, so there can be several. The one with the highest ballot comes first, and leads. */
+  /** The replicas that claim to lead, highest ballot first. The first is the leader; the others do not know yet that they are deposed. */
   claims(group: GroupId): readonly LeaderClaim[] {
     return this.#claims.get(group) ?? []
   }
 
-  /** Without a claim, this broker's own hint counts, but only if it names a live broker that has not reported. */
+  /** If no replica claims to lead, this broker's leader hint is used, but only if it names a live broker that has not reported. */
   leader(group: GroupId): BrokerId | undefined {
     const [claim] = this.claims(group)
     if (claim !== undefined || this.#silent.size === 0) return claim?.broker
@@ -143,7 +143,7 @@ type Scope = z.output<typeof scopeSchema>
 
 /** Takes views of the cluster, with one call to each live broker, and answers that call. Nothing runs in the background. */
 export class Survey {
-  /** Only for jobs that concurrent callers share, so that none waits behind many others. */
+  /** Use this throttle only for jobs that concurrent callers share, so that none waits behind many others. */
   readonly throttle: Throttle
   /** The leaders, in a view that is taken after the call. */
   readonly leaders = this.#shared(undefined)

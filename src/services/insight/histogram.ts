@@ -21,7 +21,7 @@ type Request = z.output<typeof requestSchema>
 /** Replies with one list of numbers per group, or null where it has no replica, cannot read it, or runs out of time. */
 type IndexCall = Call<Request, (number[] | null)[]>
 
-/** Counts records by append time. Offsets have no gaps, so a count is the difference between the offsets at two times. */
+/** Counts records by append time, as the difference between the offsets at two times. With gaps in the offsets, that is an upper bound. */
 export class HistogramReader {
   readonly #node: Node
   readonly #spans: IndexCall

@@ -7,16 +7,16 @@ import type { BrokerId } from '../../base/ids.ts'
 import type { ReplicaRow } from './cluster-view.ts'
 import type { KeyedChange } from './changes.ts'
 
-/** How long a peer holds a request while it has no news. */
+/** How long a peer holds a long poll while it has nothing to report. */
 export const POLL_MS = 10_000
 const RETRY_MS = 500
-/** Between two requests to a peer, so that a burst of changes travels in few reports. */
+/** The pause between two requests to a peer, so that a burst of changes travels in few reports. */
 const PAUSE_MS = 25
 /** A report of many partitions is costly to make, so the pause grows with it. */
 const PAUSE_MS_PER_PARTITION = 0.05
 
 const positionSchema = z.object({ bootId: z.string(), sequence: z.number(), version: z.number() })
-/** How much of a broker's news the asking broker has. */
+/** How far the requesting broker has read a peer's reports. */
 export type ReportPosition = z.infer<typeof positionSchema>
 
 export interface PeerReport {
@@ -29,7 +29,7 @@ const changeSchema = z.object({
   key: z.string(),
   change: z.looseObject({ type: z.string(), timeMs: z.number() }),
 })
-/** It checks what the polling loop relies on, because an error there would end the broker. */
+/** Validates the fields that the polling loop relies on, because an error there would crash the broker. */
 const reportSchema = z.object({
   position: positionSchema,
   changes: z.array(z.custom<KeyedChange>((keyed) => changeSchema.safeParse(keyed).success)),
@@ -41,7 +41,7 @@ interface Options {
   readonly clock: Clock
   /** The other brokers that are alive. */
   readonly peers: () => readonly BrokerId[]
-  /** This broker's own report, as soon as it has news beyond the position. */
+  /** This broker's own report, as soon as it has changes after the position. */
   readonly report: (
     position: ReportPosition | undefined,
     signal: AbortSignal | undefined,
@@ -78,7 +78,7 @@ export class PeerReports {
     return this.#polls.get(broker)?.led
   }
 
-  /** Polls exactly the live peers, or none. */
+  /** Polls all live peers while a client watches, and none otherwise. */
   follow(isWatched: boolean): void {
     const peers = isWatched ? this.#options.peers() : []
     for (const [broker, poll] of this.#polls) {

@@ -94,7 +94,7 @@ const requestSchema = z.object({
     .int()
     .min(1)
     .max(INTERVALS_MAX + 1),
-  /** Each group with the number of the series to which it is added. Without a number, its leaders are the series. */
+  /** Each group with the index of the series that it is added to. With null, its counts go to one series per leader. */
   groups: z.array(z.tuple([z.number().transform(groupId), z.int().nullable()])),
 })
 type Request = z.output<typeof requestSchema>

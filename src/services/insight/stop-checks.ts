@@ -30,7 +30,7 @@ export function judgeStop(
     const impacts = view.claims(group).map(({ voters, inSync }): Impact => {
       if (!voters.some(isStopping)) return 'none'
       const left = inSync.filter((id) => remaining.has(id))
-      // A broker with a full disk votes, but accepts no records as a leader.
+      // A broker with a full disk votes, but cannot accept records as a leader.
       const isLastWithRoom =
         voters.some((id) => isStopping(id) && withRoom.has(id)) && !left.some((id) => withRoom.has(id))
       if (isLastWithRoom && group !== CONTROLLER_GROUP) return 'stops'

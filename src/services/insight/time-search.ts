@@ -44,7 +44,7 @@ export async function offsetsAt(log: TimedLog, times: readonly number[]): Promis
   return search(log, times, { low, high, lowMs, highMs }, true)
 }
 
-/** An estimate finds its target at once under steady traffic. If it fails to halve the range, the next step bisects. */
+/** Interpolation finds its target at once under steady traffic. If it fails to halve the range, the next step bisects. */
 async function search(
   log: TimedLog,
   times: readonly number[],

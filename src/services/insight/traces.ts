@@ -57,9 +57,8 @@ export class Traces {
   }
 
   /**
-   * Yields the kept history, possibly empty, and then the news of each poll. Times are in epoch milliseconds. With
-   * `slot`, it also yields the path of that slot, if it was kept. Errors: 'topic-not-found' once the
-   * topic is deleted.
+   * Yields the kept history, possibly empty, and then the new episodes of each poll. Times are in epoch milliseconds. With `slot`, it also
+   * yields the path of that slot, if it was kept. Errors: 'topic-not-found' once the topic is deleted.
    */
   async *watch(group: GroupId, slot?: number): AsyncGenerator<readonly Episode[], never> {
     const { clock, time } = this.#node

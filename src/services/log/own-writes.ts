@@ -60,7 +60,7 @@ export class OwnWritesLog {
     known.stableEnd = Math.max(known.stableEnd, end)
   }
 
-  /** Otherwise reads would wait for acknowledged records that are lost. */
+  /** Forgets what was acknowledged in the partition. Otherwise reads would wait for records that a recovery has lost. */
   forget(group: GroupId): void {
     this.#acknowledged.delete(group)
   }
@@ -74,8 +74,7 @@ export class OwnWritesLog {
 
   /**
    * A subscription (`isFollowing`) stays with the local replica, since it gets the records a moment later anyway.
-   * Errors: those of `PartitionLog.read`; 'replica-behind' if the next record was acknowledged here and no reachable
-   * replica has applied it.
+   * Errors: 'replica-behind' if the next record was acknowledged here and no reachable replica has applied it.
    */
   async read(call: ReadRequest): Promise<ReadResult> {
     if (call.isFollowing === true) return this.#log.read(call)

@@ -161,8 +161,8 @@ export class PartitionLog implements Log {
   }
 
   /**
-   * The batch with the first record at or after a committed offset. In a gap, it may instead be a later offset, up to which
-   * there is no record. It suits readers that take a few records at a time. Errors: as `read`.
+   * The batch with the first record at or after a committed offset. In a gap, it may instead be a later offset,
+   * up to which there is no record. It suits readers that take a few records at a time.
    */
   batchAt(
     topic: Topic,
@@ -180,7 +180,7 @@ export class PartitionLog implements Log {
     return batches[0]?.appendedAtMsOf(batches[0].indexAt(offset))
   }
 
-  /** Reads from an offset that is known to be committed, so the result always advances. Errors: as `read`. */
+  /** Reads from an offset that is known to be committed, so the result always advances. */
   async readCommitted(
     topic: Topic,
     partition: number,
@@ -241,15 +241,15 @@ export class PartitionLog implements Log {
   }
 
   /**
-   * Asks the leader to erase keys, and returns undefined while it works on that: call it again, also because a new leader starts over.
-   * The result has a slot. A replica holds none of the erased records, and none that were trimmed before, once its log begins after that
-   * slot, which happens by itself.
+   * Asks the leader to erase keys. Returns undefined while that is in progress: keep calling, because a new
+   * leader starts over. The result names a slot. Each replica eventually starts its log after that slot, and
+   * then holds neither the erased records nor any that were trimmed earlier.
    */
   async erase(topic: Topic, partition: number, erasure: Erasure): Promise<Erased | undefined> {
     return (await this.atLeader(topic, partition, this.#calls.erase, erasure, READ_TIMEOUT_MS)) ?? undefined
   }
 
-  /** A record that has vanished outside of these ranges was replaced by a later one of its key. Errors: those of `Router.atLeader`. */
+  /** The ranges in which records were removed without being superseded. Elsewhere, a later record of the key has replaced them. */
   dropped(topic: Topic, partition: number): Promise<readonly DroppedRange[]> {
     return this.atLeader(topic, partition, this.#calls.dropped, null, READ_TIMEOUT_MS)
   }
@@ -325,7 +325,7 @@ export class PartitionLog implements Log {
     }
   }
 
-  /** Errors: 'topic-deleted', and those of `Router.atLeader`. */
+  /** Errors: 'topic-deleted'. */
   async atLeader<Request, Reply>(
     topic: Topic,
     partition: number,
@@ -348,7 +348,7 @@ export class PartitionLog implements Log {
     return placement
   }
 
-  /** A partition also loses its leader when its topic is deleted. */
+  /** Reports a deleted topic as such, because its partitions would otherwise only seem to lack a leader. */
   #explained(error: unknown, topic: Topic, placement: PartitionPlacement): unknown {
     return isLeaderless(error) && this.#isDeleted(placement) ? topicDeleted(topic.name) : error
   }
@@ -363,7 +363,7 @@ export function standsInForLeader(local: Partition, router: Router): boolean {
   return local.isCurrent && !router.isCutOff(local.group)
 }
 
-/** It may be stale. The router knows where the partition has moved. */
+/** The placement may be stale. The router knows where the partition has moved. */
 function placementOf(topic: Topic, partition: number): PartitionPlacement {
   const placement = topic.partitions[partition]
   invariant(placement?.partition === partition, 'The partition exists in the topic.', partition)

@@ -152,7 +152,7 @@ export function defineRecordCalls(
   }
 }
 
-/** The calls about records that leave a log. */
+/** The calls that remove records from a log, or report which were removed. */
 function defineRemovalCalls(calls: CallTable, registry: Registry) {
   return {
     dropped: calls.define<null, readonly DroppedRange[]>({
@@ -226,7 +226,7 @@ export async function freshEnough(
   return partition
 }
 
-/** A replica that holds only a part of the log cannot find such a position. */
+/** Whether resolving the position needs the end of the log, which a replica that is not current may lack. */
 export function dependsOnEnd({ kind }: LogPosition): boolean {
   return kind !== 'earliest' && kind !== 'offset'
 }

@@ -111,7 +111,7 @@ function forgetting(...memories: readonly { forget(group: GroupId): void }[]) {
   }
 }
 
-/** The table needs no freshness here, because its ends were resolved with it. */
+/** A table scan needs no freshness check here, because its end offsets were already resolved with one. */
 function latestValues(keys: KeyLog, ownWrites: OwnWritesLog, traffic: Traffic): LatestValues {
   return {
     async get(request) {

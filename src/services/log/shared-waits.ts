@@ -7,11 +7,11 @@ import { isScan, type ReadBounds, type ReadRequest, type ReadResult } from './po
 
 /** How long one shared read waits at the leader. */
 const WAIT_MS = 20_000
-/** A shared read that fails later than this had found a leader once. */
+/** A shared read that fails after more than this time must have reached a leader first. */
 const SEARCH_MS = 5_000
-/** How often a reader asks while the link has no room for waiting reads. */
+/** How often a reader polls while the link has no capacity for waiting reads. */
 const POLL_MS = 1_000
-/** The anonymous group is the first to lose in a full pool. */
+/** Waiting reads are charged to the anonymous group, which is the first to lose its slots in a full pool. */
 const WAITING_READERS: Holder = { group: ANONYMOUS_GROUP, caller: 'waiting readers', isAdmin: false }
 
 type Remote = (request: ReadRequest) => Promise<ReadResult>

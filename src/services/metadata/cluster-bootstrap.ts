@@ -42,7 +42,7 @@ export interface ClusterFormationOptions {
 const RETRY_MS = 200
 /** Brokers that start together are moments apart, so the pause between polls grows by this much up to `RETRY_MS`. */
 const BACKOFF_STEP_MS = 10
-/** These rounds take three seconds. A shorter wait is not worth a warning. */
+/** How many rounds of polling pass before a warning. They take three seconds in total. */
 const QUIET_ROUNDS = 25
 
 /**

@@ -113,7 +113,7 @@ export class ControllerCalls {
   }
 }
 
-/** The error for whatever goes wrong after a change. Any other code would tell the client that nothing has changed. */
+/** The error for any failure after a change was committed. Any other code would tell the client that nothing has changed. */
 export function committedBut(
   problem: string,
   options: ConstructorParameters<typeof SynodError>[2],

@@ -136,7 +136,7 @@ export class Controller {
     })
   }
 
-  /** The further processes of two machines may register before the third machine does. They must not take its replicas. */
+  /** The additional processes of two machines may register before the third machine does. They must not take its replicas. */
   #requireFounders(): void {
     const { voters, metadata } = this.#options.group
     const missing = voters.filter((broker) => metadata.broker(broker) === undefined)

@@ -100,7 +100,7 @@ export class TopicDirectory {
     return this.#create(name, spec, by)
   }
 
-  /** Returns an internal topic, and creates it on first use. Errors: 'upgrade-unfinished', and those of `create`. */
+  /** Returns an internal topic, and creates it on first use. Error: 'upgrade-unfinished'. */
   async internal(
     { name, level = 1, partitions }: Omit<InternalTopic, 'open'>,
     config: Partial<TopicConfig> = {},
@@ -124,7 +124,7 @@ export class TopicDirectory {
       return (await this.#create(name, { partitions, replicationFactor, config })).topic
     } catch (error) {
       if (!(error instanceof SynodError) || error.code !== 'topic-config-differs') throw error
-      // A broker that is configured with another number of partitions came first.
+      // A broker that is configured with another number of partitions created the topic first.
       await this.#calls.catchUp()
       return metadata.topic(name)!
     }

@@ -24,7 +24,7 @@ import {
   type Versioned,
 } from './stored-schedule.ts'
 
-/** What one append takes. A change writes up to two records. */
+/** The limits of one append. A change writes up to two records. */
 const BATCH = { count: 500, bytes: 2 * 1024 * 1024 }
 const WAITING_MAX = 20_000
 
@@ -36,7 +36,7 @@ export type ChangeRule = (
 
 interface Decision extends ScheduleChange {
   readonly write?: StoredSchedule
-  /** Stored in the same append. */
+  /** A record that remembers the replaced request. It is stored in the same append. */
   readonly receipt?: StoredSchedule | undefined
 }
 
@@ -47,7 +47,7 @@ interface Waiting {
   readonly reject: (error: unknown) => void
 }
 
-/** Stores the changes that callers ask of one shard. Those that wait together share an append. */
+/** Stores the changes requested for one shard. Changes that are waiting at the same time share an append. */
 export class ScheduleChanges {
   readonly #shard: ShardLog
   readonly #changed: () => void
@@ -60,7 +60,7 @@ export class ScheduleChanges {
     this.#changed = changed
   }
 
-  /** Errors: 'overloaded', 'too-many-schedules', those of the rule and of `ShardLog`. */
+  /** Errors: 'overloaded', 'too-many-schedules'. */
   submit(id: ScheduleId, rule: ChangeRule): Promise<ScheduleChange> {
     return new Promise((resolve, reject) => {
       if (this.#waiting.length + this.#postponedCount >= WAITING_MAX)
@@ -144,7 +144,7 @@ export class ScheduleChanges {
     return decided
   }
 
-  /** `added` counts what the batch has added so far. */
+  /** Checks that the shard has capacity for a change. `added` counts what the batch has added so far. */
   #checkRoom(
     schedule: PendingSchedule,
     before: StoredSchedule | undefined,
@@ -178,7 +178,7 @@ export function putRule(
   holder: Holder,
 ): ChangeRule {
   const { topic, name, requestId, fingerprint, recurrence } = request
-  // An issuer has any number of callers. Hashing them to a byte bounds the accounts of room, and stores no address.
+  // An issuer has any number of callers. Hashing them to a byte bounds the number of capacity accounts, and stores no address.
   const owner = {
     group: request.owner.group,
     caller: hash('sha256', holder.caller, 'buffer')[0]!,
@@ -209,8 +209,8 @@ export function putRule(
 }
 
 /**
- * Programs put their recurring schedules at each start. That must neither drop a turn that is due and waits, nor undo the move of
- * a turn. The record of the turn is the new one.
+ * Programs put their recurring schedules at each start. That must neither drop a turn that is due and waits, nor undo the move of a turn.
+ * The kept turn appends the new record.
  */
 function keepsTurn(before: PendingSchedule, request: PutSchedule, askedMs: number, nowMs: number): boolean {
   const { recurrence, atMs, delayMs } = request
@@ -233,7 +233,7 @@ export function cancelRule(target: ScheduleTarget): ChangeRule {
 export function moveRule(target: ScheduleTarget, dueMs: number, nowMs: number): ChangeRule {
   return (before) => {
     const schedule = pendingOf(before, target)
-    // A schedule that is already due keeps its place.
+    // A schedule that is already due keeps its position in the firing order.
     if (Math.max(schedule.dueMs, dueMs) <= nowMs) return { outcome: 'moved', dueMs: schedule.dueMs }
     return { outcome: 'moved', dueMs, write: { ...schedule, dueMs } }
   }
@@ -262,7 +262,7 @@ export function scheduleNotFound(name: string): SynodError {
 }
 
 function belongsTo(stored: StoredSchedule, keys: readonly KeyPattern[]): boolean {
-  // An end holds no key, so that erasures need not find it. Only a name that cannot be guessed shows whose it is.
+  // An ended schedule stores no key, so erasures can skip it. Only knowing an unguessable name then shows that it is the caller's.
   if (stored.state !== 'pending') return stored.name.startsWith(GENERATED_NAME_PREFIX)
   const { key } = recordIn(stored)
   return key !== undefined && keys.some((pattern) => includesKeys(pattern, patternOfKey(key)))

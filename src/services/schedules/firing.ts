@@ -25,7 +25,7 @@ import {
 
 export const FIRING_COUNT_MAX = 1_000
 const BYTES_MAX = 1024 * 1024
-/** The next turn of an expression takes up to a millisecond to find. */
+/** The most cron expressions evaluated per firing. Finding the next turn of one takes up to a millisecond. */
 const EXPRESSIONS_MAX = 25
 const PLAIN = { idempotency: undefined, expectedOffset: undefined, acks: 'majority' } as const
 
@@ -42,7 +42,7 @@ export interface FiringParts {
 
 export interface FiringRequest {
   readonly topic: Topic
-  /** It is at least this late, in epoch milliseconds. */
+  /** A lower bound of the current time, in epoch milliseconds. */
   readonly nowMs: number
   readonly countMax: number
   /** The last attempt failed. */
@@ -60,8 +60,8 @@ interface Plan {
 }
 
 /**
- * Appends the first due records of one topic, and ends or advances their schedules, in one transaction. Returns their due times.
- * Errors: `SCHEDULE_CHANGED`, and those of `Log.append` and `Transactions.begin`. After any of them, the log of the shard has the truth.
+ * Appends the first due records of one topic, and ends or advances their schedules, in one transaction. Returns their due times. Error:
+ * `SCHEDULE_CHANGED`. After any error, the shard's log shows whether the schedules have fired.
  */
 export async function fire(parts: FiringParts, request: FiringRequest): Promise<number[]> {
   const { topic, nowMs, countMax } = request
@@ -81,7 +81,7 @@ async function carryOut(parts: FiringParts, request: FiringRequest, plan: Plan):
   const { shard, log, transactions, holder } = parts
   const { topic } = request
   const partitions = [...plan.parts.keys()]
-  // A transaction holds its room at the coordinator until a dead partition is back, so such attempts must not pile up.
+  // A transaction holds capacity at the coordinator until a dead partition is back, so such attempts must not pile up.
   if (request.isRetry)
     for (const partition of partitions)
       await log.resolve(topic, partition, { kind: 'end' }, { consistency: 'linearizable' })
@@ -94,7 +94,7 @@ async function carryOut(parts: FiringParts, request: FiringRequest, plan: Plan):
   const { transaction } = begun
   let committed: Promise<void> | undefined
   try {
-    // The topic comes first. An open transaction in the shard holds up all its topics, so that part must be short.
+    // Write to the topic first. An open transaction in the shard holds up all its topics, so that part must be short.
     await Promise.all(
       [...plan.parts].map(([partition, records]) =>
         log.append({ topic, partition, records, transaction, ...PLAIN }),

@@ -4,13 +4,13 @@ import { SortedRows } from './sorted-rows.ts'
 
 /** The schedules of one owner that wait for the same thing. */
 export interface Hold {
-  /** As the schedules store it. */
+  /** The owner as JSON, as the schedules store it. */
   readonly owner: string
   /** Set if the owner may produce to the topic, but not a record with this key. */
   readonly record: { readonly key: TextOrBytes | undefined } | undefined
-  /** In sentences about a schedule. */
+  /** Why the schedules wait, phrased as sentences about one schedule. */
   problem: string
-  /** False while the schedules only wait for the owner's limit. */
+  /** False while the schedules only wait for the owner's rate limit. */
   isStopped: boolean
 }
 
@@ -40,7 +40,7 @@ export class HeldSchedules {
     return this.#rows.from(dueMs, offset, limit).map((row) => [row[0], row[1]])
   }
 
-  /** The hold of an earlier schedule of this owner, which the one at this place must not overtake. */
+  /** The hold of an earlier schedule of this owner, which the schedule at this position must not overtake. */
   holdBefore(owner: string, [dueMs, offset]: SchedulePlace): Hold | undefined {
     const queue = this.#byName.get(owner)
     const first = queue?.rows.first
@@ -71,7 +71,7 @@ export class HeldSchedules {
     return this.#byNumber.delete(queue.number)
   }
 
-  /** Asks how many bytes the holds may append now, in turn, and removes that much of each. It does at most `stepsMax` steps. */
+  /** Visits the holds in turn, and releases as many bytes of schedules from each as `allowance` permits, in at most `stepsMax` steps. */
   *release(allowance: (hold: Hold) => number, stepsMax: number): Generator<SchedulePlace> {
     let [steps, queuesLeft] = [0, this.#byNumber.size]
     for (const queue of this.#byNumber.values()) {

@@ -10,7 +10,7 @@ import type { ScheduleTable } from './schedule-table.ts'
 import { recordIn, type PendingSchedule, type Versioned } from './stored-schedule.ts'
 
 const RATE = 'produceBytesPerSecond'
-/** For each topic and check: the holds that are looked at, and the schedules that go on. */
+/** Limits the holds examined plus the schedules released, per topic and check. */
 const RELEASE_STEPS_MAX = 10_000
 
 type Obstacle = Omit<Hold, 'owner'>
@@ -46,7 +46,7 @@ export class OwnerChecks {
     return obstacle === undefined
   }
 
-  /** Lets the held schedules of a topic go on as far as their owners may append again. */
+  /** Releases the held schedules of a topic, as far as their owners' rights and limits allow. */
   release(table: ScheduleTable, { name, partitions }: Topic): void {
     const allowance = (hold: Hold) => {
       const found = this.#check(name, hold.owner, hold.record)

@@ -14,7 +14,7 @@ import type { ShardLeader } from './shard-leader.ts'
 
 const CALL_MS = 10_000
 
-/** The port at any broker. All schedules of a topic are in one shard, and calls run at its leader. */
+/** Implements the `Schedules` port at any broker. All schedules of a topic are in one shard, and calls run at its leader. */
 export function scheduleRouter(node: Node<Metadata>, source: ShardSource<ShardLeader>): Schedules {
   const reword = { 'outcome-unknown': unconfirmed }
   const shards = new Shards(node, { ...source, subject: 'schedule', timeoutMs: CALL_MS, reword })

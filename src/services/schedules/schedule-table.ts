@@ -9,9 +9,9 @@ import type { PendingSchedule, ScheduleId, StoredSchedule, Versioned } from './s
 
 /** A small schedule still takes memory here, and a recurring one makes the cluster work for ever. */
 const COST = { bytesMin: 1_024, recurringFactor: 16 }
-/** A row has the account's number and the cost in one number. */
+/** A row packs the account's number and the cost into one number. The cost stays below this bound. */
 const COST_RANGE = 2 ** 28
-/** While a shard remembers more ends than this, each topic keeps only its latest few. */
+/** While a shard remembers more ended schedules than this, each topic keeps only its latest few. */
 const CROWDED = { endedCount: 300_000, endedPerTopic: 1_000 }
 const HAS_ENDED = -1
 
@@ -23,7 +23,7 @@ interface TopicRows {
   /** The pending schedules that are not held. */
   readonly byDue: SortedRows<SchedulePlace>
   readonly held: HeldSchedules
-  /** The pending schedules, by the group of their owner. */
+  /** The number of pending schedules, by the group of their owner. */
   readonly counts: Map<string, number>
   readonly ends: SortedRows<EndRow>
 }
@@ -45,7 +45,7 @@ export class ScheduleTable {
     return rows === undefined ? 0 : rows.byDue.size + rows.held.size
   }
 
-  /** `group` is that of an `Owner`. */
+  /** The number of pending schedules of the topic whose `Owner.group` is `group`. */
   ownedCount(topic: GroupId, group: string): number {
     return this.#topics.get(topic)?.counts.get(group) ?? 0
   }
@@ -92,7 +92,7 @@ export class ScheduleTable {
     for (const place of rows?.held.release(allowance, stepsMax) ?? []) rows!.byDue.add(place)
   }
 
-  /** Of a schedule that is pending, or whose end is remembered. */
+  /** The offset of a schedule's latest record, if the schedule is pending or has ended recently. */
   offsetOf({ topic, name }: ScheduleId): number | undefined {
     return this.#topics.get(topic)?.byName.get(...nameHash(name))?.[3]
   }
@@ -102,7 +102,7 @@ export class ScheduleTable {
     return this.#room.fits(accountOf(schedule), bytes)
   }
 
-  /** Takes the records in the order of the log. `nowMs` is monotonic, so no wrong clock can make it forget an end early. */
+  /** Call it with the records in log order. `nowMs` is monotonic, so a wrong wall clock cannot expire an ended schedule early. */
   apply(stored: Versioned<StoredSchedule>, nowMs: number): void {
     const { topic, dueMs, offset } = stored
     let rows = this.#topics.get(topic)
@@ -163,7 +163,7 @@ export class ScheduleTable {
   }
 }
 
-/** The bytes of room that a schedule takes. */
+/** The bytes of capacity that a schedule is charged. */
 export function costOf({ record, owner, recurrence }: PendingSchedule): number {
   return (
     Math.max(COST.bytesMin, record.length + owner.length) *
@@ -175,7 +175,7 @@ function accountOf({ group, caller }: PendingSchedule): Account {
   return [group, String(caller)]
 }
 
-/** 104 bits, so that no caller finds a name with the hash of someone else's. */
+/** A 104-bit hash, so that no caller can find a name that collides with another caller's. */
 function nameHash(name: string): [number, number] {
   const hex = hash('sha256', name)
   return [Number.parseInt(hex.slice(0, 13), 16), Number.parseInt(hex.slice(13, 26), 16)]

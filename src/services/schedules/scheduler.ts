@@ -6,12 +6,12 @@ import type { Node } from '../../replication/node.ts'
 import { clocksDisagree } from './due-times.ts'
 import { dropSchedules, fire, FIRING_COUNT_MAX, SCHEDULE_CHANGED, type FiringParts } from './firing.ts'
 
-/** The agreed time can jump, and topics can be deleted, so no wait is longer. */
+/** The longest wait between checks, because the agreed time can jump and topics can be deleted. */
 const CHECK_MS = 1_000
 const RETRY_MS = { min: 50, max: 2_000 }
-/** Topics that have failed have as many places again, so they cannot keep the others waiting. */
+/** How many topics fire at once. Failed topics have a separate limit of this size, so they cannot keep the others waiting. */
 const TOPICS_AT_ONCE = 16
-/** After a failure, one record goes first. Each aborted record would stay in its topic's log. */
+/** The factor by which batches grow. After a failure they restart at one record, because aborted records stay in the topic's log. */
 const GROWTH = 8
 
 export interface SchedulerParts extends FiringParts {
@@ -32,7 +32,7 @@ export class Scheduler {
   readonly #planning: Chore
   readonly #firings = new Map<GroupId, Firing>()
   #isLoaded = false
-  /** Monotonic. */
+  /** When held schedules were last released, by the monotonic clock. */
   #releasedAtMs = -Infinity
 
   constructor(parts: SchedulerParts) {
@@ -76,7 +76,7 @@ export class Scheduler {
 
   async #load(): Promise<void> {
     const { shard, transactions, holder } = this.#parts
-    // What the previous leader left open would block the readers of its topics until its timeout.
+    // Transactions that the previous leader left open would block the readers of their topics until they time out.
     await transactions.abortAll(holder)
     await shard.refresh()
     this.#isLoaded = true
@@ -151,7 +151,7 @@ export class Scheduler {
       // The transaction may have committed.
       await shard.refresh().catch(ignoreExpected)
       if (error === SCHEDULE_CHANGED) return sleep(node.clock, RETRY_MS.min)
-      // Another topic can take this one's place during its pause.
+      // Another topic can fire while this one pauses.
       this.#planning.wake(0)
       throw error
     }

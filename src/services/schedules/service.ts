@@ -14,10 +14,10 @@ import { ShardLeader } from './shard-leader.ts'
 import { ShardLog } from './shard-log.ts'
 
 const SHARDS = { name: SCHEDULES_TOPIC, partitions: 3 } as const
-/** A tombstone must outlast `endedMs`, because a new leader learns of recent ends from it. */
+/** A tombstone must outlast `endedMs`, because a new leader learns of recently ended schedules from it. */
 const CONFIG = { cleanup: 'compact', keyPlacement: 'free', tombstoneMs: 30 * 60_000 } as const
 const REPORT_MS = 1_000
-/** An election also makes schedules wait, and needs no warning. */
+/** How long due schedules may wait before a warning. An ordinary election also delays them briefly. */
 const PATIENCE_MS = 10_000
 
 interface Uses {
@@ -58,7 +58,7 @@ export function schedulesService(
       },
     })
     const createTopic = async () => {
-      // The first record would otherwise be late by the elections of the coordinators.
+      // Start the transaction coordinators now, or their elections would delay the first record.
       await transactions.coordinatorOf(SCHEDULES_TOPIC)
       return directory.internal(SHARDS, CONFIG)
     }

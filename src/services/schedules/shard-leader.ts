@@ -30,7 +30,7 @@ import {
 
 const PAGE_BYTES_MAX = 1024 * 1024
 
-/** What every call names. */
+/** The fields that all calls have in common. */
 interface Asked {
   readonly topic: GroupId
   readonly holder: Holder
@@ -91,7 +91,7 @@ export class ShardLeader {
     await shard.refresh()
     const offset = shard.table.offsetOf(request)
     const [stored] = offset === undefined ? [] : await shard.read([offset], Infinity, request.holder)
-    // It was replaced during the read.
+    // The schedule was replaced during the read.
     if (stored === undefined && shard.table.offsetOf(request) !== offset) return this.get(request)
     return this.#scheduleOf(pendingOf(stored, { name: request.name, keys: undefined }))
   }

@@ -63,7 +63,7 @@ export class ShardLog {
     return this.#end
   }
 
-  /** Runs the task alone, with a table that has every confirmed change. Errors: 'no-leader', 'no-quorum', and the task's. */
+  /** Runs the task exclusively, with a table that has every confirmed change. Errors: 'no-leader', 'no-quorum'. */
   inTurn<Result>(task: () => Promise<Result>): Promise<Result> {
     return this.#turns.run(async () => {
       await this.follow('linearizable')
@@ -99,13 +99,13 @@ export class ShardLog {
     return claim?.offsets.has(this.table.offsetOf(id) ?? -1) === true ? claim.released : undefined
   }
 
-  /** Only in a turn. */
+  /** The latest record of a schedule. Call it only inside `inTurn`. */
   async latest(id: ScheduleId): Promise<Versioned<StoredSchedule> | undefined> {
     const offset = this.table.offsetOf(id)
     return offset === undefined ? undefined : (await this.read([offset], Infinity))[0]
   }
 
-  /** Only in a turn. Errors: those of `Log.append`. */
+  /** Appends records to the shard. Call it only inside `inTurn`. */
   async write(schedules: readonly StoredSchedule[], transaction?: TransactionRef): Promise<void> {
     const { log, topic, partition } = this.#parts
     const records = schedules.map(scheduleDraft)
@@ -113,7 +113,7 @@ export class ShardLog {
     await log.append({ topic, partition, records, transaction, ...options })
   }
 
-  /** Only in a turn. Reads to the end of the log, and so waits for the outcome of open transactions. */
+  /** Call it only inside `inTurn`. Reads to the end of the log, and so waits for the outcome of open transactions. */
   async follow(consistency: 'leader' | 'linearizable'): Promise<void> {
     const { clock, signal } = this.#parts
     for (let waitMs = 0; ; waitMs = OPEN_TRANSACTION_MS) {
@@ -132,7 +132,7 @@ export class ShardLog {
     }
   }
 
-  /** The records at these offsets, until they have `bytesMax`. Undefined for one that was replaced and compacted meanwhile. */
+  /** The records at these offsets, until their size reaches `bytesMax`. Undefined for one that was replaced and compacted meanwhile. */
   async read(offsets: readonly number[], bytesMax: number, holder?: Holder) {
     const { log, topic, partition } = this.#parts
     const found: (Versioned<StoredSchedule> | undefined)[] = []
@@ -153,7 +153,7 @@ export class ShardLog {
     return found
   }
 
-  /** One page of the log from an offset below `end`, with the records that later ones have replaced. */
+  /** One page of the log from an offset below `end`, including the records that later ones have replaced. */
   async scan(from: number) {
     const read = await this.#page(from, 0, 'leader')
     return { schedules: [...schedulesIn(read, from)], next: read.nextOffset }
@@ -177,7 +177,7 @@ function* schedulesIn({ batches }: ReadResult, from: number): Generator<Versione
   for (const batch of batches) yield* schedulesOf(batch, batch.indexAt(from), batch.recordCount)
 }
 
-/** The records of the offsets from `offsets[at]` on, as long as they are neighbours in the batch. One undefined if it lacks the first. */
+/** The records at `offsets[at]` and the following offsets, while they are adjacent in the batch. `[undefined]` if it lacks the first. */
 function runAt(batch: CommittedBatch | undefined, offsets: readonly number[], at: number) {
   if (batch === undefined) return [undefined]
   const first = batch.indexAt(offsets[at]!)

@@ -9,7 +9,7 @@ const CHUNK_ROWS_MAX = 256
 export class SortedRows<Row extends readonly [number, number, ...number[]]> {
   size = 0
   readonly #width: number
-  /** None is empty. */
+  /** No chunk is empty. */
   readonly #chunks: number[][] = []
 
   constructor(width: Row['length']) {

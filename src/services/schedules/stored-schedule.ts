@@ -32,7 +32,7 @@ interface PendingFields {
   readonly dueMs: number
   readonly requestId: string
   readonly fingerprint: string
-  /** Whose room it takes: the group of a `Holder`, and a hash of its caller. */
+  /** The account that the schedule is charged to: the group of a `Holder`, and a hash of its caller. */
   readonly group: string
   readonly caller: number
   /** An `Owner` as JSON. Loading a shard does not parse it. */
@@ -48,7 +48,7 @@ interface EndedFields extends Pick<PendingFields, 'dueMs' | 'requestId' | 'finge
 
 export type PendingSchedule = ScheduleId & PendingFields
 export type StoredSchedule = PendingSchedule | (ScheduleId & EndedFields)
-/** Its offset is its version. */
+/** A stored schedule with its offset, which serves as its version. */
 export type Versioned<Stored> = Stored & { readonly offset: number }
 
 const PENDING = struct<PendingFields>({
@@ -72,7 +72,7 @@ const ENDED = struct<EndedFields>({
   requestId: shortText,
   fingerprint: shortText,
 })
-/** In the span of a header, after its name. */
+/** The index of the value in a header's span. The name comes before it. */
 const HEADER_VALUE = 2
 const NO_VALUE = new Uint8Array(0)
 

@@ -172,7 +172,7 @@ export class TransactionCoordinator {
     const marker = { producerId, serial, isCommit: isCommit!, takesOffset: !isSingle(state) }
     this.#marking.add(serial)
     const { markers, clock } = this.#tools
-    // The successor sends the markers again. These go on only for the callers that wait here.
+    // The successor sends the markers again. This leader keeps sending only for the callers that wait here.
     const isWanted = () => clock.nowMs() < this.#stoppedAtMs + MARKERS_WAIT_MS
     markers.send(participants, marker, isWanted, () => {
       // The waiting callers need not wait for `done` too: their next commands enter the log behind it.

@@ -3,7 +3,7 @@ import type { Node } from '../../replication/node.ts'
 import { heldBackText, type HeldBack } from '../log/port/transaction.ts'
 import { Partition } from '../log/replica/partition.ts'
 
-/** Stream processors keep a transaction open for some seconds as a matter of course. */
+/** A transaction is reported only after this time, because stream processors routinely keep one open for several seconds. */
 const PATIENCE_MS = 30_000
 
 type Parts = Pick<Node, 'registry' | 'metadata' | 'conditions' | 'wallMs'>

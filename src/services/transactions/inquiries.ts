@@ -3,7 +3,7 @@ import type { Node } from '../../replication/node.ts'
 import type { Participant, TransactionRef } from '../log/port/transaction.ts'
 import { isParticipant } from './marker-sender.ts'
 
-/** In one sweep. The others wait for a later sweep. */
+/** The limit of transactions that one sweep asks about. The others wait for a later sweep. */
 const ASKED_MAX = 10_000
 const MARKER_MS = 5_000
 

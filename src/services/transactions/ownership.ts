@@ -41,7 +41,7 @@ export class Ownership {
   }
 }
 
-/** How a transaction stores a group. The first partition stands for the topic, so a later topic with the same name is not meant. */
+/** How a transaction stores a group. The first partition stands for the topic, so a recreated topic does not match. */
 export function offsetsKey({ topic, group }: OffsetsTarget): string {
   return `${topic.partitions[0]!.group}/${group}`
 }

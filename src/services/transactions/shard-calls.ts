@@ -9,7 +9,7 @@ import { groupsAmong, partitionsAmong } from './ownership.ts'
 import type { ShardCut, TransactionSummary, UnfinishedTransaction } from './port/transactions.ts'
 
 const LISTED_PER_CALL = 2_000
-/** Of a reply with unfinished transactions. Each counts as its participants and groups, and 20 more. */
+/** Limits a reply that lists unfinished transactions. Each weighs 20, plus its number of participants and groups. */
 const UNFINISHED_WEIGHT = { perCall: 5_000, own: 20 }
 
 /** A list comes in parts, so that no reply is large. The first reply says how many there are. */

@@ -195,7 +195,7 @@ export class TransactionRouter implements Transactions {
     await Promise.all(shards.map((shard) => abort(shard).catch(ignoreExpected)))
   }
 
-  /** For each transaction, whether its coordinator has forgotten it. One that cannot be asked has not. */
+  /** For each transaction, whether its coordinator has forgotten it. False if the coordinator is unreachable. */
   async findStrays(transactions: readonly TransactionRef[]): Promise<boolean[]> {
     const strays = new Set<TransactionRef>()
     const ask = async (shard: PartitionPlacement) => {

@@ -125,8 +125,8 @@ function contains([start, bits]: Network, address: Address): boolean {
 }
 
 /**
- * The system's resolver blocks a thread that LevelDB and the lookups of peers need too, for as long as a name server likes. So
- * it only gets the names that the DNS has denied, such as those in /etc/hosts or below a search domain, and one at a time.
+ * The system's resolver blocks a thread that LevelDB and the lookups of peers need too, for as long as a name server likes. So it only gets
+ * the names that the DNS does not know, such as those in /etc/hosts or below a search domain, and one at a time.
  */
 function nameResolver(clock: Timers): NonNullable<DestinationOptions['resolve']> {
   const unit = 'places for lookups of names'

@@ -79,7 +79,7 @@ export class WebhookDirectory implements Webhooks {
   async test(ref: WebhookRef): ReturnType<Webhooks['test']> {
     const { room, send, clock, newId } = this.#parts
     const webhook = this.#find(ref)
-    // Tests have a share of their own, or a caller could stop the deliveries of another one with them.
+    // Test requests have their own share of the capacity, so that a caller cannot use them to block another's deliveries.
     const giveBack = room.take({ owner: 'tests', webhook: `test ${webhookKey(webhook)}` }, REQUEST_BYTES)
     if (giveBack === undefined) throw overloaded('Too many tests are waiting for their receivers.')
     const type = 'synod.test'

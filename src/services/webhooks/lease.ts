@@ -15,7 +15,7 @@ export class RenewedLease {
   readonly #renewal: Ticker
   #expiry: Timer
 
-  /** `leftMs` is what is left of the lease now. */
+  /** `leftMs` is the time remaining on the lease. */
   constructor(clock: Timers, leftMs: number, settle: Settle) {
     this.settle = (settlement) => settle(settlement).catch(ignoreExpected)
     const expireIn = (delayMs: number) => clock.later(() => this.signal.abort(), delayMs)

@@ -1,4 +1,4 @@
-// What a receiver gets. docs/webhooks.md describes each header.
+// Builds the request that a receiver gets. docs/webhooks.md describes each header.
 import { createHmac, randomBytes } from 'node:crypto'
 import type { OutgoingHttpHeaders } from 'node:http'
 import { VERSION } from '../../base/version.ts'
@@ -6,15 +6,15 @@ import type { Webhook } from '../metadata/port/webhook.ts'
 import type { WebhookRequest } from './sender.ts'
 
 const SECRET_PREFIX = 'whsec_'
-/** Common servers reject a head above 8 KiB, and a producer must not be able to cause that. */
+/** Common servers reject request headers above 8 KiB, and a producer must not be able to cause that. */
 const RECORD_HEAD_BYTES_MAX = 4_096
 const FIELD_VALUE = /^[\t\u0020-\u007e\u0080-\u00ff]*$/
-/** Such a body has its own attributes, which the defaults would contradict. */
+/** A structured CloudEvent has its own attributes, which the defaults would contradict. */
 const STRUCTURED_EVENT = /^application\/cloudevents/i
 
-/** A record, or the stand-in of a test. */
+/** A record, or the placeholder that a test request sends. */
 export interface WebhookEvent {
-  /** The same in every attempt. It contains no dot, which separates the signed parts. */
+  /** The id is the same in every attempt. It contains no dot, which separates the signed parts. */
   readonly id: string
   readonly type: 'synod.record' | 'synod.test'
   readonly headers: OutgoingHttpHeaders

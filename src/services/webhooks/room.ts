@@ -1,10 +1,10 @@
 import { addToSum } from '../../base/collections.ts'
 import type { WaitSignal } from '../../base/time/light-abort.ts'
 
-/** What a request costs besides its body: a socket with TLS, and the buffers of both. */
+/** The memory that a request needs besides its body: a socket with TLS, and the buffers of both. */
 export const REQUEST_BYTES = 64 * 1024
 
-/** To whom a request is charged. */
+/** The owner and the webhook that a request is charged to. */
 export interface RoomUser {
   readonly owner: string
   readonly webhook: string
@@ -16,15 +16,15 @@ interface Waiter extends RoomUser {
 }
 
 /**
- * The memory, and with it the sockets, of all webhook requests of a broker. A request may begin only if more is free than its
- * owner and its webhook hold. So an owner gets at most half of what the others have left, and one webhook a third.
- * A `Pool` would evict instead, and receivers that are merely slow would then get the same records for ever.
+ * Limits the memory, and with it the sockets, of all webhook requests of a broker. A request may begin only if more is free than its owner
+ * and its webhook hold. So an owner gets at most half of what the others have left, and one webhook a third. A `Pool` would evict instead,
+ * and receivers that are merely slow would then get the same records for ever.
  */
 export class RequestRoom {
   readonly capacity: number
   readonly #byOwner = new Map<string, number>()
   readonly #byWebhook = new Map<string, number>()
-  /** By owner, oldest first. Each webhook waits at most once. */
+  /** The waiters by owner, oldest first. Each webhook waits at most once. */
   readonly #waiting = new Map<string, Set<Waiter>>()
   #used = 0
 

@@ -11,15 +11,15 @@ import { allowIncoming } from './guarded-socket.ts'
 import type { WebhookOutcome } from './port/webhooks.ts'
 
 const RESPONSE_BYTES_MAX = 1_024
-/** The largest head that Node accepts, and that much of a body in the smallest chunks. */
+/** The most bytes read per response: the largest headers that Node accepts, plus the start of a body sent in the smallest chunks. */
 const INCOMING_BYTES_MAX = 24 * 1_024
-/** The status has decided the outcome by then. The body only explains it, and frees the connection for the next request. */
+/** How long to wait for the response body. The status decides the outcome; the body only explains it and frees the connection. */
 const BODY_WAIT_MS = 1_000
 const INTERIM_RESPONSES_MAX = 8
 const RETRY_AFTER_MS = { min: 1_000, max: 3_600_000 }
-/** For each of HTTP and HTTPS. */
+/** The limit applies to HTTP and HTTPS separately. */
 const IDLE_SOCKETS_MAX = 32
-/** Below the time after which common servers close an idle connection, so that no request meets a closing one. */
+/** Shorter than the idle timeout of common servers, so that no request is sent on a connection that is being closed. */
 const IDLE_MS = 1_500
 /** Node's default of 250 ms gives up on the addresses of a distant receiver too early. */
 const CONNECT = { autoSelectFamily: true, autoSelectFamilyAttemptTimeout: 2_000 }
@@ -130,7 +130,7 @@ export class WebhookSender {
     })
   }
 
-  /** Node calls it once for each new connection, and connects to what it returns. */
+  /** Node calls the returned function once for each new connection, and connects to what it returns. */
   #lookupFor(url: URL, { owner }: Receiver): LookupFunction {
     return (_host, _options, done) => {
       const entryOf = (address: string): LookupAddress => ({ address, family: isIP(address) })
@@ -165,8 +165,8 @@ function withFewIdle(Kind: typeof Agent): Agent {
 }
 
 /**
- * One line that is safe in a terminal. Error pages like to repeat the request, also cut off or escaped. So it hides every longer part of
- * the webhook's own headers, and of the path and the query of its URL.
+ * One line of a response, safe to print in a terminal. Error pages often echo the request, even truncated or escaped, so this redacts every
+ * long substring of the webhook's own headers, and of the path and query of its URL.
  */
 function excerpt(whole: string, { headers, url }: Receiver): string {
   const secrets = [...Object.values(headers), url.replace(/^\w+:\/\/[^/?]*/, '')].join('\n')

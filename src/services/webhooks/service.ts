@@ -65,7 +65,7 @@ export function webhooksService(node: Node<Metadata>, { config, requireWritable,
       send: (to, event, ...limits) => sender.send(to, signedRequest(to, event, wallMs()), ...limits),
     }
     const workers = new WebhookWorkers(host, metadata, coordinators)
-    // Both kinds of events can come by the hundred in one turn.
+    // Both kinds of events can come by the hundred in one turn of the event loop.
     const reconciling = new Ticker(clock, Infinity, () => workers.reconcile())
     const reconcileSoon = () => void (workers.isNeeded && reconciling.start(0))
     metadataGroup.events.on('change', ({ kind }) => {

@@ -46,7 +46,7 @@ export interface WebhookHost {
   ) => Promise<WebhookOutcome>
 }
 
-/** A webhook sends only while its owner could put it again. */
+/** A webhook sends only while its owner still has the rights to create it. */
 export function whyWebhookStopped(
   owners: Owners,
   { topic, owner }: Pick<Webhook, 'topic' | 'owner'>,
@@ -56,7 +56,7 @@ export function whyWebhookStopped(
 
 /** Fetches the records of one webhook like any other worker of its group, and sends each to the receiver. */
 export class WebhookWorker {
-  /** The service replaces it after each change. */
+  /** The current definition, which the service replaces after each change. */
   webhook: Webhook
   readonly topic: Topic
   readonly #host: WebhookHost
@@ -66,11 +66,11 @@ export class WebhookWorker {
   #failureCount = 0
   #probeAtMs = 0
   #isHanging = false
-  /** The cost of a record that was given back for lack of room, or 0. */
+  /** The cost of a record that was released for lack of capacity, or 0. */
   #missingBytes = 0
   readonly #fetching: Chore
   readonly #onEnded: () => void
-  /** What a request threw, until the next step reports it. The request's lease runs out. */
+  /** The error that a request threw, kept until the next step reports it. The request's lease runs out. */
   #fault: Error | undefined
 
   /** `onEnded` is called after `stop`, when all requests have ended. */
@@ -138,7 +138,7 @@ export class WebhookWorker {
   async #fetch(): Promise<void> {
     const { groups, room, workerName } = this.#host
     const [user, signal] = [this.#user(), this.#stopped]
-    // An idle webhook must hold no room, so it waits for room only after it has seen a record that did not fit.
+    // An idle webhook must hold no capacity, so it waits for capacity only after it has seen a record that did not fit.
     let reserved = this.#missingBytes > 0 ? await room.wait(user, this.#missingBytes, signal) : undefined
     const reservedBytes = this.#missingBytes
     const useReserved = (bytes: number) => {
@@ -148,14 +148,14 @@ export class WebhookWorker {
     }
     this.#missingBytes = 0
     try {
-      // Each request takes from the free room, and adds to what both its owner and its webhook hold.
+      // Divide by 3: each request takes from the free capacity, and adds to what both its owner and its webhook hold.
       const spareBytes = Math.max(0, room.spareFor(user) / 3)
       const fetched = await groups.fetch(this.#group(), {
         mode: 'queue',
         worker: workerName,
         limit: Math.max(1, Math.min(this.#freeCount(), Math.floor(spareBytes / REQUEST_BYTES))),
         bytesMax: spareBytes,
-        // After a failure, a short fetch shows at once that it is over.
+        // After a failure, fetch without waiting, so that a recovery shows at once.
         waitMs: reserved === undefined && this.#fetching.error === undefined ? FETCH_WAIT_MS : 0,
         signal,
       })
@@ -182,7 +182,7 @@ export class WebhookWorker {
     const isAllowed = whyWebhookStopped(this.#host.owners, this.webhook) === undefined
     for (const leased of records) {
       const id = { partition: leased.partition, offset: leased.record.offset }
-      // The largest record must get its turn in the smallest room too.
+      // Cap the cost, so that even the largest record can be sent with the smallest capacity.
       const bytes = Math.min(REQUEST_BYTES + leased.record.value.length, room.capacity / 2)
       const mayRun = isAllowed && this.#freeCount() > 0 && !this.#stopped.aborted
       const giveBack = mayRun ? take(bytes) : undefined

@@ -13,9 +13,9 @@ export class WebhookWorkers {
   readonly #host: WebhookHost
   readonly #metadata: Metadata
   readonly #coordinators: Coordinators<Coordinator>
-  /** By `webhookKey`. */
+  /** The workers that still fetch records, by `webhookKey`. */
   readonly #fetching = new Map<string, WebhookWorker>()
-  /** Includes those that only finish their requests. */
+  /** All workers, including stopped ones that are finishing their requests. */
   readonly #all = new Set<WebhookWorker>()
 
   constructor(host: WebhookHost, metadata: Metadata, coordinators: Coordinators<Coordinator>) {

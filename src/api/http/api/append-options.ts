@@ -45,7 +45,7 @@ export function appendOptionsOf(
   return { acks, idempotency: idempotencyOf(request, headers), expectedOffset: headers['expected-offset'] }
 }
 
-/** For a produce, which has no ETag. If it ignored a condition, it would overwrite what the writer wants to protect. */
+/** The append options of a produce, which has no ETag. Ignoring a condition would overwrite data that the writer wants to protect. */
 export function plainOptionsOf(
   request: ApiRequest,
   headers: IdempotencyHeaders,

@@ -14,9 +14,9 @@ export type Route = RouteConfig & {
   readonly operationId: string
   /** The section of the API reference. */
   readonly tags: ['topics' | 'records' | 'groups' | 'cluster' | 'operations' | 'access' | 'management']
-  /** What the caller needs. The first path parameter is taken as the topic, and the second as the group. */
+  /** The right that the caller needs. The first path parameter is taken as the topic, and the second as the group. */
   readonly access: AccessRule
-  /** The audit log records it, although `access` is that of routine operations. */
+  /** The audit log records this operation, even though its `access` rule marks it as routine. */
   readonly isAudited?: true
   readonly summary: string
   readonly description: string
@@ -54,8 +54,8 @@ interface HonoEndpoint extends Definition {
 export type Endpoint = HonoEndpoint | DirectEndpoint
 
 /**
- * Defines an endpoint. `c.req.valid` returns what the route's schemas make of `param`, `query`, `header` and `json`, and
- * the compiler checks the handler's responses against the route. A handler reports an error by throwing a SynodError.
+ * Defines an endpoint. `c.req.valid` returns the validated `param`, `query`, `header` and `json`, and the compiler checks the
+ * handler's responses against the route. A handler reports an error by throwing a SynodError.
  */
 export function endpoint<R extends Route>({
   handle,
@@ -109,7 +109,7 @@ export function produceEndpoint<R extends Route>({
 export const JSON_TYPES = ['application/json', 'application/merge-patch+json']
 
 /**
- * What a handler returns after it has written to `c.env.outgoing`. Streams and bulk responses do that, because a web
- * Response costs tens of microseconds and a copy of its body.
+ * A handler returns this after it has written to `c.env.outgoing`. Streams and bulk responses do that, because a web Response
+ * costs tens of microseconds and a copy of its body.
  */
 export const ALREADY_SENT = RESPONSE_ALREADY_SENT as never

@@ -10,7 +10,7 @@ import { topicParams } from './parameters.ts'
 import { TOPIC_MISSING, UNREACHABLE } from './responses.ts'
 import { bounded, count, partitionNumber } from './schemas.ts'
 
-// The parts of consumer groups that both HTTP and WebSocket use.
+// The consumer group schemas that HTTP and WebSocket share.
 
 /** Fifteen digits are always a safe integer. */
 const RECORD_ID = /^(\d{1,5})@(\d{1,15})$/

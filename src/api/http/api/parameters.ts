@@ -124,7 +124,7 @@ function listParameter(description: string, maxItems: number) {
   return z.array(z.string()).optional().openapi({ description, maxItems })
 }
 
-/** What every read takes to select records. */
+/** The parameters by which any read can select records. */
 export const selectionShape = {
   key: listParameter('Only records with this key. Repeat it for several keys.', SELECTION_LIMITS.keys),
   keyBase64: listParameter('Like `key`, for a key that is not UTF-8.', SELECTION_LIMITS.keys),
@@ -176,7 +176,7 @@ export const readAfter = z.object({
     }),
 })
 
-/** What `consistency` and Read-After require in each partition. Partitions that are not read are ignored. */
+/** The freshness that `consistency` and Read-After require in each partition. Partitions that are not read are ignored. */
 export function freshnessOf(
   { consistency: level = 'local' }: { readonly consistency?: Freshness['consistency'] | undefined },
   { 'read-after': positions }: z.output<typeof readAfter>,

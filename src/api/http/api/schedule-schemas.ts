@@ -21,7 +21,7 @@ export const scheduleNameSchema = z
   )
   .openapi({ description: 'The name of a schedule.', example: 'weekly' })
 
-/** When a record is due. A query and a body spell it alike. */
+/** The fields that say when a record is due. They are the same in a query and in a body. */
 export const dueShape = {
   delay: z
     .string()
@@ -54,7 +54,7 @@ export const SCHEDULING_CODES = [
   'invalid-field',
 ] as const
 
-/** For values that have passed `dueShape`. Errors: `code` if both are given. */
+/** Builds a schedule's timing from values that have passed `dueShape`. Errors: `code` if both are given. */
 export function timingOf(
   { delay, at }: { readonly delay?: string | undefined; readonly at?: string | undefined },
   code: 'invalid-parameter' | 'invalid-field',

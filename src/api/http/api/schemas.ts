@@ -34,7 +34,7 @@ export const time = (description: string) =>
 
 export const EXPECTED_TIME = 'expected a time from 1970 to 9999 in RFC 3339, such as 2030-01-31T12:00:00Z'
 
-/** A time that a client sends. `parseTimestamp` accepts whatever passes. */
+/** A time that a client sends. `parseTimestamp` accepts every value that passes this schema. */
 export const givenTime = (description: string) =>
   time(description).refine((text) => parseTimestamp(text) !== undefined, EXPECTED_TIME)
 

@@ -23,7 +23,7 @@ interface FieldError {
 type Output<R extends RouteConfig, Part extends string> =
   R['request'] extends Record<Part, infer Schema> ? z.output<Schema> : object
 
-/** What the schemas of a route make of a request, apart from its body. Requests share these objects. */
+/** The validated parts of a request, apart from its body. Requests share these objects. */
 export interface RouteInput<R extends RouteConfig> {
   readonly params: Output<R, 'params'>
   readonly query: Output<R, 'query'>
@@ -113,7 +113,7 @@ const NO_MESSAGE = { error: () => '' }
 function validateParameter(name: string, schema: z.ZodType, text: string | undefined): unknown {
   const result = schema.safeParse(text)
   if (result.success) return result.data
-  // Options slow zod down, so only a failure pays for them.
+  // Parse options slow zod down, so they are passed only after a failure.
   const issue = schema.safeParse(text, NO_MESSAGE).error!.issues[0]!
   const hint =
     issue.code === 'invalid_value'

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { brotliDecompressSync, gunzipSync } from 'node:zlib'
 
-/** All bytes are base64. */
+/** The archive as stored on disk, with all binary data in base64. */
 interface StoredArchive {
   /** Gzipped one by one, because browsers get them that way. */
   readonly files: Readonly<Record<string, string>>
@@ -29,7 +29,7 @@ const PLACES = ['console.json', '../../../../synod/console.json'].map(
   (path) => new URL(path, import.meta.url),
 )
 
-/** It is read as a whole, so that an upgrade on disk cannot mix two versions. */
+/** The archive is read as a whole, so that an upgrade on disk cannot mix two versions. */
 let archive: Archive | undefined
 /** Anyone may ask for a file or a page, so each is decompressed once, and all responses share that copy. */
 const contents = new WeakMap<Buffer | Page, Buffer>()

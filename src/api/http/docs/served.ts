@@ -1,4 +1,4 @@
-/** What the build of the console and the documentation, the broker that serves it, and the scripts agree on. */
+/** Definitions shared by the build of the console and documentation, the broker that serves them, and the scripts. */
 import type { ProviderLogin } from '../../../services/access/issuers.ts'
 
 /** The facts that a broker writes into its pages. A page needs them before any request, and without a login. */
@@ -19,7 +19,7 @@ export interface Provider extends ProviderLogin {
   readonly tokenUrl: string
 }
 
-/** Stands for the address of the broker in a page of the documentation, also with `ws` instead of `http`. */
+/** The placeholder for the broker's address in documentation pages. It may also appear with `ws` instead of `http`. */
 export const BASE_URL = 'http://{broker}'
 
 /** The first one is the default for clients that accept anything, such as curl. */

@@ -10,14 +10,14 @@ import { CHUNK_OVERHEAD_BYTES, FREE_BYTES } from '../server/accounted-request.ts
 import type { TextResponse } from '../server/response.ts'
 import { parseSimpleHead, type SimpleHead } from './simple-head.ts'
 
-/** What a connection needs from the fast path as a whole. */
+/** The part of `FastPath` that its connections use. */
 export interface FastHost {
   readonly dispatcher: Pick<Dispatcher, 'produceTargetOf' | 'dispatchWhole'>
   readonly closing: AbortSignal
   textOf(response: TextResponse): string
   /** The connection waits for its first request, or for the rest of one. */
   setWaiting(connection: FastConnection, isWaiting: boolean): void
-  /** The connection has closed, or Node's server has it. */
+  /** The connection has closed, or has been handed over to Node's server. */
   forget(connection: FastConnection): void
 }
 
@@ -27,7 +27,7 @@ export interface FastHost {
  */
 export class FastConnection implements WholeRequest {
   readonly account: ConnectionAccount
-  /** Those of the latest request. */
+  /** The head and target of the latest request. */
   head!: SimpleHead
   target!: ProduceTarget
   /** A request has been dispatched, and has no response yet. */
@@ -55,12 +55,12 @@ export class FastConnection implements WholeRequest {
     this.account = account
     this.#serveHttp = serveHttp
     this.#claim = account.claim('pipelines')
-    // A request that has not begun loses nothing by moving.
+    // On eviction, hand the connection over to Node's server, which is safe unless a request is running.
     this.#claim.unpin(() => (this.isBusy ? disconnect(socket) : this.handOver()))
     socket.on('error', ignore).once('close', this.#release)
   }
 
-  /** Takes the bytes before the stream does, so that it can still be given all of them, and their end, later. */
+  /** Intercepts input before the socket's stream sees it, so that unused bytes and EOF can still be pushed to the stream later. */
   start(): void {
     const socket = this.#socket
     // The TLS front has looked at the first bytes of a plain connection.
@@ -107,7 +107,7 @@ export class FastConnection implements WholeRequest {
     if (this.#bytes !== undefined) socket.push(this.#bytes.subarray(0, this.#filled))
     this.#release()
     this.#serveHttp()
-    // From the network, the end would come with a later read, so a rejection of these bytes can still be sent.
+    // Deliver EOF later, as the network would, so that Node's server can still send a rejection of these bytes.
     if (this.#hasEnded) afterReading(socket, () => socket.push(null))
   }
 

@@ -16,10 +16,10 @@ export class FastPath implements FastHost {
   readonly closing: AbortSignal
   readonly #options: GatewayOptions
   readonly #connections = new Set<FastConnection>()
-  /** True for those that the latest check has seen. */
+  /** The waiting connections. The value is true if the connection was already waiting at the latest check. */
   readonly #waiting = new Map<FastConnection, boolean>()
   #timer: NodeJS.Timeout | undefined
-  /** The last lines of each response's head, and the second that they name. */
+  /** The last lines of each response's head, and the second in their Date header. */
   #headEnd = { second: 0, text: '' }
 
   constructor(dispatcher: Dispatcher, closing: AbortSignal, options: GatewayOptions) {

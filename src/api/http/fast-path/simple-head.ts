@@ -3,7 +3,7 @@ import type { Socket } from 'node:net'
 
 import type { RequestHead } from '../server/request.ts'
 
-/** An idle connection keeps its latest head. */
+/** Small, because an idle connection keeps its latest request head in memory. */
 const HEAD_BYTES_MAX = 4 * 1024
 const BODY_BYTES_MAX = 256 * 1024
 
@@ -14,7 +14,7 @@ const BODY_BYTES_MAX = 256 * 1024
 const SIMPLE_HEAD =
   /^POST (\/[\w.~%!$&'()*+,;=:@/?-]*) HTTP\/1\.1\r\n((?:[A-Za-z\d-]+: [!-~](?:[ -~]*[!-~])?\r\n){1,32})\r\n$/
 const LENGTH = /^(?:0|[1-9]\d{0,5})$/
-/** These change the framing, the connection or the headers of the response, or Node stores them as a list. */
+/** These request headers change the framing, the connection or the headers of the response, or Node stores them as a list. */
 const NOT_SIMPLE = new Set([
   'transfer-encoding',
   'expect',

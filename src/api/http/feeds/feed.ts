@@ -23,11 +23,11 @@ export interface FeedRequest {
 
 /** A feed of events, which clients get as server-sent events or in a session. */
 export interface FeedDefinition {
-  /** It applies to the request's topic, at the start and after each change of credentials. */
+  /** The access rule, checked against the request's topic, at the start and after each change of credentials. */
   readonly rule: AccessRule
   /** The schema of each type of event, by its name in the API documents. */
   readonly schemas: Readonly<Record<string, z.ZodType>>
-  /** It reports a bad request or a missing topic by throwing before its first batch. */
+  /** Opens the feed, which reports a bad request or a missing topic by throwing before its first batch. */
   open(caller: Caller, request: FeedRequest, signal: AbortSignal): Feed<EventJson>
 }
 
@@ -38,7 +38,7 @@ export interface FeedSink {
   write(events: readonly EventJson[], cursor: string | undefined): void
 }
 
-/** Writes a feed as fast as the client reads, until the feed ends or the signal aborts. Errors: those of the feed. */
+/** Writes a feed as fast as the client reads, until the feed ends or the signal aborts. */
 export async function pumpFeed(feed: Feed<EventJson>, sink: FeedSink, signal: AbortSignal): Promise<void> {
   for await (const { events, cursor } of feed) {
     await READER_SCHEDULER.enter(events.length * EVENT_BYTES, 'feeds')

@@ -23,7 +23,7 @@ const topicsEvent = z
   )
 
 export const TOPICS_FEED: FeedDefinition = {
-  // It names only topics that the caller may read.
+  // The feed names only topics that the caller may read.
   rule: 'anyone',
   schemas: { TopicsEvent: topicsEvent },
   async *open(caller, { pattern }, signal) {

@@ -17,9 +17,9 @@ export class Inflow {
   readonly #response: ServerResponse
   readonly #context: RequestContext
   readonly #timers: Timers
-  /** Read from the socket, and waiting for room in the pool. */
+  /** A chunk that was read from the socket, and waits for capacity in the pool. */
   #chunk: Buffer | undefined
-  /** Lines that are being stored leave by themselves, so it is pinned until the ingest stalls. */
+  /** The claim is pinned until the ingest stalls, because lines release their memory once they are stored. */
   readonly #claim: Claim
   #evicted: SynodError | undefined
   /** When the wait for the current line or chunk began. */
@@ -84,7 +84,7 @@ export class Inflow {
 
   /** Resolves after any event that may let the ingest continue. */
   async change(): Promise<void> {
-    // A stuck ingest looks again regularly, to time out, to become evictable, or to evict one that has stalled meanwhile.
+    // A stuck ingest wakes up periodically, to time out, to become evictable, or to evict one that has stalled meanwhile.
     const pauseMs = Math.min(STALLED_MS, this.#context.options.bodyTimeoutMs)
     const timer = this.#stuckSinceMs === undefined ? undefined : this.#timers.later(this.#wake, pauseMs)
     await new Promise<void>((resolve) => (this.#resolve = resolve))

@@ -54,7 +54,7 @@ class IngestRequest {
   readonly #inflow: Inflow
   readonly #response: IngestResponse
   readonly #lines: LineSplitter
-  /** Only `traceparent`, whose size is fixed. The window counts the bytes of lines, so it would not bound larger copies. */
+  /** Lines inherit only `traceparent`, whose size is fixed. The window counts the bytes of lines, so it would not bound larger copies. */
   readonly #trace: ContextHeaders | undefined
 
   constructor(exchange: Exchange, topic: Topic, appendOptions: AppendOptions, wantsReceipts: boolean) {

@@ -21,7 +21,7 @@ const INDEX = /^(?:0|[1-9]\d*)$/
 /** Any other letter after a backslash stands for itself. */
 const SHORT_ESCAPES: Readonly<Record<number, number>> = { 0x62: 8, 0x74: 9, 0x6e: 10, 0x66: 12, 0x72: 13 }
 
-/** JSON spells it either in UTF-8, or with an escape for each unit of UTF-16. */
+/** One character of a name, which JSON may encode either as UTF-8 or as one escape per UTF-16 code unit. */
 interface Character {
   readonly bytes: readonly number[]
   readonly units: readonly number[]
@@ -41,8 +41,8 @@ export class KeyPointer {
   }
 
   /**
-   * A string's text, or the source of a number or a boolean. Undefined for anything else, and for what cannot be a key. Of a
-   * repeated name, the first counts. The line needs to be valid only up to the key.
+   * Returns the key: a string's text, or the source of a number or a boolean. Undefined for anything else, and for what cannot be
+   * a key. If a name is repeated, its first value is used. The line needs to be valid only up to the key.
    */
   keyOf(line: Buffer): string | undefined {
     try {

@@ -14,7 +14,7 @@ import { splitBody, type LinesFormat } from './split-body.ts'
 export const LINE_BATCH_BYTES = 1024 * 1024
 const PIECE_HEADER = 'synod-piece'
 const PIECE_HEADER_BYTES = `${PIECE_HEADER}99999/99999`.length
-/** With less room in a record, a line is not split. */
+/** A line is not split if a record has fewer than this many bytes left for its value. */
 const PIECE_BYTES_MIN = 256
 
 /** How the lines of one request become records. */
@@ -28,14 +28,14 @@ export interface LineRules {
 
 export interface LineBatch {
   readonly drafts: RecordDraft[]
-  /** Of the records, without inherited headers. */
+  /** The size of the records, excluding inherited headers. */
   byteCount: number
   /** The lines that were split, and begin in this batch. */
   splitCount: number
 }
 
 /**
- * Cuts a body into batches. Their ends depend on nothing that a retry may change, so the log recognizes each one again.
+ * Cuts a body into batches. Their boundaries depend on nothing that a retry may change, so the log recognizes each one again.
  * Errors: 'record-too-large', 'key-required', both with `line`.
  */
 export function* lineBatches(body: Buffer, rules: LineRules): Generator<LineBatch> {
@@ -86,7 +86,7 @@ function draftsOf(
     )
   const room = recordBytesMax - Buffer.byteLength(key ?? '')
   if (line.length <= room) return [draftOf(line, key, holdsJson(line, format))]
-  // The last piece would become the latest value of the key.
+  // If a line were split, its last piece would become the latest value of the key.
   const isTable = isCompacted(topic.config) || topic.config.keyIndex
   if (isTable || recordBytesMax < PIECE_BYTES_MIN + PIECE_HEADER_BYTES)
     throw new SynodError('record-too-large', `Line ${number} has ${line.length} bytes.`, {
@@ -112,7 +112,7 @@ function draftOf(value: Buffer, key: string | undefined, isJsonValue: boolean): 
   return { form, key, value, contentType: undefined, timestampMs: undefined, headers: [] }
 }
 
-/** Cuts between the characters of UTF-8, so that the pieces of a text are texts. */
+/** Cuts at UTF-8 character boundaries, so that each piece of a valid text is valid too. */
 function piecesOf(line: Buffer, bytesMax: number): Buffer[] {
   const pieces: Buffer[] = []
   for (let start = 0, end; start < line.length; start = end) {

@@ -73,7 +73,7 @@ function isEmptyArray(body: Buffer, at: number): boolean {
   return body[at] === OPEN_BRACKET && body[skipBlank(body, at + 1)] === CLOSE_BRACKET
 }
 
-/** Undefined unless a value begins here, and what follows may follow it. So `2026-01-31 started` is not the number 2026. */
+/** The end of the JSON value here, if a valid delimiter follows it. So `2026-01-31 started` is not the number 2026. */
 function wholeValueEnd(body: Buffer, at: number, isInArray: boolean): number | undefined {
   try {
     const end = endOfValue(body, at, SLICED_DEPTH_MAX)

@@ -20,11 +20,11 @@ import { LINE_BATCH_BYTES, lineBatches, type LineRules } from './line-batches.ts
 import { linesFormatOf } from './split-body.ts'
 
 export const LINES_MAX = 250_000
-/** All copies of a request's context. Those of a `traceparent` always fit. */
+/** The limit on the total size of the headers that a request's records inherit. A `traceparent` alone always fits. */
 const INHERITED_BYTES_MAX = 16 * 1024 * 1024
 /** The most work that a byte of the body can cause, compared with a byte of a long line. */
 const SHORT_LINE_WEIGHT = 256
-/** An operator can end these, so a shipper should keep its lines. */
+/** An operator can resolve these errors, so a shipper should keep its lines. */
 const WORTH_WAITING: readonly ErrorCode[] = ['topic-closed', 'topic-read-only', 'upgrade-unfinished']
 
 export interface LinesTarget {
@@ -43,8 +43,8 @@ export interface LinesOutcome {
 }
 
 /**
- * Checks all lines, and then stores them one batch after the other. Errors: 'batch-too-large', ClientGone, and those of `lineBatches`,
- * `planAppend` and `Log.append`, with the fact `stored`. Each one that may pass has status 503.
+ * Checks all lines, and then stores them one batch after the other. Errors: 'batch-too-large', ClientGone, and those of
+ * `lineBatches`, `planAppend` and `Log.append`, with the fact `stored`. Transient errors have status 503.
  */
 export async function storeLines(exchange: Exchange, target: LinesTarget): Promise<LinesOutcome> {
   const outcome = { stored: 0, splitLines: 0, newCount: 0 }
@@ -84,12 +84,12 @@ export async function storeLines(exchange: Exchange, target: LinesTarget): Promi
 
 type PlannedBatches = ReturnType<ReturnType<typeof planner>>
 
-/** Each call of the result parses the body again. That costs less than to hold the records of all batches, at 300 bytes each. */
+/** Each call of the returned function parses the body again. That is cheaper than holding all records, at 300 bytes each. */
 function planner(exchange: Exchange, { partition, options }: LinesTarget, rules: LineRules) {
   const { service, account, body, outgoing } = exchange
   const { topic } = rules
   const key = options.idempotency?.kind === 'key' ? options.idempotency : undefined
-  // The lines without a key stay together, and a retry finds them.
+  // Lines without a key all go to one partition, and an idempotent retry chooses the same one.
   const free = partition ?? (key === undefined ? service.sticky.next(topic) : partitionOfKey(topic, key.key))
   const cost = Math.min(body.length * SHORT_LINE_WEIGHT, LINE_BATCH_BYTES)
   return async function* () {

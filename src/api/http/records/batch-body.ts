@@ -45,7 +45,7 @@ const BATCH: Envelope = {
   kind: 'body',
   sliced: 'value',
   depth: 3,
-  // A full batch with all fields and headers, and some room for those of the binary subprotocol.
+  // Enough for a full batch with all fields and headers, plus the extra fields of the binary subprotocol.
   itemsMax: BATCH_RECORDS_MAX * (RECORD_FIELDS.length + RECORD_HEADERS_MAX + 7),
   tooLarge: () =>
     new SynodError('batch-too-large', 'The batch has too many records, fields or headers.', {
@@ -99,7 +99,7 @@ export function parseTransaction(bytes: Buffer): { records: TopicDraft[]; settle
   return { records, settle: body['settle'] }
 }
 
-/** Parses the `records` of a produce frame, which are the source of an array if they are valid. Errors: as `parseBatch`. */
+/** Parses the `records` of a produce frame, given as the JSON source of an array. */
 export function parseRecordList(
   records: unknown,
 ): { readonly list: readonly unknown[] } & Pick<Sliced, 'sourceOf'> {
@@ -110,7 +110,7 @@ export function parseRecordList(
   return { list: checkedList(envelope), sourceOf }
 }
 
-/** Validates records. One without a value becomes a tombstone. Errors: as `parseBatch`. */
+/** Validates records. One without a value becomes a tombstone. */
 export function placedDrafts(records: readonly unknown[], sourceOf: Sliced['sourceOf']): PlacedDraft[] {
   return records.map((record, index) => placedDraft(record, `/records/${index}`, sourceOf))
 }
@@ -130,7 +130,7 @@ function checkedList(records: unknown): readonly unknown[] {
   return records
 }
 
-/** Parses one line of an ingest. Errors: as `parseBatch`. */
+/** Parses one line of an ingest. */
 export function parseRecord(source: Buffer): PlacedDraft {
   const { envelope: record, sourceOf } = parseEnvelope(source, LINE)
   if (Array.isArray(record)) throw lineIsArray()
@@ -144,8 +144,8 @@ export function parseRecord(source: Buffer): PlacedDraft {
 }
 
 /**
- * Parses a body that is one record without a condition, and has the fields `names` besides. The caller validates those, which
- * are in `others` unless they are null. Errors: as `parseBatch`.
+ * Parses a body that is one record without a condition, and has the fields `names` besides. The caller validates those, which are
+ * in `others` unless they are null.
  */
 export function parseRecordWith(bytes: Buffer, names: readonly string[]) {
   const { envelope: body, sourceOf } = parseEnvelope(withoutBom(bytes), {

@@ -89,7 +89,7 @@ const latestEncodings = new WeakMap<CommittedBatch, Map<ChunkForm, Latest>>()
 const batchIds = new WeakMap<CommittedBatch, number>()
 let lastBatchId = 0
 
-/** Stands for a batch without keeping it in memory. */
+/** An id that identifies a batch without keeping it in memory. */
 function idOf(batch: CommittedBatch): number {
   if (!batchIds.has(batch)) batchIds.set(batch, ++lastBatchId)
   return batchIds.get(batch)!

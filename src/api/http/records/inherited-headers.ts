@@ -16,7 +16,7 @@ const TRACEPARENT =
 const TRACESTATE_MEMBER = /^[a-z\d][a-z\d_*/@-]{0,255}=[ -<>-~]{1,256}$/
 const TRACESTATE_MEMBERS_MAX = 32
 
-/** Undefined for most requests, which pay only for a few lookups: a CloudEvent is recognized by its required attributes. */
+/** The headers that a request's records inherit, usually none. The check is cheap: it looks only for a few required headers. */
 export function contextOf({ headers }: Pick<RequestHead, 'headers'>): ContextHeaders | undefined {
   const isEvent =
     (headers['ce-specversion'] ?? headers['ce-id'] ?? headers['ce-type'] ?? headers['ce-source']) !==
@@ -50,7 +50,7 @@ function traceOf({ traceparent, tracestate }: RequestHead['headers']): [string, 
 export function withContext(draft: RecordDraft, context: ContextHeaders | undefined): RecordDraft {
   if (context === undefined) return draft
   const own = new Set(draft.headers.map(([name]) => name.toLowerCase()))
-  // The request's state belongs to the request's trace.
+  // The request's `tracestate` belongs to the request's `traceparent`, not to the record's own.
   if (own.has('traceparent')) own.add('tracestate')
   const inherited = context.filter(([name]) => !own.has(name))
   if (inherited.length === 0) return draft

@@ -19,24 +19,24 @@ import {
   startsWith,
 } from '../../../base/codec/json-syntax.ts'
 
-/** Up to this size, JSON.parse words a syntax error. Its message is better, but it builds all that precedes the error. */
+/** Up to this size, JSON.parse reports syntax errors. Its message is better, but it builds all that precedes the error. */
 const EXPLAINED_BYTES_MAX = 64 * 1024
 /** A shorter string is skipped faster by a loop than by a call of `indexOf`. */
 const SHORT_STRING_BYTES = 24
 
-/** Describes JSON whose bulk stays bytes. The rest is its envelope. */
+/** Describes a JSON document whose large members stay unparsed bytes. The rest of the document is its envelope. */
 export interface Envelope {
   readonly kind: JsonSource
   /** The name of the members that are sliced instead of parsed. */
   readonly sliced: string
-  /** The depth of the objects that have them. The outermost one has depth 1. */
+  /** The depth of the objects that contain the sliced members. The outermost one has depth 1. */
   readonly depth: number
   /** Only arrays are sliced, and their syntax is checked later. */
   readonly isDeferred?: true
-  /** The most members and elements in the envelope. */
+  /** The maximum number of members and elements in the envelope. */
   readonly itemsMax: number
   readonly bytesMax?: number
-  /** The error for an envelope that exceeds either. */
+  /** The error for an envelope that exceeds `itemsMax` or `bytesMax`. */
   readonly tooLarge: (source: Buffer) => SynodError
 }
 
@@ -46,7 +46,7 @@ export interface Sliced {
   readonly sourceOf: (member: unknown) => Buffer
 }
 
-/** Parses a small body completely. Errors: as `checkJson`. */
+/** Parses a small body completely. */
 export function parseJson(source: Buffer): unknown {
   checkJson(source, 'body')
   return JSON.parse(source.toString('utf8'))
@@ -81,10 +81,7 @@ export function withoutBom(source: Buffer): Buffer {
   return source[0] === 0xef && source[1] === 0xbb && source[2] === 0xbf ? source.subarray(3) : source
 }
 
-/**
- * Parses only the envelope, and only after it has been measured. So no input builds more objects than the largest valid
- * one. Errors: those of `checkJson` and `shape.tooLarge`.
- */
+/** Parses only the envelope, and only after it has been measured. So no input builds more objects than the largest valid one. */
 export function parseEnvelope(source: Buffer, shape: Envelope): Sliced {
   if (!isUtf8(source)) throw malformed('is not valid UTF-8', source, shape.kind)
   try {

@@ -72,7 +72,7 @@ function lineOf(prefix: string, record: StoredRecord, value = valueMember(record
   )
 }
 
-/** Encodes a record that has no offset yet, after other members, of which there must be one. */
+/** Encodes a record that has no offset yet. Its fields follow `members`, which must not be empty. */
 export function draftJson(members: object, record: Content & Pick<RecordDraft, 'timestampMs'>): string {
   const timestamp = record.timestampMs === undefined ? undefined : timeText(record.timestampMs)
   return finishLine(JSON.stringify({ ...members, timestamp }).slice(0, -1), record, valueMember(record), '')
@@ -106,7 +106,7 @@ function sizeMembers({ form, value }: StoredRecord): string {
   return form === 'tombstone' ? '' : `,"form":"${form}","size":${value.byteLength}`
 }
 
-/** Only for a record with a repeated name, whose values `headers` joins. */
+/** The member `headerList`. It is present only if a header name is repeated, because `headers` joins such values. */
 function headerListMember({ headers }: StoredRecord): string {
   if (headers.length < 2 || new Set(headers.map(([name]) => name)).size === headers.length) return ''
   const list = headers.map(([name, value]) => ({ name, base64: value === null ? null : base64Of(value) }))

@@ -20,7 +20,7 @@ const TYPE_OF_FORM: Readonly<Record<RecordForm, string>> = {
   tombstone: 'application/octet-stream',
 }
 
-/** What HTTP's producers may send, and what a dead letter adds. Clients reject a response with a much larger head. */
+/** Enough for an HTTP producer's headers plus those of a dead letter. Clients reject a response with a much larger head. */
 const SHOWN_MAX = { headers: RECORD_HEADERS_MAX + 3, bytes: RECORD_HEADERS_BYTES_MAX + 2_048 }
 
 /** The headers of a response whose body is the value of this record. */

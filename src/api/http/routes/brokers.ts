@@ -140,7 +140,7 @@ export const BROKER_ENDPOINTS: readonly Endpoint[] = [
           hint: 'Stop the broker’s process on its machine.',
         })
       const { id } = namedMember(c.env.direct.cluster.brokers(), c.req.valid('param').broker)
-      // The response leaves first, because this broker may be the victim.
+      // Send the response first, because this broker may be the one that is killed.
       c.env.outgoing.once('finish', () => dev.kill(String(id)))
       return c.body(null, 202, { 'Content-Length': '0' })
     },

@@ -21,7 +21,7 @@ const TYPES: Readonly<Record<string, string>> = {
 }
 /** No page lies deeper, and a long path must not make a large response. */
 const DEPTH_MAX = 16
-/** A policy cannot name an IPv6 address, and other characters could end its directive. */
+/** A Content-Security-Policy cannot name an IPv6 address, and other characters could end its directive. */
 const POLICY_ORIGIN = /^https?:\/\/[\w.-]+(?::\d+)?(?=\/|$)/
 
 /** The route of a page for people. It is hidden from the OpenAPI document, and holds no data that needs a grant. */
@@ -81,7 +81,7 @@ export function servedOf(context: RequestContext): Served {
 }
 
 /**
- * The way from the page at `path` to the broker's root. Pages and their redirects use only relative addresses, so they
+ * The relative path from the page at `path` to the broker's root. Pages and their redirects use only relative addresses, so they
  * work below any prefix that a proxy removes, and the broker need not know it.
  */
 function rootFrom(path: string): string {

@@ -169,7 +169,7 @@ export const LATEST_VALUE_ENDPOINTS: readonly Endpoint[] = [
       )
       const ETag = keyEtag(topic, partition, record.offset)
       if (sentNotModified(exchange, headers['if-none-match'], { ETag })) {
-        // The broker has loaded the value all the same.
+        // Charge for the value anyway, because the broker has loaded it.
         exchange.meter.pay('readBytesPerSecond', record.value.length)
         return ALREADY_SENT
       }

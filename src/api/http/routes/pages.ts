@@ -32,7 +32,7 @@ const ESCAPES: Readonly<Record<PageType, (text: string) => string>> = {
 }
 /** A browser's Accept header has fewer than 200 characters. The rest of a longer one is not worth parsing. */
 const ACCEPT_LENGTH_MAX = 1_024
-/** What the pages below each path are about. */
+/** The noun for the subject of the pages below each path. */
 const NOUNS: ReadonlyMap<string, string> = new Map([
   ['/docs', 'page'],
   ['/docs/api', 'operation'],

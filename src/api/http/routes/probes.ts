@@ -88,7 +88,7 @@ export const PROBE_ENDPOINTS: readonly Endpoint[] = [
     handle: async (c) => {
       const machine = machineBehind(c.env.options, c.env.incoming)
       if (machine === undefined) return c.text(await c.env.options.metrics(), 200)
-      // Each scrape would reach another process, so its counters would jump.
+      // Each scrape would reach a different process, so its counters would jump.
       throw new SynodError('not-found', 'Several processes share this port, and each has its own metrics.', {
         hint: `Collect /metrics from the port of each process: ${machine.sharedPort + 1} and up.`,
       })
@@ -142,7 +142,7 @@ interface ProbeCircumstances {
   readonly machine: SharedMachine | undefined
 }
 
-/** The same on the public and on the management port. */
+/** Builds the response to a probe, for both the public port and the management port. */
 export function probeResponse(
   path: ProbePath,
   health: Health,

@@ -45,7 +45,7 @@ const recordTimestamp = z
   .transform(parseTimestamp)
   .pipe(z.number('Write it as 2026-01-31T12:00:00.000Z, with a year from 1970 to 9999.'))
 
-/** Of a request whose body is the value of one record. */
+/** The headers of a request whose body is the value of one record. */
 export const recordHeaderShape = {
   'record-headers-base64': z
     .string()
@@ -269,7 +269,7 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
     },
     handle: async (c) => {
       const query = c.req.valid('query')
-      // The route leaves Producer-Gaps out, but a request that has it must not be taken for one without.
+      // The route does not declare Producer-Gaps, but the header must not be silently ignored.
       const gaps = c.env.incoming.headers['producer-gaps']
       const headers = { ...c.req.valid('header'), 'producer-gaps': gaps !== undefined && gaps !== 'false' }
       const options = plainOptionsOf(c.env, headers, query.acks)

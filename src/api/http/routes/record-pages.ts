@@ -336,7 +336,7 @@ function cachingOf(
   // A range can only lose records, so their number tells its versions apart.
   const gaps = count === nextOffset - fromOffset ? '' : `-${count}`
   return {
-    // The term of the last record stands for all records before it too.
+    // The term of the last record also identifies the history of all earlier records.
     ETag: `"${FORMAT_VERSION}-${termAt(topic, partition, nextOffset - 1)}-${partition}-${fromOffset}-${nextOffset}${gaps}"`,
     // Records that need credentials are not stored, because a browser would keep them on its disk after a logout.
     'Cache-Control': principal.id === ANONYMOUS ? freshness : 'no-store',

@@ -185,7 +185,7 @@ const EVENTS: StreamFormat = {
   // Chunks are small, because each record gets an id of up to 8 KiB.
   chunkBytesMax: 64 * 1024,
   heartbeat: ': hb\n\n',
-  // It carries an id, so that a client that loses the connection before the first record resumes here.
+  // The opening event carries an id, so that a client that loses the connection before the first record resumes here.
   opening({ cursor, positions }, reset) {
     if (reset === undefined) return `id: ${cursor}\n\n`
     const data = { ...reset, detail: resetDetail(reset), resumeFrom: positionList(positions), cursor }
@@ -233,7 +233,7 @@ async function streamRecords(
   const { incoming, outgoing, options } = exchange
   const ended = exchange.openStream(readNeed(start.topic.name, start.selection))
   ended.throwIfAborted()
-  // `ended` has reported a lost right before the subscription does.
+  // `onRevoked` has nothing to do, because `ended` reports a lost right first.
   const wanted = { bytesMax: format.chunkBytesMax, ends, givesUp: false, onRevoked: () => {} }
   const subscription = new TopicSubscription(exchange, start, wanted)
   // A stream that ends by itself goes on after the client has closed its side of the connection.

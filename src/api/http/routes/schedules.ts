@@ -327,7 +327,6 @@ export const SCHEDULE_ENDPOINTS: readonly Endpoint[] = [
   }),
 ]
 
-/** Errors: those of `parseRecordWith` and `parseEncoded`. */
 function parseSchedule({ body, incoming }: ApiRequest) {
   const { placed, hasRecord, others } = parseRecordWith(body, Object.keys(ownFields.shape))
   const { cron, timeZone, encoded, owner, ...due } = validateFields(ownFields, others)

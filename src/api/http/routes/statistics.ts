@@ -130,7 +130,7 @@ export const STATISTICS_ENDPOINTS: readonly Endpoint[] = [
       const { cluster } = c.env.direct
       const topics = await countedTopics(c.env, names, by)
       const rates = await readRates(c.env, topics, { by, minutes })
-      // A broker that was just removed still has its part in the history.
+      // A broker that was just removed still appears in the history.
       const brokers = () =>
         new Set([...cluster.brokers().map(({ id }) => String(id)), ...rates.series.keys()])
       const series =

@@ -3,15 +3,15 @@ import { IncomingMessage } from 'node:http'
 import type { Claim } from '../../../base/pools/pool.ts'
 import type { ConnectionAccount } from '../../service/resources/connection-account.ts'
 
-/** A request that Node has parsed, with its response, but without the text of its headers. */
+/** The memory of a request that Node has parsed, with its response, but without the text of its headers. */
 const REQUEST_BYTES = 4 * 1024
 /** The memory of a buffered chunk besides its content. */
 export const CHUNK_OVERHEAD_BYTES = 512
-/** A connection's place covers this much of its first request, so a small one never fails while its caller is being checked. */
+/** A connection's pool slot covers this much of its first request, so a small request never fails while its caller is checked. */
 export const FREE_BYTES = 16 * 1024
 
 /**
- * A request that charges what it holds while it waits to the pool `pipelines`. Node buffers each chunk of a body that no handler
+ * A request whose memory is charged to the pool `pipelines` while it waits. Node buffers each chunk of a body that no handler
  * reads yet, and counts only its content: 16 KiB in chunks of one byte take 6 MiB.
  */
 export class AccountedRequest extends IncomingMessage {

@@ -13,7 +13,7 @@ export type BodyKind = 'record' | 'batch' | 'lines' | 'copy' | 'admin'
 
 export interface Body {
   readonly bytes: Buffer
-  /** Release it when the body is no longer referenced. */
+  /** Release this claim when the body is no longer referenced. */
   readonly claim: Claim
 }
 

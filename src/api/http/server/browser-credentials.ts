@@ -8,7 +8,7 @@ import type { RequestHead } from './request.ts'
 /** Browsers accept a cookie with this prefix only from this very host, and only over HTTPS. */
 const SECURE_PREFIX = '__Host-'
 
-/** A cookie counts for all paths and ports of its host, where other clusters may have logins of their own. */
+/** A cookie applies to all paths and ports of its host, where other clusters may have logins of their own. */
 const cookieName = (clusterId: string): string => `synod-${clusterId.slice(0, 8)}`
 
 /** The parameter `ticket`. On a route that does not declare it, the request fails later as with any unknown parameter. */
@@ -25,7 +25,7 @@ export function ticketOf(request: RequestHead): PresentedCredentials['ticket'] {
   return { text, isFrom }
 }
 
-/** The login cookie. A browser also sends it for pages on other ports and sister domains, where it must not count. */
+/** The login cookie. A browser also sends it for pages on other ports and sister domains, where it must not be accepted. */
 export function loginOf(request: RequestHead, clusterId: string): string | undefined {
   const { cookie } = request.headers
   if (cookie === undefined || !isOwnPage(request)) return undefined

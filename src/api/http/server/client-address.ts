@@ -23,7 +23,7 @@ export class ClientAddresses {
   }
 
   /**
-   * Each proxy appends the address of its own client to X-Forwarded-For. So the list is true from its end up to the first
+   * Each proxy appends the address of its own client to X-Forwarded-For. So the list is reliable from its end up to the first
    * address that is not a trusted proxy, and the client may have made up the rest.
    */
   of({ socket, headers }: RequestHead): string {
@@ -39,7 +39,7 @@ export class ClientAddresses {
     return address
   }
 
-  /** Empty if the client reset the connection before the broker had looked. */
+  /** The socket's remote address. Empty if the client reset the connection before the broker read the address. */
   peerOf({ socket }: RequestHead): string {
     return plainAddress(socket.remoteAddress ?? '')
   }

@@ -8,7 +8,7 @@ import type { GatewayOptions } from '../options.ts'
 import type { ClientAddresses } from './client-address.ts'
 import { NO_QUERY, type RequestHead } from './request.ts'
 
-/** The paths of probes end like this. */
+/** Matches the paths of probes, such as `/readyz`. */
 const PROBE = /^\/[a-z]+z$/
 const NO_PARAMS: readonly string[] = []
 const PUBLIC: Need = { rule: 'public' }
@@ -97,7 +97,7 @@ export class Exchange extends ApiRequest {
     if (!this.outgoing.destroyed) this.outgoing.once('close', this.meter.openStream())
   }
 
-  /** Like `countStream`, and returns the signal of `interrupt` for the rest of the response. Errors: those of both. */
+  /** Like `countStream`, and returns the signal of `interrupt` for the rest of the response. */
   openStream(need = this.need): AbortSignal {
     this.countStream()
     const { signal, release } = this.interrupt(need)
@@ -107,7 +107,7 @@ export class Exchange extends ApiRequest {
   }
 }
 
-/** A cluster without a name is called after its id, so that two of them still differ. */
+/** A cluster without a name is named after its id, so that two of them still differ. */
 export function clusterName({
   ports: { cluster },
   options,

@@ -232,7 +232,7 @@ export function isOriginAllowed(origin: string, host: string | undefined, rules:
   return isLocalhost(name) || isIP(name) !== 0 || (url.hostname === hostOf(rules.publicUrl) && !isDowngraded)
 }
 
-/** The machine resolves these itself. Any neighbour can claim other private names, such as those that end in `.local`. */
+/** The machine resolves these names itself. Any neighbour can claim other private names, such as those that end in `.local`. */
 const OWN_NAMES = ['localhost', 'host.docker.internal', 'host.containers.internal', hostname().toLowerCase()]
 
 /**

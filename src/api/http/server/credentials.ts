@@ -11,7 +11,7 @@ import { loginOf, ticketOf } from './browser-credentials.ts'
 import { withoutPort } from './client-address.ts'
 import type { RequestHead } from './request.ts'
 
-/** Reads what an HTTP request says about its caller. A header of a proxy can only ever take trust away. */
+/** Reads what an HTTP request says about its caller. Proxy headers can only reduce trust, never add it. */
 export class RequestCredentials implements PresentedCredentials {
   readonly address: string
   readonly #request: RequestHead

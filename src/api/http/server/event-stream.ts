@@ -11,9 +11,9 @@ export const EVENT_STREAM_HEADERS = streamHeaders('text/event-stream')
 const RECONNECT_CODES: readonly ErrorCode[] = ['topic-not-found', 'topic-deleted', 'internal']
 
 /**
- * An EventSource reconnects when a stream ends, but stops permanently at any status other than 200. It therefore gets
- * transient failures as a `problem` event, also those before the handler, as when a starting broker cannot check
- * credentials yet. Returns false, without responding, for other clients and failures.
+ * An EventSource reconnects when a stream ends, but stops permanently at any status other than 200. It therefore gets transient
+ * failures as a `problem` event, even those that occur before the handler, such as when a starting broker cannot check credentials
+ * yet. Returns false, without responding, for other clients and failures.
  */
 export function sentToEventSource(
   request: IncomingMessage,

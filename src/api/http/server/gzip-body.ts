@@ -35,7 +35,7 @@ export function gunzipBody(
   }
   return service.queues.decompressions.run(meter.holder, async () => {
     checkClient()
-    // All waiting bodies were admitted before any of them had been paid for.
+    // Check the limit again: all waiting bodies were admitted before any of them was charged.
     meter.check('produceBytesPerSecond')
     const chunkSize = Math.min(CHUNK.bytesMin + CHUNK.perInputByte * bytes.length, CHUNK.bytesMax)
     const { buffer: result, engine } = await gunzipWithEngine(bytes, {

@@ -103,8 +103,8 @@ export class ConnectionTracker {
       movedAtMs: performance.now(),
     }
     this.#connections.set(socket, connection)
-    // Node reports no parser error after an offer of an upgrade, so a body that is cut off would be awaited forever.
-    // Its own listener comes later than this one if the fast path had the connection, and must run first.
+    // Node reports no parser error after an offer of an upgrade, so a body that is cut off would be awaited forever. Node's own
+    // listener comes later than this one if the fast path had the connection, and must run first.
     socket.once('end', () =>
       process.nextTick(() => {
         if (connection.latest?.req.complete === false && !this.isBroken(socket)) socket.destroy()
@@ -224,7 +224,7 @@ export interface ConnectionErrorParts {
   readonly broker: string
   readonly options: GatewayOptions
   readonly newRequestId: () => string
-  /** Returns a promise if a response to a stranger has to wait. */
+  /** Returns a promise if a response to an unauthenticated caller has to wait. */
   readonly pace: (socket: Socket) => Promise<void> | undefined
 }
 

@@ -3,7 +3,7 @@ import { SynodError } from '../../../base/errors.ts'
 import { wellFormedHost } from '../../service/caller.ts'
 import { problemHeaders, toProblem } from '../problem.ts'
 
-/** Responds to plain HTTP on a port that requires TLS. A redirect would hide that the request was readable on its way. */
+/** Responds to plain HTTP on a port that requires TLS. A redirect would hide that the request was readable in transit. */
 export function refusePlaintext(
   { headers, url = '/' }: IncomingMessage,
   response: ServerResponse,

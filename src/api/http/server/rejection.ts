@@ -57,7 +57,7 @@ export function describeError(
   return problem
 }
 
-/** Errors quote what strangers send, so a bug in reporting one must end only that connection, and not the process. */
+/** Errors quote untrusted input, so a bug in reporting one must end only that connection, and not the process. */
 export function reportSafely(
   { options, requestId }: RequestContext,
   abort: () => void,

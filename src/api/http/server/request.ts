@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http'
 import { unknownNameHint } from '../../../base/did-you-mean.ts'
 import { SynodError } from '../../../base/errors.ts'
 
-/** What the gateway reads of a request, apart from its body. Node's server and the fast path both provide it. */
+/** The parts of a request that the gateway reads, apart from its body. Node's server and the fast path both provide it. */
 export type RequestHead = Pick<
   IncomingMessage,
   'method' | 'url' | 'httpVersion' | 'headers' | 'rawHeaders' | 'socket'
@@ -26,7 +26,7 @@ const GROUP_HINT =
   'A consumer group needs acknowledgements. Use POST /v1/topics/{topic}/groups/{group}/next, or a WebSocket at ' +
   '/v1/topics/{topic}/subscribe?group={group}.'
 
-/** Node keeps the first, but a proxy may have routed the request by another one (RFC 9112, 3.2). Error: 'malformed-request'. */
+/** Node keeps the first Host header, but a proxy may have routed the request by another one (RFC 9112, 3.2). Error: 'malformed-request'. */
 export function rejectSecondHost({ rawHeaders }: RequestHead): void {
   let count = 0
   for (let index = 0; index < rawHeaders.length; index += 2)

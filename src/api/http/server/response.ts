@@ -39,7 +39,7 @@ export function setCommonHeaders(response: ServerResponse, context: RequestConte
     for (const name in headers) response.setHeader(name, headers[name]!)
 }
 
-/** What `setCommonHeaders` and `sendProblem` send to a request whose body has arrived. */
+/** The response that `setCommonHeaders` and `sendProblem` send to a request whose body has arrived. */
 export function problemResponse(context: RequestContext, problem: Problem): TextResponse {
   const headers = { ...commonHeaders(context), ...NO_EMBEDDING, ...problemHeaders(problem) }
   return { status: problem.status, headers, body: problemText(problem) }
@@ -174,7 +174,7 @@ export function leaderAddress(
   topic: Topic,
   partitions: Iterable<number>,
 ): string | undefined {
-  // A ticket is used up, so the other broker would reject the request.
+  // A ticket works only once, so the other broker would reject the request.
   if (redirect !== 'true' || ticket !== undefined) return undefined
   const leaders = new Set([...partitions].map((partition) => log.leaderOf(topic, partition)))
   const [leader] = leaders

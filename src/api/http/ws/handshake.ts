@@ -57,7 +57,7 @@ export function createWebSocketServer({ messageBytesMax, chooseProtocol }: WebSo
     noServer: true,
     clientTracking: false,
     maxFragments: 128,
-    // `ws` shifts an array of them, which takes quadratic time. A message of 5 MiB in Ethernet packets has 3,600.
+    // `ws` shifts an array of chunks, which takes quadratic time. A 5 MiB message in Ethernet packets has 3,600 chunks.
     maxBufferedChunks: 16_384,
     perMessageDeflate: false,
     // WebSocketConnection replies to pings, because `ws` would disconnect a client that pings faster than it reads.

@@ -19,7 +19,7 @@ const TOPIC_DEFAULTS = {
   'min.insync.replicas': 'min.insync.replicas',
 }
 
-/** The empty name stands for what an administrator has set for all brokers, which is nothing. */
+/** The empty resource name means the dynamic settings of all brokers, of which Synod has none. */
 export const BROKER_RESOURCE: ConfigResource = {
   list({ call }) {
     call.caller.authorize({ rule: 'credentials' })

@@ -27,7 +27,7 @@ export interface ConfigChange {
   readonly validateOnly: boolean
 }
 
-/** A kind of thing that has settings. Each method authorizes the caller. */
+/** A resource type that has settings. Each method authorizes the caller. */
 export interface ConfigResource {
   /** The names that the caller may see. */
   list(request: ConfigRequest): readonly string[] | Promise<readonly string[]>

@@ -1,6 +1,6 @@
 import { SynodError } from '../../../base/errors.ts'
 
-// Kafka's settings ("configs") are texts. This file checks and edits them, whatever they belong to.
+// Kafka's settings ("configs") are strings. This file checks and edits them, whatever they belong to.
 
 /** The numbers by which DescribeConfigs names the types. */
 export const CONFIG_TYPE = { boolean: 1, string: 2, int: 3, long: 5, double: 6, list: 7 } as const
@@ -11,7 +11,7 @@ export interface ConfigKind {
   readonly type: keyof typeof CONFIG_TYPE
   /** Completes the sentence "It must be …". */
   readonly allowed: string
-  /** For a list, it gets each element. No accepted value contains a space. */
+  /** Whether a value is valid. For a list, it is called with each element. No accepted value contains a space. */
   accepts(text: string): boolean
 }
 

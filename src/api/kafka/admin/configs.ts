@@ -15,7 +15,7 @@ const RESOURCES = new Map<number, { readonly resource: ConfigResource; readonly 
   [4, { resource: BROKER_RESOURCE, scope: 'cluster' }],
   [32, { resource: GROUP_RESOURCE, scope: 'group' }],
 ])
-/** Synod has no loggers of brokers and no subscriptions to clients' metrics. */
+/** Synod has neither broker loggers nor client metrics subscriptions. */
 const EMPTY_TYPES = [8, 16]
 
 interface Named {
@@ -88,7 +88,7 @@ function alterApi(name: 'AlterConfigs' | 'IncrementalAlterConfigs') {
       const admin = new AdminRequest(call.caller, { isDryRun: validateOnly })
       const replacesAll = name === 'AlterConfigs'
       const responses = await eachResource(call, resources, (resource, { resourceName, configs }) => {
-        // In the older API, a setting without a value is as good as omitted.
+        // In the older API, a setting without a value counts as omitted.
         const edits = replacesAll ? configs.filter(({ value }) => value !== null) : configs
         return resource.alter(resourceName, { edits, replacesAll, validateOnly }, { call, admin })
       })

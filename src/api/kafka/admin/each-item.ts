@@ -3,20 +3,20 @@ import { SynodError } from '../../../base/errors.ts'
 import type { KafkaCall } from '../handler.ts'
 import { KafkaError, type ErrorScope, type KafkaFailure } from '../wire/errors.ts'
 
-/** So many parts of one request are under way at once. */
+/** This many parts of one request run concurrently. */
 const RUNNING_MAX = 8
-/** About the memory of a result, and of each element of its lists. */
+/** The approximate memory of a result, and of each element of its lists. */
 const ENTRY_BYTES = 150
 
-/** What a response says about one part of the request. */
+/** The result for one part of the request. */
 export type ItemResult<Fields = object> = Partial<Fields> & {
   readonly errorCode?: number
   readonly errorMessage: string | null
 }
 
 /**
- * Works through the parts of a request, such as its topics, and returns their results in order. Each part fails by itself, and one
- * that is named twice fails without being tried. It pauses for other callers and for the caller's limit, and stops if the client leaves.
+ * Works through the parts of a request, such as its topics, and returns their results in order. Each part fails independently, and one that is
+ * named twice fails without being tried. It pauses for other callers and for the caller's limit, and stops if the client leaves.
  */
 export async function eachItem<Item, Fields extends object = object>(
   call: KafkaCall,

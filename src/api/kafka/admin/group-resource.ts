@@ -29,7 +29,7 @@ export const GROUP_RESOURCE: ConfigResource = {
   async alter(group, { edits, replacesAll, validateOnly }, { call: { caller } }) {
     const before = Object.keys(await readKafkaSettings(caller, group))
     const after = editConfigs(new Map(), edits, (name) => SETTINGS.get(name))
-    // Naming only what was edited keeps the changes of concurrent requests.
+    // Write only the edited settings, so that concurrent changes to the others are preserved.
     const names = edits.map(({ name }) => name).concat(replacesAll ? before : [])
     await changeKafkaSettings(
       caller,

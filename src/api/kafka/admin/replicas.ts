@@ -70,7 +70,7 @@ const electLeaders = kafkaApi('ElectLeaders', {
       })),
     }
   },
-  // Version 0 has no error of its own.
+  // Version 0 has no top-level error code.
   reject: ({ topicPartitions }, failure) => ({
     ...failure,
     replicaElectionResults: (topicPartitions ?? []).map(({ topic, partitions }) => ({
@@ -95,7 +95,7 @@ const alterReassignments = kafkaApi('AlterPartitionReassignments', {
           'INVALID_REPLICATION_FACTOR',
           `The partition has ${placement.replicas.length} replicas, and the request forbids changing that.`,
         )
-      // Tools repeat their whole plan.
+      // Tools resend their whole plan, including unchanged assignments.
       if (target.join() === (placement.change?.target ?? placement.replicas).join()) return undefined
       return admin.moveReplicas(topic, placement.partition, target)
     })
@@ -145,7 +145,7 @@ const listReassignments = kafkaApi('ListPartitionReassignments', {
   reject: (_request, failure) => failure,
 })
 
-/** The partitions that exist among the asked ones, each once. Null asks for all that the caller may see. */
+/** The requested partitions that exist, without duplicates. Null asks for all that the caller may see. */
 export function placementsOf(
   { caller }: KafkaCall,
   asked: readonly { readonly topic: string; readonly partitions: readonly number[] }[] | null,

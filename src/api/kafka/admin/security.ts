@@ -3,7 +3,7 @@ import { KafkaError } from '../wire/errors.ts'
 
 // Keys and their grants replace Kafka's ACLs, quotas and SCRAM users. Tools ask for those anyway, and fail without a response.
 
-/** What a Kafka broker without an authorizer responds. */
+/** Responds as a Kafka broker without an authorizer does. */
 function noAcls(): never {
   throw new KafkaError(
     'SECURITY_DISABLED',

@@ -30,7 +30,7 @@ const describeLogDirs = kafkaApi('DescribeLogDirs', {
   reject: (_request, failure) => failure,
 })
 
-/** Slots stand for offsets, and the round of the ballot for the epoch. */
+/** Reports Paxos slots as Kafka's offsets, and the ballot's round as the leader epoch. */
 const describeQuorum = kafkaApi('DescribeQuorum', {
   scope: 'cluster',
   async handle({ topics }, call) {

@@ -2,7 +2,7 @@ import { inSyncNeeded, majority } from '../../../base/majority.ts'
 import { isCompacted, TOPIC_SETTINGS, type TopicConfig } from '../../../base/topic-settings.ts'
 import { LONG_MAX, wholeConfig, wordConfig, type ConfigKind, type ConfigValues } from './config-values.ts'
 
-/** What the settings of a topic depend on. */
+/** The properties of a topic that determine its Kafka settings. */
 export interface TopicShape {
   readonly config: TopicConfig
   readonly replicationFactor: number
@@ -10,17 +10,17 @@ export interface TopicShape {
 
 export interface TopicConfigRow {
   readonly kind: ConfigKind
-  /** The value in force, unless the stored text has one. */
+  /** The effective value, unless `kafkaSettings` stores one. */
   read(topic: TopicShape): string
-  /** The setting of Synod that it stands for. Without one, the stored text is its only home. */
+  /** The corresponding Synod setting. Without one, the value is stored only in `kafkaSettings`. */
   readonly field?: keyof TopicConfig
-  /** The value of that setting, rounded into its bounds. */
+  /** Converts Kafka's value to a value of `field`, clamped to its bounds. */
   write?(
     value: string,
     around: { all: ConfigValues; replicationFactor: number },
   ): TopicConfig[keyof TopicConfig]
   readonly isIgnored?: true
-  /** Kafka 4 no longer has it, but older tools set it. It is listed only if it is set. */
+  /** Kafka 4 no longer has this setting, but older tools set it. It is listed only if it is set. */
   readonly isRetired?: true
 }
 
@@ -87,7 +87,7 @@ export const TOPIC_CONFIGS: ReadonlyMap<string, TopicConfigRow> = new Map(
       field: 'compactWithinMs',
       read: ({ config: { compactAfterMs, compactWithinMs } }) =>
         compactWithinMs === null ? LONG_MAX : String(compactAfterMs + compactWithinMs),
-      // Kafka counts from the append, and Synod from the end of the minimum.
+      // Kafka counts from the append, and Synod from the end of `min.compaction.lag.ms`.
       write: (value, { all }) =>
         Number.isSafeInteger(Number(value))
           ? within(
@@ -109,7 +109,7 @@ export const TOPIC_CONFIGS: ReadonlyMap<string, TopicConfigRow> = new Map(
       kind: int(1),
       field: 'minInSync',
       read: ({ config, replicationFactor }) => String(inSyncNeeded(replicationFactor, config.minInSync)),
-      // Kafka too never asks for more than all replicas.
+      // As in Kafka, the effective minimum never exceeds the replication factor.
       write(value, { replicationFactor }) {
         const count = Math.min(Number(value), replicationFactor)
         return count > majority(replicationFactor) ? count : null

@@ -17,7 +17,7 @@ interface ProduceRules {
 
 const produceRules = new WeakMap<TopicConfig, ProduceRules>()
 
-/** Cheap enough for each request. */
+/** The topic's rules for Kafka producers. Cheap enough to call for each request. */
 export function produceRulesOf(config: TopicConfig): ProduceRules {
   let rules = produceRules.get(config)
   if (rules === undefined) {
@@ -48,7 +48,7 @@ export function topicConfigValues(topic: TopicShape): ConfigValues {
   return values
 }
 
-/** The settings that the edits change. With `replacesAll`, those that they omit get their defaults. Errors: those of `editConfigs`. */
+/** The settings that the edits change. With `replacesAll`, those that they omit get their defaults. */
 export function editTopicConfig(
   topic: TopicShape,
   edits: readonly ConfigEdit[],

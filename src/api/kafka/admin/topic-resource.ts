@@ -21,7 +21,7 @@ export const TOPIC_RESOURCE: ConfigResource = {
     })),
 }
 
-/** For a request whose response has the settings of each topic. */
+/** Limits the size of a request whose response lists the settings of each topic. */
 export function checkDescribedCount(count: number): void {
   if (count > DESCRIBED_MAX)
     throw new KafkaError('POLICY_VIOLATION', `Send at most ${DESCRIBED_MAX} names in one request.`)

@@ -108,7 +108,7 @@ const metadata = kafkaApi('Metadata', {
     )
     return { ...clusterOf(call, nodes, request), brokers: nodes.listed, topics }
   },
-  // A client takes a response without brokers for a broken one, and would never show the error.
+  // A client treats a response without brokers as invalid, and would never show the error.
   reject: ({ topics }, failure, call) => ({
     brokers: [new KafkaNodes(call).self],
     topics: (topics ?? []).map(({ name, topicId }) => ({ name, topicId, ...failure })),
@@ -147,7 +147,7 @@ const describeCluster = kafkaApi('DescribeCluster', {
   reject: (_request, failure) => failure,
 })
 
-/** Unlike Metadata, it asks the leaders which replicas are in sync, because operators read it. */
+/** Unlike Metadata, this API asks the leaders which replicas are in sync, because operators read it. */
 const describeTopicPartitions = kafkaApi('DescribeTopicPartitions', {
   scope: 'topic',
   async handle({ topics, responsePartitionLimit, cursor }, call) {

@@ -2,7 +2,7 @@ import { permits, type Requirement, type Target } from '../../../services/access
 import type { KafkaGroupSummary } from '../../../services/groups/port/kafka.ts'
 import type { Caller } from '../../service/caller.ts'
 
-/** The bits of Kafka's ACL operations. User interfaces hide what they lack. */
+/** The bits of Kafka's ACL operations. User interfaces hide actions whose bit is not set. */
 const BIT = {
   read: 3,
   write: 4,
@@ -28,7 +28,7 @@ const NEEDS = {
   cluster: { create: 'admin', alter: 'operate', describe: 'observe', describeConfigs: 'observe' },
 } satisfies Record<string, Partial<Record<keyof typeof BIT, Requirement>>>
 
-/** What the caller may do with a resource, for the fields named `authorizedOperations`. */
+/** The operations that the caller may perform on a resource, for the fields named `authorizedOperations`. */
 export function authorizedOperations(
   { principal }: Caller,
   resource: keyof typeof NEEDS,
@@ -40,7 +40,7 @@ export function authorizedOperations(
   return bits
 }
 
-/** The same for a group that the caller may see. Deleting it needs a right on each of its topics. */
+/** Like `authorizedOperations`, for a group that the caller may see. Deleting it needs a right on each of its topics. */
 export function groupOperations(
   { principal: { grants } }: Caller,
   { name, groups }: Pick<KafkaGroupSummary, 'name' | 'groups'>,

@@ -9,7 +9,7 @@ import type { FrameHead } from '../wire/messages.ts'
 /** One request can fail for each of its thousands of parts. */
 const REPORTED_ERRORS_MAX = 8
 
-/** What the requests of a connection share. */
+/** The state that the requests of a connection share. */
 export type CallParts = Pick<KafkaCall, 'caller' | 'connection' | 'options' | 'signal'>
 
 export class RunningCall implements KafkaCall {

@@ -26,10 +26,10 @@ const LIMITS = {
   known: { frameBytes: 32 * 1024 * 1024, elements: 65_536 },
   stranger: { frameBytes: 64 * 1024, elements: 256 },
 }
-/** A further pipelined request starts only below these. TCP then slows the client down, which costs less than errors. */
+/** A further pipelined request starts only below these limits. TCP then slows the client down, which costs less than errors. */
 const RUNNING_MAX = 64
 const RUNNING_BYTES_MAX = 2 * 1024 * 1024
-/** About what an element takes in memory, with what its handler builds for it. On the wire it may take one byte. */
+/** The approximate memory of a decoded element, including its handler's objects. On the wire it may take one byte. */
 const ELEMENT_BYTES = 256
 /** A request with more elements is decoded in an iteration of the event loop of its own. */
 const FEW_ELEMENTS = 256
@@ -43,7 +43,7 @@ const HAS_NO_TLS =
 export interface ConnectionParts {
   readonly service: ApiService
   readonly options: KafkaOptions
-  /** By key. */
+  /** The handlers, by API key. */
   readonly apis: ReadonlyMap<number, KafkaApi>
   readonly reports: ReportQueues
   /** The client has broken the protocol, and is disconnected. */
@@ -163,7 +163,7 @@ export class KafkaConnection implements KafkaClient {
     while (!this.#isClosing && input.nextLength !== undefined) {
       let refusal: unknown
       if (!this.#identity.isKnown) {
-        // The request before may be the one that logs in.
+        // The previous request may be the one that logs in.
         while (this.#running.length > 0) await this.#change()
         if (!this.#identity.isKnown) refusal = await this.#meet()
       }
@@ -227,7 +227,7 @@ export class KafkaConnection implements KafkaClient {
       await this.#turn(elementCount / ELEMENTS_PER_TURN)
     if (this.#isClosing || caller.account.isEnded) return claim.release()
 
-    // A write that has begun cannot be undone. Other requests may wait for minutes, so they must be able to lose their room.
+    // A write that has begun cannot be undone. Other requests may wait for minutes, so they must be evictable from the pool.
     if (isPipelined) claim.pin()
     const running: Running = { isPipelined, byteCount, claim, response: undefined }
     this.#running.push(running)

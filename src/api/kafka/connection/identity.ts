@@ -40,7 +40,6 @@ export class ConnectionIdentity {
     }
   }
 
-  /** Errors: those of `admit` and `Caller.renew`. */
   async authenticate(secret: SaslSecret): Promise<void> {
     const { principal, ports } = this.#caller
     const credentials = this.#credentials(secret)
@@ -60,7 +59,7 @@ export class ConnectionIdentity {
     try {
       await admit(caller, credentials, { need: KNOWN, limit: undefined, audit: 'secret-use' })
     } catch (error) {
-      // The credentials are valid, and the connection makes such a caller wait.
+      // The credentials are valid. The connection throttles a rate-limited caller instead of rejecting it.
       if (!hasCode(error, 'rate-limited')) throw error
     } finally {
       // `admit` may fail after the caller has changed, and each known caller must be watched.

@@ -2,12 +2,12 @@ import { LAYOUTS } from '../wire/generated/layouts.ts'
 
 const RUNNING_MAX = 4
 
-/** A request of a few bytes for one of these APIs can get megabytes, which no pool knows until the response is built. */
+/** For these APIs, a tiny request can produce megabytes, which cannot be charged to a pool until the response is built. */
 export const REPORTS: ReadonlySet<string> = new Set(
   Object.keys(LAYOUTS).filter((name) => /Describe|^List(?!Offsets)|^OffsetFetch$/.test(name)),
 )
 
-/** Each caller builds only a few reports at once. Callers share no places, because a caller's limit can make its reports slow. */
+/** Each caller builds only a few reports at once. Each has its own queue, because its rate limit can make its reports slow. */
 export class ReportQueues {
   readonly #callers = new Map<string, { runningCount: number; readonly waiting: Set<() => void> }>()
 

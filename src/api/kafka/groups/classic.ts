@@ -71,7 +71,7 @@ function checkJoin({ groupId, sessionTimeoutMs, protocolType, protocols }: Reque
     throw new KafkaError('INCONSISTENT_GROUP_PROTOCOL', `Name 1 to ${protocolsPerMember} protocols.`)
 }
 
-/** Before any bytes are converted. The service checks the exact size. */
+/** A rough size check, before any bytes are converted. The service checks the exact size. */
 function checkSize({ byteCount }: KafkaCall): void {
   if (byteCount > KAFKA_GROUP_LIMITS.groupBytes)
     throw new KafkaError('INVALID_REQUEST', 'The request is too large.')
@@ -106,7 +106,7 @@ const joinGroup = kafkaApi('JoinGroup', {
     }
     const joined = unlessRejected(await joinKafkaGroup(caller, groupId, join, call.signal))
     const skipAssignment = joined.isAssigned && joined.leader === member
-    // An older leader would assign again, and no member would get the result. So it must take itself for a follower.
+    // An older leader would assign again, and no member would get the result. So it must be treated as a follower.
     const isHidden = skipAssignment && version < SKIP_ASSIGNMENT_VERSION
     return {
       generationId: joined.generation,

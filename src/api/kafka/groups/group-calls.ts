@@ -1,4 +1,4 @@
-// What the handlers of groups share.
+// Helpers shared by the handlers of the group APIs.
 import { SynodError } from '../../../base/errors.ts'
 import { isKafkaRejection, type KafkaRejection } from '../../../services/groups/port/kafka.ts'
 import { GROUP_NAME_HINT, isGroupName } from '../../../services/groups/port/name.ts'
@@ -6,7 +6,7 @@ import { eachItem } from '../admin/each-item.ts'
 import type { KafkaCall } from '../handler.ts'
 import { KafkaError, type KafkaFailure } from '../wire/errors.ts'
 
-/** The further groups of a request get an error that clients retry. */
+/** Once a response reaches this size, the remaining groups get an error that clients retry. */
 const RESPONSE_BYTES_MAX = 16 * 1024 * 1024
 
 const MESSAGES: Partial<Record<KafkaRejection['rejected'], string>> = {
@@ -22,7 +22,7 @@ export function checkGroupId(groupId: string): string {
   throw new KafkaError('INVALID_GROUP_ID', GROUP_NAME_HINT)
 }
 
-/** Throws a rejection as the error with its name. */
+/** Returns the result, or throws a rejection as the Kafka error of the same name. */
 export function unlessRejected<Result extends object>(result: Result | KafkaRejection): Result {
   if (isKafkaRejection(result))
     throw new KafkaError(result.rejected, result.detail ?? MESSAGES[result.rejected] ?? '')
@@ -50,7 +50,7 @@ export async function answerGroups<Asked, Answer extends object>(
   )
 }
 
-/** Roughly what a part of a response takes in memory. */
+/** The approximate memory of a part of a response, in bytes. */
 function sizeOf(value: unknown): number {
   if (typeof value === 'string' || value instanceof Uint8Array) return value.length
   if (typeof value !== 'object' || value === null) return 8

@@ -11,7 +11,7 @@ import { resolveOffsetTopics, type NamedTopic } from './offset-topics.ts'
 
 /** From this version on, a request can name several groups. */
 const BATCH_VERSION = 8
-/** Only these errors are about a topic. Clients expect any other at the group, and retry it only there. */
+/** Only these errors are about a topic. Clients expect any other at the group level, and retry it only there. */
 const TOPIC_CODES: readonly number[] = [
   KAFKA_ERROR.UNKNOWN_TOPIC_OR_PARTITION,
   KAFKA_ERROR.UNKNOWN_TOPIC_ID,

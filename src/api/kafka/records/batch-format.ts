@@ -24,14 +24,14 @@ export const BATCH_MAGIC = 2
 
 export const BATCH_ATTRIBUTE = { codec: 7, appendTime: 8, transactional: 16, control: 32 } as const
 
-/** An optional package. It uses the processor's instruction, which no JavaScript can. */
+/** An optional package. It uses the CPU's CRC instruction, which JavaScript cannot. */
 const native = await import('@node-rs/crc32').then(
   (library) => library.default,
   () => undefined,
 )
 
 export function batchChecksum(batch: Buffer): number {
-  // A call into the library costs as much as the table needs for this many bytes.
+  // For short batches, the lookup table is faster than a call into the native library.
   return native === undefined || batch.length < 256
     ? crc32c(batch, BATCH_AT.attributes, batch.length)
     : native.crc32c(batch.subarray(BATCH_AT.attributes))

@@ -74,7 +74,7 @@ class RecordParser {
   readonly #timestamps: number[] = []
   readonly #fields: number[] = []
   #at = 0
-  /** Of the current record. */
+  /** The end position of the current record. */
   #end = 0
   #headerCount = 0
 
@@ -123,7 +123,7 @@ class RecordParser {
     return length | 0
   }
 
-  /** A zigzag number of up to 64 bits. Beyond 2^53 it is rounded, which no check lets pass. */
+  /** A zigzag number of up to 64 bits. Beyond 2^53 it is rounded, but validation rejects such values. */
   #varint(): number {
     let value = 0
     for (let scale = 1; scale <= 2 ** 63 && this.#at < this.#end; scale *= 128) {

@@ -22,8 +22,8 @@ export function loadCodec(codec: number): Promise<void> | undefined {
 }
 
 /**
- * Stops as soon as the output would exceed `bytesMax`, so that bounds both its memory and its time.
- * Errors: MESSAGE_TOO_LARGE, INVALID_RECORD, UNSUPPORTED_COMPRESSION_TYPE.
+ * Stops as soon as the output would exceed `bytesMax`, which bounds both its memory and its time. Errors: MESSAGE_TOO_LARGE,
+ * INVALID_RECORD, UNSUPPORTED_COMPRESSION_TYPE.
  */
 export function decompress(codec: number, input: Buffer, bytesMax: number): Buffer {
   const decode = CODECS[codec]
@@ -116,7 +116,7 @@ function lz4Length(decoder: BlockDecoder, first: number): number {
 class BlockDecoder {
   /** The position in the input. */
   at = 0
-  /** Of the output so far. */
+  /** The length of the output so far, in bytes. */
   length = 0
   readonly #input: Buffer
   readonly #bytesMax: number

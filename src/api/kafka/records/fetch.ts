@@ -8,7 +8,7 @@ const FETCH_IDS_FROM = 13
 /** The isolation level that is the default of most clients. */
 export const READ_UNCOMMITTED = 0
 
-/** Fetch sessions only save bytes of requests, so the response always names session 0, which declines one. */
+/** Fetch sessions only make requests smaller, so the broker always declines them by returning session id 0. */
 export const fetchRecords = kafkaApi('Fetch', {
   scope: 'partition',
   rate: 'readBytesPerSecond',

@@ -7,7 +7,7 @@ import { KafkaError } from '../wire/errors.ts'
 import { READ_UNCOMMITTED } from './fetch.ts'
 import { askPartitions, findPartitions } from './named-partitions.ts'
 
-/** The timestamps of ListOffsets that are no time. The last three concern Kafka's tiered storage. */
+/** The special timestamp values of ListOffsets. The last three concern Kafka's tiered storage. */
 const ASKS_FOR = {
   latest: -1,
   earliest: -2,

@@ -13,7 +13,7 @@ import { loadCodec } from './compression.ts'
 import { findPartitions, partitionTurn } from './named-partitions.ts'
 
 const TOPIC_IDS_FROM = 13
-/** Every write waits for a majority. With 0, only the client does not. */
+/** Every write waits for a majority. With acks=0, the client just does not wait for the result. */
 const ACKS = [0, 1, -1]
 const RECORD_ERRORS_MAX = 1_000
 
@@ -81,7 +81,7 @@ async function start(
   const { batchBytesMax, usesAppendTime } = produceRulesOf(topic.config)
   const byteCount = sent.bytes.length
   const refusal = byteCount > batchBytesMax ? batchTooLarge(topic, byteCount, batchBytesMax) : undefined
-  // Only a numbered batch that fits into the log can have a receipt.
+  // Only an idempotent batch that fits into the log can have a receipt from an earlier attempt.
   if (refusal !== undefined && (producer === undefined || byteCount > BATCH_BYTES_MAX)) throw refusal
   if (sent.isTransactional && transactions === undefined)
     throw new KafkaError(
@@ -122,7 +122,7 @@ function batchTooLarge({ name }: Topic, byteCount: number, bytesMax: number): Sy
   )
 }
 
-/** Names the records that spoil the batch (KIP-467). The service's hint is for HTTP. */
+/** Names the records that make the batch invalid (KIP-467). The service's hint is for HTTP. */
 function keylessRecords(call: KafkaCall, error: SynodError) {
   const indexes = (error.facts['indexes'] as number[]).slice(0, RECORD_ERRORS_MAX)
   return {
@@ -148,7 +148,7 @@ function respond(
     })),
   }))
   if (request.acks !== 0) return { responses }
-  // Such a producer reads no responses. As with Kafka, the end of its connection makes it refresh its metadata.
+  // A producer with acks=0 reads no responses. As with Kafka, the end of its connection makes it refresh its metadata.
   if (
     responses.some(({ partitionResponses }) => partitionResponses.some((outcome) => 'errorCode' in outcome))
   )

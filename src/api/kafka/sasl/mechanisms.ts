@@ -14,7 +14,6 @@ export interface SaslReply {
   readonly next?: SaslStep
 }
 
-/** Errors: those of `KafkaClient.authenticate`. */
 export type SaslStep = (message: string, call: KafkaCall) => SaslReply | Promise<SaslReply>
 
 /** The first step of each mechanism. */
@@ -73,7 +72,7 @@ function scram(algorithm: ScramHash): SaslStep {
   }
 }
 
-/** It does not quote the message, which may contain a secret. */
+/** The error does not quote the message, which may contain a secret. */
 function malformed(mechanism: string): SynodError {
   return new SynodError('unauthenticated', `The client’s message is not valid ${mechanism}.`, {
     hint: 'Check its SASL settings. It must not ask to act as another user.',

@@ -6,7 +6,7 @@ import { topicOfKafkaId } from '../topic-ids.ts'
 import { KafkaError, type KafkaFailure } from '../wire/errors.ts'
 import type { Request } from '../wire/messages.ts'
 
-/** By Kafka's number. The first is for an offset without a record, which needs no further delivery either. */
+/** Verdicts by Kafka's acknowledge type. Type 0 marks an offset without a record, which needs no further delivery either. */
 const VERDICTS = ['accept', 'accept', 'release', 'reject', 'renew'] as const
 
 type Topics = Request<'ShareAcknowledge'>['topics']
@@ -19,7 +19,7 @@ export function unknownTopicId(): KafkaError {
   return new KafkaError('UNKNOWN_TOPIC_ID', 'This broker knows no topic with this id.')
 }
 
-/** A partition with a mistake settles nothing. The results leave out the partitions without acknowledgements. */
+/** A partition with an invalid acknowledgement settles nothing. The results leave out the partitions without acknowledgements. */
 export async function acknowledge(worker: ShareWorker, topics: Topics, call: KafkaCall): Promise<AckResults> {
   const results: AckResults = new Map()
   const failureOf = (error: unknown) => call.failure(error, { scope: 'partition' })

@@ -7,15 +7,15 @@ import { KafkaError } from '../wire/errors.ts'
 import type { Request } from '../wire/messages.ts'
 
 export const SESSION_EPOCH = { open: 0, close: -1 } as const
-/** A client has one, unless a proxy shares the connection. */
+/** A connection has one share session, unless a proxy multiplexes several clients on it. */
 const SESSIONS_MAX = 16
 const PARTITIONS_MAX = 10_000
 
 export interface ShareSession {
   readonly worker: ShareWorker
-  /** What the client fetches from this broker, by Kafka's topic id. */
+  /** The partitions that the client fetches from this broker, by Kafka's topic id. */
   readonly partitions: Map<string, Set<number>>
-  /** That of the next request. */
+  /** The epoch that the next request must carry. */
   epoch: number
 }
 
@@ -51,7 +51,7 @@ export async function inShareSession<Result>(
         'SHARE_SESSION_LIMIT_REACHED',
         `A connection has at most ${SESSIONS_MAX} share sessions.`,
       )
-    // A client that starts over still works on its records.
+    // A client that restarts its session keeps its leased records.
     const worker = byKey.get(key)?.worker ?? new ShareWorker(caller, groupId!, `kafka:${memberId}`)
     byKey.set(key, { worker, partitions: new Map(), epoch })
   }

@@ -107,7 +107,7 @@ const describeShareGroupOffsets = kafkaApi('DescribeShareGroupOffsets', {
   reject: ({ groups }, failure) => ({ groups: groups.map(({ groupId }) => ({ groupId, ...failure })) }),
 })
 
-/** Changes the group's queue in each topic. Each topic fails by itself. */
+/** Changes the group's queue in each topic. Each topic fails independently. */
 async function changeQueues<Asked extends { readonly topicName: string }>(
   call: KafkaCall,
   { groupId, topics }: { readonly groupId: string; readonly topics: readonly Asked[] },

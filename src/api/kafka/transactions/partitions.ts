@@ -36,7 +36,7 @@ export class ProduceTransaction {
     this.#partitions = partitions
   }
 
-  /** What a transactional batch of this producer must carry. */
+  /** The transaction reference that a transactional batch of this producer must carry. */
   of(producer: BatchAuthor): Promise<TransactionRef | KafkaFailure> {
     const asked = (this.#asked ??= {
       producer,

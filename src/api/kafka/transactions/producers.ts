@@ -45,7 +45,7 @@ export function coordinatorFailure(
   return call.failure(coordinatorError(error, call.version >= fencedFrom), { scope: 'transaction' })
 }
 
-/** For FindCoordinator. Errors: those of `authorizeTransactionalId` and `Transactions.coordinatorOf`. */
+/** For FindCoordinator. */
 export async function transactionCoordinator(call: KafkaCall, id: string): Promise<KafkaNode> {
   authorizeTransactionalId(call.caller, id)
   const { leader, replicas } = await call.caller.ports.transactions.coordinatorOf(id)
@@ -93,7 +93,7 @@ export const endTxn = kafkaApi('EndTxn', {
     } catch (error) {
       if (!hasCode(error, 'transaction-ended') || error.facts['isStale'] !== true)
         return coordinatorFailure(call, error)
-      // A live client repeats its request on a new connection. A late request dies here.
+      // A live client repeats its request on a new connection. A late request is dropped here.
       connection.close()
       return undefined
     }

@@ -20,9 +20,9 @@ const STATE_NAMES: Record<TransactionSummary['state'], string> = {
 }
 /** Kafka has two more states, which a filter may name. */
 const KNOWN_STATES = new Set([...Object.values(STATE_NAMES), 'Dead', 'PrepareEpochFence'])
-/** Of one response. */
+/** The maximum number of transactions in one response. */
 const LISTED_MAX = 20_000
-/** For each part of the list, which has about 2,000 ids. */
+/** The limit on pattern-matching steps for each part of the list, which has about 2,000 ids. */
 const PATTERN_STEPS_MAX = 2 ** 22
 
 export const describeTransactions = kafkaApi('DescribeTransactions', {

@@ -84,7 +84,7 @@ const COMPACT_LENGTH: WireCodec<number> = {
   write: (writer, length) => writer.uvarint(length + 1),
 }
 
-/** What follows the length of a string, of bytes or of an array. */
+/** Encodes and decodes the content after the length prefix of a string, of bytes or of an array. */
 interface Content<Value> {
   readonly zero: Value
   lengthOf(value: Value): number
@@ -98,7 +98,7 @@ const STRING: Content<string> = {
   read(reader, length) {
     const start = reader.take(length)
     const text = length > STRING_BYTES_MAX ? undefined : reader.bytes.toString('utf8', start, reader.at)
-    // Responses repeat names, and each invalid byte has become three.
+    // Responses echo names, and decoding turns each invalid byte into a three-byte replacement character.
     if (text === undefined || (length > STRING_BYTES_MAX / 3 && Buffer.byteLength(text) > STRING_BYTES_MAX))
       throw new MalformedBytesError('A string is too long.')
     return text

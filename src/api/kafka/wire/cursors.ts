@@ -1,6 +1,6 @@
 import { MalformedBytesError } from '../../../base/codec/bytes.ts'
 
-/** Bytes of this size are sent as they are, so that all readers of a record batch share it. */
+/** Byte fields of at least this size are sent without copying, so that all readers of a record batch share it. */
 const SHARED_BYTES_MIN = 1_024
 const FIRST_BUFFER_BYTES = 256
 const BUFFER_BYTES_MAX = 64 * 1024

@@ -4,7 +4,7 @@ import { KAFKA_ERROR, type KafkaErrorName } from './error-names.ts'
 
 export { KAFKA_ERROR }
 
-/** Spread it into a response. Versions without a message leave that out. */
+/** The error fields to spread into a response. Versions without a message leave that out. */
 export interface KafkaFailure {
   readonly errorCode: number
   readonly errorMessage: string
@@ -21,7 +21,7 @@ export class KafkaError extends Error {
   }
 }
 
-/** What an API is about. Clients retry only the errors that they expect there, and give up at any other. */
+/** The category of an API, which selects its error codes. Clients retry only the errors that they expect there, and give up at any other. */
 export type ErrorScope = keyof typeof BY_SCOPE
 
 const AT_COORDINATOR = {

@@ -10,7 +10,7 @@ import { TopicSubscription } from '../read/subscription.ts'
 import type { GroupTarget } from './lookup.ts'
 import type { ConnectedWorker } from './worker.ts'
 
-/** Small, since a member without credit holds one. */
+/** Small, since a member without credit keeps one chunk in memory. */
 const CHUNK_BYTES_MAX = 64 * 1024
 /** Shorter turns would read the same batch too often. */
 const TURN_RECORDS_MIN = 50

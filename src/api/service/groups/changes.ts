@@ -115,7 +115,7 @@ function authorizeDeadLetters({ principal }: Caller, topic: Topic, config: Parti
   authorize(principal, 'produce', { topic: config.deadLetterTopic })
 }
 
-/** The position and the lag of a group show which records match its selection. */
+/** A selection needs authorization, because a group's position and lag reveal which records match its selection. */
 function authorizeSelection({ principal }: Caller, { topic }: GroupRef, { selection }: FirstUse): void {
   if (selection !== undefined) authorize(principal, 'read', { topic: topic.name })
 }

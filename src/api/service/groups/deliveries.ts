@@ -30,8 +30,7 @@ export interface DeliveryRequest extends Omit<FetchRequest, 'reserve'> {
 }
 
 /**
- * Settles earlier deliveries, and leases records. `send` runs in the caller's turn, and throws if it cannot send them. They are
- * then released. Errors: those of `Caller.authorize`, `findGroupRef`, `createOnFirstUse`, `ConsumerGroups.fetch` and `send`.
+ * Settles earlier deliveries, and leases records. `send` runs in the caller's turn, and throws if it cannot send them. They are then released.
  */
 export async function fetchDelivery(
   caller: Caller,

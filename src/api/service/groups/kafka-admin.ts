@@ -1,4 +1,4 @@
-// What Kafka's tools do with whole groups. A Kafka group spans topics, so the caller's rights are known only after the lookup.
+// Admin operations on whole Kafka groups. A Kafka group spans topics, so the caller's rights are known only after the lookup.
 import { permits, Refusal } from '../../../services/access/requirements.ts'
 import {
   isKafkaRejection,
@@ -29,7 +29,7 @@ export async function findKafkaGroup(caller: Caller, name: string): ReturnType<K
   return result
 }
 
-/** It needs `manage` on each topic in which the group has offsets. */
+/** The caller needs `manage` on each topic in which the group has offsets. */
 export async function removeKafkaGroup(caller: Caller, name: string): ReturnType<KafkaGroups['delete']> {
   const found = await findKafkaGroup(caller, name)
   if (isKafkaRejection(found)) return found
@@ -42,7 +42,7 @@ export async function removeKafkaGroup(caller: Caller, name: string): ReturnType
   return result
 }
 
-/** It needs `manage` on each topic that has the group, or `join` if none has. The refusal names no topic that the caller may not see. */
+/** Requires `manage` on each topic that has the group, or `join` if none has. The error names no topic hidden from the caller. */
 export function authorizeGroupChange(
   caller: Caller,
   name: string,

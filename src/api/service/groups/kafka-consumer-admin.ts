@@ -1,4 +1,4 @@
-// What Kafka's tools do with KIP-848 groups, share groups and the settings of groups. The rights are those of kafka-admin.ts.
+// Admin operations on KIP-848 groups, share groups and the settings of groups. The rights are those of kafka-admin.ts.
 import type { Topic } from '../../../base/topic.ts'
 import { permits } from '../../../services/access/requirements.ts'
 import type { ConsumerProtocol } from '../../../services/groups/port/kafka-consumers.ts'
@@ -22,7 +22,7 @@ import { authorizeOutflow } from './outflow.ts'
 /** Kafka keeps the settings of groups at its controller, so its clients do not retry them while a shard has no leader. */
 const SETTINGS_WAIT_MS = 15_000
 
-/** It leaves out the topics that the caller may not see. Errors: those of `findKafkaGroup`. */
+/** The description leaves out the topics that the caller may not see. */
 export async function describeConsumerGroup(caller: Caller, name: string, protocol: ConsumerProtocol) {
   const summary = await findKafkaGroup(caller, name)
   if (isKafkaRejection(summary)) return summary
@@ -39,7 +39,7 @@ export async function describeConsumerGroup(caller: Caller, name: string, protoc
   return { ...summary, ...found, members }
 }
 
-/** Without `topics`, of all that the caller may see. Errors: those of `findKafkaGroup`. */
+/** Without `topics`, returns the offsets in all topics that the caller may see. */
 export async function readShareOffsets(caller: Caller, name: string, topics: readonly string[] | undefined) {
   const found = await findKafkaGroup(caller, name)
   const all = topics ?? (isKafkaRejection(found) ? [] : found.groups.map(({ topic }) => topic))
@@ -49,7 +49,7 @@ export async function readShareOffsets(caller: Caller, name: string, topics: rea
   return progress
 }
 
-/** Kafka changes offsets only in a share group without members. Errors: those of `findKafkaGroup`. */
+/** Kafka changes offsets only in a share group without members. */
 export async function checkShareGroupEmpty(caller: Caller, name: string): Promise<object | KafkaRejection> {
   const found = await findKafkaGroup(caller, name)
   if (isKafkaRejection(found) || found.state === 'Empty') return {}
@@ -57,7 +57,7 @@ export async function checkShareGroupEmpty(caller: Caller, name: string): Promis
   return { rejected: 'GROUP_ID_NOT_FOUND', detail: `Group '${name}' is not a share group.` }
 }
 
-/** Creates the queue if it is missing. Errors: those of `Caller.authorize`, `ConsumerGroups.create` and `ConsumerGroups.alter`. */
+/** Creates the queue if it is missing. */
 export async function seekShareQueue(
   caller: Caller,
   name: string,
@@ -74,7 +74,7 @@ export async function seekShareQueue(
   }
   const { settings } = await kafkaConsumers.lookUp(ref)
   const defaults = await resolvePositions(caller, topic, shareQueueStart(settings, Date.now()))
-  // The last position of a partition counts.
+  // If a partition is listed more than once, its last position wins.
   await groups.create(ref, {
     mode: 'queue',
     config: shareQueueConfig(settings),
@@ -83,7 +83,7 @@ export async function seekShareQueue(
   auditSuccess(caller, groupChange('createGroup', topic.name, name, { mode: 'queue', positions: seek }))
 }
 
-/** Returns false if the topic has no such queue. Errors: those of `Caller.authorize` and `ConsumerGroups.delete`. */
+/** Returns false if the topic has no such queue. */
 export async function deleteShareQueue(caller: Caller, name: string, topic: Topic): Promise<boolean> {
   const { groups } = caller.ports
   caller.authorize({ rule: 'manage', topic: topic.name })
@@ -95,15 +95,14 @@ export async function deleteShareQueue(caller: Caller, name: string, topic: Topi
   return true
 }
 
-/** Errors: those of `findKafkaGroup`. */
 export async function readKafkaSettings(caller: Caller, name: string): Promise<KafkaGroupSettings> {
   await retryFor(SETTINGS_WAIT_MS, caller.options.timers, () => findKafkaGroup(caller, name))
   return (await caller.ports.kafkaConsumers.lookUp(kafkaGroupRef(caller, name))).settings
 }
 
 /**
- * It needs `manage` on each topic that has the group, or `join` if none has. A changed lock or limit also applies to the queues
- * that exist. Errors: those of `findKafkaGroup`, `Caller.authorize` and `KafkaConsumers.configure`.
+ * The caller needs `manage` on each topic that has the group, or `join` if none has. A changed lock or limit also applies to the
+ * queues that exist.
  */
 export async function changeKafkaSettings(
   caller: Caller,

@@ -28,7 +28,7 @@ import { consumeNeed, createOnFirstUse } from './lookup.ts'
 import { topicsMatching } from './topic-regex.ts'
 
 export interface ConsumerHeartbeat extends Omit<ConsumerBeat, 'profile' | 'mayCreate'> {
-  /** What is new about the member. An empty `regex` removes it. */
+  /** The changed fields of the member's profile. An empty `regex` removes the expression. */
   readonly changes: Pick<ConsumerProfile, 'clientId' | 'clientHost'> & {
     readonly [Field in keyof ConsumerProfile]?: ConsumerProfile[Field] | undefined
   }
@@ -43,8 +43,7 @@ export function authorizeMember(caller: Caller, group: string, member: string): 
 }
 
 /**
- * Each heartbeat looks up the member's topics again, with the caller's rights of that moment. So it notices those that appear, grow
- * or vanish. Errors: those of `authorizeMember`, `topicsMatching`, `createShareQueue` and `KafkaConsumers.heartbeat`.
+ * Each heartbeat looks up the member's topics again, with the caller's rights of that moment. So it notices those that appear, grow or vanish.
  */
 export async function beatAsConsumer(
   caller: Caller,
@@ -77,12 +76,11 @@ export async function beatAsConsumer(
   return { ...state, topics }
 }
 
-/** Errors: those of `authorizeMember`. */
 export function leaveAsConsumer(caller: Caller, group: string, id: KafkaMemberId, mayReturn: boolean) {
   return caller.ports.kafkaConsumers.leave(authorizeMember(caller, group, id.member), id, mayReturn)
 }
 
-/** For a member that reads its offsets. Errors: those of `authorizeMember`. */
+/** Checks the epoch of a member that reads its offsets. */
 export async function checkMemberEpoch(
   caller: Caller,
   group: string,
@@ -98,7 +96,7 @@ export async function checkMemberEpoch(
   return member.epoch === epoch ? {} : { rejected: 'STALE_MEMBER_EPOCH' }
 }
 
-/** For a caller that has been authorized. Errors: those of `createOnFirstUse`. */
+/** The caller must already be authorized. */
 export async function createShareQueue(
   caller: Caller,
   group: string,

@@ -27,7 +27,7 @@ export function kafkaGroupRef(caller: Caller, name: string): KafkaGroupRef {
   return { name, holder: caller.meter.holder }
 }
 
-/** Charges the caller for what travels to or from a coordinator, and returns its size. */
+/** Charges the caller for data sent to or from a coordinator, and returns its size. */
 export function payForGroupData(caller: Caller, data: object): number {
   const byteCount = Buffer.byteLength(JSON.stringify(data))
   caller.meter.pay('requestsPerSecond', Math.floor(byteCount / BYTES_PER_REQUEST))
@@ -49,7 +49,7 @@ export async function joinKafkaGroup(
   const mayConsume = (topic: string) => permits(caller.principal.grants, 'consume', { topic, group: name })
   const found = await findTopics(caller, new Set([...topics].filter(mayConsume).sort()))
   const existing = [...found.values()].flatMap((topic) => (topic instanceof Error ? [] : [topic]))
-  // The members of this protocol divide the topics themselves, so the broker cannot keep one back.
+  // The members of this protocol divide the topics themselves, so the broker cannot withhold a topic.
   existing.forEach(requireWhole)
   const topicIds = existing.map(({ id }) => id)
   const join = { ...profile, topicIds, mayCreate: caller.options.autoCreateGroups }

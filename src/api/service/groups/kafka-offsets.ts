@@ -32,7 +32,7 @@ export async function findOffsetTopics(
     [...names].filter((topic) => permits(caller.principal.grants, rule, { topic, group })),
   )
   const found = await findTopics(caller, allowed)
-  // One error stands for all, because a request can name thousands.
+  // All refused topics share one error object, because a request can name thousands.
   let refusal: Error | undefined
   for (const topic of names)
     try {
@@ -46,7 +46,6 @@ export async function findOffsetTopics(
   return found
 }
 
-/** Errors: those of `Caller.authorize` and `KafkaGroups.commit`. */
 export async function commitKafkaOffsets(
   caller: Caller,
   group: string,
@@ -72,7 +71,7 @@ export async function commitKafkaOffsets(
   return result
 }
 
-/** Without `topics`, those that the caller may see. Errors: those of `Caller.authorize` and `KafkaGroups.offsets`. */
+/** Without `topics`, returns the offsets in all topics that the caller may see. */
 export async function fetchKafkaOffsets(
   caller: Caller,
   group: string,
@@ -90,7 +89,6 @@ export async function fetchKafkaOffsets(
   return { topics: visible }
 }
 
-/** Errors: those of `Caller.authorize`. */
 export async function deleteKafkaOffsets(
   caller: Caller,
   group: string,

@@ -28,12 +28,12 @@ export interface GroupAddress {
   readonly group: string
 }
 
-/** How a worker would create its group. */
+/** The settings with which a worker creates its group on first use. */
 export interface FirstUse {
   readonly mode?: GroupMode | undefined
   /** Where a new group starts. An existing group ignores it. Default: earliest. */
   readonly from?: string | undefined
-  /** Without it, the worker accepts that of an existing group. */
+  /** If undefined, the worker accepts the selection of an existing group. */
   readonly selection?: Selection | undefined
 }
 
@@ -62,7 +62,7 @@ export function consumeNeed({ topic, group }: GroupAddress): Need {
   return { rule: 'consume', topic, group }
 }
 
-/** For a caller that has been authorized. The group may not exist. Errors: 'invalid-parameter', 'topic-not-found'. */
+/** The caller must already be authorized. The group may not exist. Errors: 'invalid-parameter', 'topic-not-found'. */
 export async function findGroupRef(caller: Caller, { topic, group }: GroupAddress): Promise<GroupRef> {
   checkName('group', group)
   return { topic: await findTopic(caller, topic), name: group, holder: caller.meter.holder }
@@ -129,7 +129,7 @@ export async function createOnFirstUse(
     .group
 }
 
-/** Converts `from` to offsets, for a caller that has been authorized. Errors: those of `parseFrom` and `resolvePlan`. */
+/** Converts `from` to offsets, for a caller that has been authorized. */
 export async function resolvePositions(
   caller: Caller,
   topic: Topic,

@@ -38,9 +38,9 @@ interface OwnedPartition extends AssignedPosition {
   ackedOffset: number
   /** Trimmed records that were skipped. The position passes them once all earlier records are acknowledged. */
   trimmed: { readonly fromOffset: number; readonly logStart: number } | undefined
-  /** A position that reaches a gap moves on to the next record, so that a silence counts against that record. */
+  /** A position that reaches a gap moves on to the next record, so that this record is blamed if the member falls silent. */
   readonly gaps: UnackedGaps
-  /** A commit that only passes a gap is on its way. */
+  /** A commit that only moves the position past a gap is in flight. */
   isPassing: boolean
   /** Only the pause of the group is revoking the partition, so the end of the pause cancels that. */
   isRevokedByPause: boolean
@@ -53,7 +53,7 @@ export class OrderedConsumer implements ModeConsumer, MemberListener {
   readonly #group: GroupRef
   readonly #reader: AssignmentReader<OwnedPartition>
   readonly #owned = new Map<number, OwnedPartition>()
-  /** The partitions whose next records may be killing the members. */
+  /** The partitions whose next records are suspected of crashing members. */
   readonly #suspects = new Set<OwnedPartition>()
   readonly #isResumed: boolean
   #membership: GroupMember | undefined
@@ -260,7 +260,7 @@ export class OrderedConsumer implements ModeConsumer, MemberListener {
       .map(({ assignment }) => claimOf(assignment))
   }
 
-  /** While the member has a suspect, it gets one record at a time. If it then falls silent, the cause is known. */
+  /** While the member has a suspect partition, it gets one record at a time. If it then falls silent, the cause is known. */
   #recordsMax(): number {
     for (const owned of this.#suspects)
       if (owned.state === 'released' || owned.ackedOffset >= owned.assignment.isolateBelow!)
@@ -282,7 +282,7 @@ export class OrderedConsumer implements ModeConsumer, MemberListener {
       endOffset: Math.min(sentOffset, gaps.after(ackedOffset, SUSPECTS_MAX)),
       isAlone,
     }))
-    // Without this report, the attempt is only not counted.
+    // If this report fails, the only effect is that the attempt is not counted.
     void this.#membership?.commit({ positions, silent }).catch(() => undefined)
   }
 

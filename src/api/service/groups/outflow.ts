@@ -6,7 +6,7 @@ import { isWebhookGroup } from '../../../services/groups/port/name.ts'
 import type { GroupConfig } from '../../../services/groups/port/settings.ts'
 import type { Caller } from '../caller.ts'
 
-/** A caller that sets `deadLetterTopic` owns the copying from then on. Errors: those of `Access.ownerOf`. */
+/** A caller that sets `deadLetterTopic` owns the copying from then on. */
 export function deadLetterOwnerOf(
   { ports, principal }: Caller,
   config: Partial<GroupConfig>,

@@ -74,7 +74,7 @@ export class QueueConsumer implements ModeConsumer {
     // Otherwise the client's own records would come back to it when they expire, and its late acks would not count.
     if (!this.#isClientAlive()) return this.#fetching.abort()
     if (!isAutoAck) return
-    // A client with automatic acks cannot extend the records that it has not read yet.
+    // Extend the leases here: a client with automatic acks cannot do that for records that it has not read yet.
     if (this.#held.all().some(({ expiresAtMs }) => expiresAtMs - nowMs < terms.leaseMs / 2))
       this.#extendAll().catch(fail)
   }

@@ -9,7 +9,7 @@ import type { StoredRecord } from '../../../services/log/port/record.ts'
 import type { Caller } from '../caller.ts'
 import { ONE_BATCH, trimmedTo } from '../log-reads.ts'
 
-/** A page of copies ends with the group that reaches either limit. */
+/** A page of group backups ends with the group that reaches either limit. */
 const PAGE = { groups: 100, bytes: 1024 * 1024 }
 const POSITION_BYTES = 40
 

@@ -35,7 +35,7 @@ export class Settlements {
     return waiting.result
   }
 
-  /** For `rest`, for releases with their own delay, and for unchecked records, of which there could be any number. */
+  /** Sends a settlement uncombined. Used for `rest`, releases with their own delay, and unchecked records, whose number is unbounded. */
   addAlone(settlement: Settlement): Promise<Settled> {
     const earlier = this.#latest.get(settlement.delivery)
     return Promise.resolve(earlier).then(() => this.#send(settlement))

@@ -40,9 +40,9 @@ export type ShareOutcome = ShareSource & ({ readonly fetched: Fetched } | { read
 
 class NoRoom extends Error {}
 
-/** Works in the queues of one name for a client that names records by their offsets, so this keeps the tokens. */
+/** Consumes from the queues of one share group. The client identifies records by offset, so this class keeps the delivery tokens. */
 export class ShareWorker {
-  /** Of the last delivery. */
+  /** The lease duration of the last delivery. */
   leaseMs: number | undefined
   readonly #caller: Caller
   readonly #group: string
@@ -83,7 +83,7 @@ export class ShareWorker {
     })
   }
 
-  /** Call it before each fetch, with the partitions that the protocol remembers for the client. */
+  /** Charges the worker's memory to its caller. Call it before each fetch, with the number of partitions in the client's session. */
   chargeFor(partitionCount: number): void {
     if (this.#isEnded) return
     let recordCount = 0
@@ -103,8 +103,7 @@ export class ShareWorker {
   }
 
   /**
-   * Settles records that `holds` confirms, and returns those that have gone to another worker. To renew one record renews its
-   * whole delivery. Errors: those of `settleDelivery`.
+   * Settles records that `holds` confirms, and returns those that have gone to another worker. To renew one record renews its whole delivery.
    */
   async settle(topic: Topic, verdicts: readonly ShareVerdict[]): Promise<RecordId[]> {
     const { deliveries } = this.#held.get(topic.id)!

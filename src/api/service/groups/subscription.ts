@@ -75,7 +75,7 @@ export class GroupSubscription {
     this.#worker.grant(grant)
   }
 
-  /** Resolves when the ack is durable. Errors: those of `ConsumerGroups.settle` and `GroupMember.commit`. */
+  /** Resolves when the ack is durable. */
   ack(ack: WorkerAck): Promise<Acked> {
     invariant(this.#mode !== undefined, 'Only an active subscription takes acks.')
     return this.#worker.ack(ack)

@@ -5,7 +5,7 @@ import type { Caller } from '../caller.ts'
 import { READER_SCHEDULER } from '../read/scheduler.ts'
 import { visibleTopics } from '../topics.ts'
 
-/** A few milliseconds. Ordinary expressions take about two steps for each character of the name. */
+/** A few milliseconds of matching per topic name. Ordinary expressions take about two steps for each character of the name. */
 const NAME_STEPS_MAX = 50_000
 /** Checking the grants for a topic takes about this many steps. */
 const TOPIC_STEPS = 20
@@ -18,7 +18,7 @@ interface Matches extends Pick<Caller, 'principal'> {
   readonly names: readonly string[]
 }
 
-/** The last result of each connection. A heartbeat therefore looks at all topics only if one has come or gone. */
+/** The last result of each connection. A heartbeat therefore looks at all topics only if one was created or deleted. */
 const latest = new WeakMap<Caller, Matches>()
 
 /** The topics that the caller may read, and whose whole name the expression covers. Error: `RegexMistake`. */

@@ -8,7 +8,7 @@ export class UnackedGaps {
     return this.#offsetCount
   }
 
-  /** Beyond `countMax`, the oldest gap counts as records. The ack of a later record still passes it. */
+  /** Beyond `countMax`, the oldest gap is forgotten and treated as records. The ack of a later record still passes it. */
   add(from: number, to: number, countMax: number): void {
     const last = this.#gaps.at(-1)
     if (last?.to === from) last.to = to

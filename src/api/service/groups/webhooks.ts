@@ -37,7 +37,7 @@ interface WebhookChange extends Omit<WebhookSpec, 'owner'> {
   readonly config: Partial<GroupConfig>
 }
 
-/** For a caller that has been authorized. This broker then knows all earlier changes of webhooks. Errors: those of `findTopic`. */
+/** The caller must already be authorized. This broker then knows all earlier changes of webhooks. */
 export async function findWebhookRef(
   caller: Caller,
   names: { readonly topic: string; readonly webhook: string },
@@ -45,10 +45,7 @@ export async function findWebhookRef(
   return { topic: await findTopic(caller, names.topic, { linearizable: true }), name: names.webhook }
 }
 
-/**
- * Creates or replaces a webhook, and resolves with its secret if it is new. It adopts a group that exists already.
- * Errors: those of `Webhooks.check`, `resolvePositions`, `ConsumerGroups.create` and `ConsumerGroups.alter`.
- */
+/** Creates or replaces a webhook, and resolves with its secret if it is new. It adopts a group that exists already. */
 export async function putWebhook(
   caller: Caller,
   ref: WebhookRef,
@@ -86,7 +83,7 @@ export async function rotateWebhookSecret(
   return secret
 }
 
-/** The group goes first, so that a request that fails halfway can be repeated. Error: 'not-found'. */
+/** The group is deleted first, so that a request that fails halfway can be repeated. Error: 'not-found'. */
 export async function deleteWebhook(caller: Caller, ref: WebhookRef): Promise<void> {
   const { webhooks, groups, topics } = caller.ports
   webhooks.get(ref)
@@ -97,7 +94,7 @@ export async function deleteWebhook(caller: Caller, ref: WebhookRef): Promise<vo
   })
 }
 
-/** The webhooks that the caller may manage, after the `webhookKey` `after`. It pays for a page of `limit` of them. */
+/** The webhooks that the caller may manage, after the `webhookKey` `after`. Charges the caller for a page of `limit` items. */
 export function visibleWebhooks(caller: Caller, topic: string | undefined, after: string, limit: number) {
   const all = caller.ports.webhooks.list()
   caller.meter.payScan(all.length)
@@ -111,7 +108,7 @@ export function visibleWebhooks(caller: Caller, topic: string | undefined, after
   return found
 }
 
-/** It reports errors in the verdict, so that a response with a new secret is never lost to one. */
+/** Reports errors in the verdict instead of throwing, so that a response with a new secret is never lost. */
 export async function webhookStatus(caller: Caller, webhook: WebhookInfo): Promise<WebhookStatus> {
   const { ports, meter } = caller
   try {

@@ -30,7 +30,7 @@ export interface RecordLease {
   readonly leaseMs?: number
 }
 
-/** What the member of an ordered group receives besides its records. */
+/** The events that a member of an ordered group receives besides its records. */
 export type MemberEvent =
   | { readonly type: 'assigned'; readonly partitions: Omit<Assignment, 'isolateBelow'>[] }
   | { readonly type: 'revoking'; readonly partitions: PartitionClaim[]; readonly inMs: number }
@@ -39,7 +39,7 @@ export type MemberEvent =
 
 type RevokeReason = Parameters<MemberListener['revoked']>[1]
 
-/** What a protocol provides for one subscription to a group. */
+/** The interface that a protocol provides for one subscription to a group. */
 export interface WorkerLink {
   readonly isOpen: boolean
   /** The time since the client last sent anything. */
@@ -69,7 +69,7 @@ export interface FencedPartition {
   readonly fence?: number | undefined
 }
 
-/** What a worker reports: `positions` and `release` in ordered mode, `delivery`, `done` and `released` in a queue. */
+/** A worker's acknowledgement: `positions` and `release` in ordered mode, `delivery`, `done` and `released` in a queue. */
 export interface WorkerAck {
   readonly failed?:
     | readonly (RecordId & Failure & FencedPartition & { readonly isReleased?: boolean })[]
@@ -92,8 +92,8 @@ export interface Acked {
 }
 
 /**
- * What happens to unacknowledged work when a subscription ends. `detach`: the client may still be working, so its
- * leases run on. `leave`: it has stopped. `release`: it has stopped, and that work counts no attempt.
+ * What happens to unacknowledged work when a subscription ends. `detach`: the client may still be working, so its leases run on.
+ * `leave`: it has stopped. `release`: it has stopped, and that work does not count as an attempt.
  */
 export type WorkerEnding = 'detach' | 'leave' | 'release'
 

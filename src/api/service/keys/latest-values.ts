@@ -22,19 +22,19 @@ export interface LatestValue {
   readonly record: StoredRecord
 }
 
-/** For a caller that has been authorized. Errors: 'key-index-required', and those of `findTopic`. */
+/** The caller must already be authorized. Errors: 'key-index-required', and those of `findTopic`. */
 export async function findIndexedTopic(caller: Caller, name: string): Promise<Topic> {
   checkName('topic', name)
   const known = await caller.ports.topics.find(name)
   if (known === undefined) throw topicNotFound(caller, name, { keyIndex: true })
   if (hasKeyIndex(known.config)) return known
-  // Another broker may have just turned it on.
+  // Another broker may have just enabled the key index.
   const topic = await findTopic(caller, name, { linearizable: true })
   if (hasKeyIndex(topic.config)) return topic
   throw keyIndexRequired(topic)
 }
 
-/** Plans the write of a key's latest value. Errors: those of `findIndexedTopic` and `planAppend`. */
+/** Plans the write of a key's latest value. */
 export async function planValue(
   caller: Caller,
   name: string,

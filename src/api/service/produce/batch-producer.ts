@@ -30,7 +30,7 @@ const NUMBER_BYTES = 8
 export interface PackedBatch {
   readonly topic: Topic
   readonly partition: number
-  /** As it was sent. */
+  /** The size of the batch as the client sent it. */
   readonly byteCount: number
   /** If so, `unpack` may produce up to `BATCH_BYTES_MAX`. */
   readonly isCompressed: boolean
@@ -39,16 +39,15 @@ export interface PackedBatch {
   unpack(): RecordSpans
 }
 
-/** A batch that has its place in the write queue. Always call `end`. */
+/** A batch that has been admitted to the write queue. Always call `end`. */
 export interface AdmittedBatch {
-  /** Errors: those of `Caller.authorize`, `refusalOf` and `Log.append`. */
   append(idempotency: Idempotency | undefined, transaction?: TransactionRef): Promise<AppendReceipt>
   readonly end: () => void
 }
 
 export type AdmitBatch = (batch: PackedBatch) => Promise<AdmittedBatch>
 
-/** What the batches of one request share. */
+/** The state that the batches of one request share. */
 interface BatchRequest {
   readonly caller: Caller
   readonly giveUpAtMs: number
@@ -119,7 +118,7 @@ export class BatchProducer {
 
 /**
  * A header can take two bytes in a batch, but has four numbers in `fields`. They count only up to the size of the largest batch,
- * because more would leave other callers no room in the write queue.
+ * because more would leave other callers no capacity in the write queue.
  */
 function memoryOf({ bytes, timestamps, fields }: RecordSpans): number {
   const headerNumbers = fields.length - SPAN.headers * timestamps.length
@@ -157,7 +156,7 @@ async function unpackInTurn(
     throw new SynodError('overloaded', `The request decompresses to more than ${INFLATED_BYTES_MAX} bytes.`, {
       hint: 'Send this batch again in another request.',
     })
-  // Its cost is known only afterwards. Without the queue, a thousand small batches of huge size could share one turn.
+  // The cost of decompression is known only afterwards. Without the queue, a thousand small batches of huge size could share one turn.
   return service.queues.decompressions.run(meter.holder, unpack)
 }
 

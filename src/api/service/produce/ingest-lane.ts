@@ -25,12 +25,12 @@ export interface IngestLine {
   error?: unknown
 }
 
-/** The ingest of a lane. */
+/** The ingest that a lane belongs to. */
 export interface LaneOwner {
   readonly caller: Caller
   /** The ingest has an idempotency key, so duplicate lines are compared with the stored records. */
   readonly isKeyed: boolean
-  /** It may have been closed or have grown since the ingest began. */
+  /** The current topic. It may have been closed or have grown since the ingest began. */
   readonly topic: Topic
   readonly stopError: unknown
   /** A group of lines has been stored, or has failed with this error. */

@@ -118,8 +118,8 @@ export class Ingest implements LaneOwner {
   }
 
   /**
-   * Queues a line until `flush`. A line with a `refusal` only looks for the receipt of an earlier attempt, and must be the only one
-   * that waits. Errors: those of `planAppend`.
+   * Queues a line until `flush`. A line with a `refusal` only looks for the receipt of an earlier attempt, and must be the only
+   * one that waits.
    */
   add(
     placed: PlacedDraft,

@@ -10,7 +10,7 @@ import type { Caller } from '../caller.ts'
 
 // The rules for a caller that may produce only some keys of a topic, such as the browser of one customer.
 
-/** For a caller that has met 'produce-keys'. */
+/** Whether the caller may produce only some keys. It must already have passed the rule 'produce-keys'. */
 export function isKeyProducer({ principal }: Caller, topic: Topic): boolean {
   return !may(principal.grants, 'produce', topic.name)
 }
@@ -29,8 +29,8 @@ export function authorizeKeys(caller: Caller, topic: Topic, drafts: readonly Rec
 }
 
 /**
- * A partition has one table of idempotency keys and producer ids. Such a caller gets names of its own in it. Otherwise it could
- * fence another caller, or make that one's next record count as a duplicate. Errors: 'forbidden', 'unauthenticated'.
+ * A partition has one table of idempotency keys and producer ids. A caller with key grants gets its own namespace there. Otherwise
+ * it could fence another caller, or make that one's next record count as a duplicate. Errors: 'forbidden', 'unauthenticated'.
  */
 export function keyProducerOptions<
   Options extends {

@@ -180,7 +180,7 @@ export function partitionOfKey(topic: Topic, key: TextOrBytes): number {
   return hashPartition(topic.config.partitioner, key, topic.partitions.length)
 }
 
-/** Keeps a caller with key grants to its keys, and to their partitions. Errors: 'forbidden', 'unauthenticated'. */
+/** Restricts a caller with key grants to its keys, and to their partitions. Errors: 'forbidden', 'unauthenticated'. */
 export function checkKeyProducer(caller: Caller, topic: Topic, records: readonly PlacedDraft[]): void {
   authorizeKeys(
     caller,

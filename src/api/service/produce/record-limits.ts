@@ -1,7 +1,7 @@
 import type { SynodError } from '../../../base/errors.ts'
 import type { RecordDraft, RecordHeader, TextOrBytes } from '../../../services/log/port/record.ts'
 
-// What every record must meet, whatever its topic. A parser calls these checks, because only it can locate the fault in its input.
+// The limits on every record, in any topic. A parser calls these checks, because only it can locate the fault in its input.
 
 export const BATCH_RECORDS_MAX = 1_000
 export const KEY_BYTES_MAX = 4_096

@@ -25,20 +25,20 @@ import { planAppend, type AppendOptions, type PlacedDraft } from './plan.ts'
 
 // The rules for callers of `Schedules`. A caller that may produce a record may schedule it. Only a reader gets it back.
 
-/** Finding the turns of a cron expression costs about as much as this many requests. */
+/** Finding the due times of a cron expression costs about as much as this many requests. */
 const CRON_COST = 10
 
 /** A waiting record is appended even if these settings have changed since it was scheduled, so its copy need not meet them. */
 const ANY_RECORD = { recordBytesMax: Infinity, cleanup: 'delete', keyIndex: false } as const
 
 export interface ScheduleRequest extends ScheduleTiming {
-  /** Without it, the schedule gets a name of its own. */
+  /** If undefined, the broker generates a name. */
   readonly name: string | undefined
   readonly placed: PlacedDraft
   readonly options: AppendOptions
-  /** It is a copy, which may wait for a topic that is being restored. */
+  /** The schedule is a restored copy, which may wait for a topic that is being restored. */
   readonly isRestored?: boolean
-  /** The key that owned the original. Only an administrator can give it the copy. */
+  /** The key that owned the original. Only an administrator can make that key the owner of the copy. */
   readonly ownerKeyId?: string | undefined
 }
 
@@ -74,7 +74,7 @@ export async function scheduleRecord(
     refusal = error
   }
   if (timing.recurrence !== undefined) caller.meter.pay('requestsPerSecond', CRON_COST)
-  // A generated name comes from the id, so even a request without a key has one.
+  // A generated name derives from the request id, so a request without an idempotency key gets a random key.
   const key = idempotency?.key ?? (given === undefined ? randomUUID() : undefined)
   const requestId = key === undefined ? '' : digestOf([...idempotencyScope(caller.principal), key])
   const name = given ?? GENERATED_NAME_PREFIX + requestId
@@ -95,10 +95,7 @@ export async function scheduleRecord(
   return { ...change, name }
 }
 
-/**
- * Cancels or moves a schedule. A grant for keys reaches only the schedules of its keys. Errors: those of `Caller.authorize`,
- * `findTopic` and `Schedules`.
- */
+/** Cancels or moves a schedule. A grant for keys reaches only the schedules of its keys. */
 export async function changeSchedule(
   caller: Caller,
   change: 'cancel' | DueTime,
@@ -122,13 +119,11 @@ export async function changeSchedule(
 /** A schedule as one caller may see it. */
 export type ShownSchedule = Omit<Schedule, 'record'> & { readonly record: string | undefined }
 
-/** Errors: those of `Caller.authorize`, `findTopic` and `Schedules.get`. */
 export async function getSchedule(caller: Caller, topicName: string, name: string): Promise<ShownSchedule> {
   const topic = await findTopic(caller, topicName)
   return shown(caller, topic, await caller.ports.schedules.get(topic, name, caller.meter.holder))
 }
 
-/** Errors: those of `Caller.authorize`, `findTopic` and `Schedules.list`. */
 export async function listSchedules(
   caller: Caller,
   topicName: string,

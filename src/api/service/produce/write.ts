@@ -9,7 +9,7 @@ import type { AppendPlan, PlacedDraft, PlanPart } from './plan.ts'
 /** How long the service waits beyond the log's own timeout. */
 export const DEADLINE_GRACE_MS = 1_000
 
-/** What became of one part of a plan. Without a receipt, the error says whether the records may be stored anyway. */
+/** The outcome of one part of a plan. Without a receipt, the error says whether the records may be stored anyway. */
 export type PartOutcome =
   | { readonly part: PlanPart; readonly receipt: AppendReceipt }
   | { readonly part: PlanPart; readonly receipt: undefined; readonly error: unknown }
@@ -33,7 +33,7 @@ export interface GrowingWrite {
   grow(byteCount: number): void
 }
 
-/** Counts a write of another kind than a produce against the same limit. Errors: 'overloaded', and those of `write`. */
+/** Counts a write other than a produce against the write queue's limit. Errors: 'overloaded', and those of `write`. */
 export async function whileWriting<Result>(
   { service, meter }: Caller,
   byteCount: number,
@@ -68,7 +68,7 @@ export class ProduceRequest implements GrowingWrite {
     this.reserve(this.#byteCount + byteCount)
   }
 
-  /** Instead of `grow`, for bytes that are paid for: raises the request's size in the write queue. Errors: 'overloaded'. */
+  /** Like `grow`, for bytes already charged: raises the request's size in the write queue. Errors: 'overloaded'. */
   reserve(totalBytes: number): void {
     const { service, meter } = this.#caller
     this.#leaveMore = service.admission.raise(meter.writer, this.#byteCount, totalBytes)
@@ -79,7 +79,7 @@ export class ProduceRequest implements GrowingWrite {
     return findOrCreateTopic(this.#caller, this.#need.topic, records)
   }
 
-  /** Resolves with one outcome for each part, in order. Errors: those of `Caller.authorize`. */
+  /** Resolves with one outcome for each part, in order. */
   append(plan: AppendPlan): Promise<readonly PartOutcome[]> {
     this.#caller.meter.payPartitions(plan.parts[0]!.conditions?.length ?? plan.parts.length)
     return appendParts(this.#caller, plan)

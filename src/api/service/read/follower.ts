@@ -25,11 +25,11 @@ const CATCH_UP_READS_MAX = 4
 const RECORDS_MAX = 10_000
 /** After scanning this much without a match, a reader pays for it and learns its new position. */
 const SCAN_BYTES_MAX = 4 * 1024 * 1024
-/** A reader's place covers a chunk of this size, so that a live record costs no bookkeeping. */
+/** A reader's slot in the pool covers a chunk of this size, so that a live record costs no bookkeeping. */
 const FREE_CHUNK_BYTES = 2_048
 
 export interface FollowOptions {
-  /** It is charged for each partition, and for each chunk until the next one is requested. */
+  /** This account is charged for each partition, and for each chunk until the next one is requested. */
   readonly account: Pick<ConnectionAccount, 'turn' | 'take' | 'hold' | 'drop'>
   /** The high watermark at which each partition stops. If undefined, the reader follows forever. */
   readonly ends: ReadonlyMap<number, number> | undefined
@@ -361,7 +361,7 @@ export class TopicFollower {
   }
 }
 
-/** Includes the objects of the batch and of its decoded records. */
+/** The memory of a batch in bytes, including the objects of the batch and of its decoded records. */
 function memoryOf({ byteLength, recordCount }: CommittedBatch): number {
   return byteLength + 300 + recordCount * 200
 }
@@ -370,7 +370,7 @@ function noLeader(partition: number): SynodError {
   return new SynodError('no-leader', `This broker knows no leader of partition ${partition}.`)
 }
 
-/** What the read covers between the cursor and its end. Undefined if that is nothing. */
+/** The part of the read between the cursor's position and its end. Undefined if that part is empty. */
 function chunkFrom(cursor: ReadCursor, result: ReadResult, recordsMax: number): Chunk | undefined {
   const { partition, nextOffset: fromOffset } = cursor
   const nextOffset = Math.min(result.nextOffset, cursor.endOffset)

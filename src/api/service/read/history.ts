@@ -1,4 +1,4 @@
-// Ties cursors to the terms of their topic, so that no reader takes a new record for a lost one that it has read.
+// Ties cursors to the terms of their topic, so that no reader mistakes a new record for a lost one that it has read.
 import { SynodError } from '../../../base/errors.ts'
 import { latestTerm, survivingEnd, termBefore, type History } from '../../../base/terms.ts'
 import type { Topic } from '../../../base/topic.ts'
@@ -7,7 +7,7 @@ import { encodeCursor, type Cursor } from './cursor.ts'
 
 type Place = Omit<Cursor, 'term'>
 
-/** It names the oldest term that it can, so that it is valid in every copy of the topic that has the records before it. */
+/** The cursor names the oldest possible term, so that it is valid in every copy of the topic that has the preceding records. */
 export function cursorAt(topic: History, { isWholeTopic, positions, firstPartition }: Place): string {
   return encodeCursor({ term: termBefore(topic, positions), isWholeTopic, positions, firstPartition })
 }

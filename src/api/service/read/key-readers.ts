@@ -14,12 +14,12 @@ import type { Caller, Need } from '../caller.ts'
 // The rules for a caller that may read only some keys of a topic. Its grants become the selection of its read, and what a
 // read needs follows from its selection. So a read that has lost its selection on the way needs the whole topic.
 
-/** What a read needs before its selection is known. It allows no record yet. */
+/** The right that a read needs before its selection is known. It allows no record yet. */
 export function someKeysNeed(topicName: string): Need {
   return { rule: 'read-keys', topic: topicName }
 }
 
-/** What a caller needs to get all records of this selection. */
+/** The right that a caller needs to get all records of this selection. */
 export function readNeed(topicName: string, selection?: Selection): Need {
   const keys = selection === undefined ? [] : patternsOfSelection(selection)
   return keys.length === 0
@@ -27,7 +27,7 @@ export function readNeed(topicName: string, selection?: Selection): Need {
     : { rule: 'read-keys', topic: topicName, keys }
 }
 
-/** For a caller that has met `someKeysNeed`. */
+/** Whether the caller may read only some keys. It must already have passed `someKeysNeed`. */
 export function isKeyReader({ principal }: Caller, topicName: string): boolean {
   return !may(principal.grants, 'read', topicName)
 }

@@ -23,7 +23,7 @@ import { resolvePlan, type FreshnessOf, type ReadTarget } from './start.ts'
 class Lane {
   readonly partition: number
   readonly fromOffset: number
-  /** The oldest first, so the next one is the last. */
+  /** Buffered records, oldest first, so the page takes them from the end. */
   waiting: { readonly record: StoredRecord; readonly appendedAtMs: number }[] = []
   /** The log has been read down to here. */
   readTo: number
@@ -37,7 +37,7 @@ class Lane {
     this.floor = floor
   }
 
-  /** Its next record is not known yet. */
+  /** The partition's next record is not known yet. */
   get isDry(): boolean {
     return this.waiting.length === 0 && (this.latest === undefined || this.readTo > this.floor)
   }
@@ -86,7 +86,7 @@ export async function readNewestPage<Item extends Encoded>(
   const refill = async (lane: Lane, concurrent: number): Promise<void> => {
     const { partition, readTo: fromOffset, floor: untilOffset } = lane
     const { recordsMax, bytesMax } = page.room
-    // A partition that keeps running dry has more than its share of the newest records.
+    // A partition whose buffer keeps running empty has more of the newest records, so each of its reads is twice as large.
     const part = Math.min(1, 2 ** lane.readCount / lanes.length)
     const bounds = { recordsMax: Math.ceil(recordsMax * part), bytesMax: Math.ceil(bytesMax * part) }
     const how = { selection, isBackward: true, untilOffset, scanBytesMax: scan.share(concurrent) }
@@ -138,7 +138,7 @@ export async function readNewestPage<Item extends Encoded>(
   }
 }
 
-/** In the order in which they are first read. */
+/** The lanes of a page, in the order in which they are first read. */
 async function lanesOf(
   caller: Caller,
   target: ReadTarget,

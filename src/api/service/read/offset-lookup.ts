@@ -7,7 +7,7 @@ import { readNeed } from './key-readers.ts'
 /** An end that is too low would look like a truncation to the caller, and only a confirmed leader knows the end. */
 const CONFIRMED = { consistency: 'linearizable' } as const
 
-/** Where an existing partition begins or ends. Errors: those of `Caller.authorize` and `Log.resolve`. */
+/** Where an existing partition begins or ends. */
 export async function lookUpBound(
   caller: Caller,
   topic: Topic,
@@ -18,7 +18,7 @@ export async function lookUpBound(
   return caller.log.resolve(topic, partition, { kind }, CONFIRMED)
 }
 
-/** The record that a search by producers' timestamps finds, if any. Errors: those of `lookUpBound` and `Log.read`. */
+/** The record that a search by producers' timestamps finds, if any. */
 export async function lookUpTimestamp(
   caller: Caller,
   topic: Topic,

@@ -31,7 +31,7 @@ export class PageScan {
     return result
   }
 
-  /** A wait does not count as time spent. */
+  /** Restarts the clock after a wait, which does not count as scan time. */
   resume(): void {
     this.#startedMs = this.#timers.nowMs()
   }

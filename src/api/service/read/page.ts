@@ -24,7 +24,7 @@ export const CONCURRENT_READS_MAX = 8
 
 export interface PageBounds {
   readonly recordsMax: number
-  /** Of the encoded records. */
+  /** The limit on the total size of the encoded records. */
   readonly bytesMax: number
 }
 
@@ -115,7 +115,7 @@ export async function readRecord(
   if (result.nextOffset <= offset && freshness?.consistency !== 'linearizable')
     result = await caller.log.read({ ...request, freshness: { consistency: 'linearizable' } })
   const isHeldBack = () => result.nextOffset <= offset && offset < readableEnd(result, true)
-  // Its producer may have the receipt already, and most transactions end within milliseconds.
+  // The record's producer may have the receipt already, and most transactions end within milliseconds.
   if (isHeldBack())
     result = await caller.log.read({
       ...request,
@@ -128,7 +128,7 @@ export async function readRecord(
   const isSelected =
     record?.offset === offset && (selection === undefined || matcherOf(selection).matches(record))
   if (batch !== undefined && isSelected) return { record, batch }
-  // A caller with key grants gets one response for a record of another key and for a gap.
+  // A caller with key grants gets the same response for a record of another key and for a gap.
   const foreign = isKeyReader(caller, topic.name) ? 'has a key that you may not read, or ' : ''
   if (result.nextOffset > offset)
     throw new SynodError(
@@ -215,7 +215,7 @@ export async function readPartitionPage<Item extends Encoded>(
   }
 }
 
-/** Resolves the parameter `until`. Errors: those of `parseFrom` and `PositionSearch.offsetOf`. */
+/** Resolves the parameter `until`. */
 export async function untilOffsetOf(
   search: PositionSearch,
   topic: Topic,

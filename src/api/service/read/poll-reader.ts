@@ -9,7 +9,7 @@ import { readNeed } from './key-readers.ts'
 import { CONCURRENT_READS_MAX, PAGE_BYTES, WAIT_MS_MAX } from './page.ts'
 import { PARTITION_BYTES, READER_SCHEDULER } from './scheduler.ts'
 
-/** Of one response, whatever the caller allows. */
+/** The size limit of one response, even if the caller allows more. */
 const POLL_BYTES_MAX = 2 * PAGE_BYTES.max
 /** After this time an idle partition is read again, which notices a trim or a lost leader. */
 const WATCH_MS = 10_000
@@ -24,13 +24,13 @@ export interface PolledPartition {
   readonly topic: Topic
   readonly partition: number
   readonly fromOffset: number
-  /** Of its encoded records. */
+  /** The size limit for this partition's encoded records. */
   readonly bytesMax: number
 }
 
 export interface PollRequest {
   readonly partitions: readonly PolledPartition[]
-  /** Of all encoded records. The first batch is returned whatever its size. */
+  /** The size limit for all encoded records. The first batch is returned whatever its size. */
   readonly bytesMax: number
   /** The poll waits up to `waitMs` for this many bytes, unless a partition fails or has more than fits. */
   readonly bytesMin: number
@@ -44,7 +44,7 @@ export interface PollRequest {
 
 type LogBounds = Pick<ReadResult, 'logStart' | 'highWatermark' | 'logEnd'>
 
-/** What a poll has found in one partition. */
+/** The result of a poll for one partition. */
 export interface PollResult {
   readonly wanted: PolledPartition
   readonly parts: Uint8Array[]
@@ -57,17 +57,17 @@ export interface PollResult {
   error?: unknown
 }
 
-/** A read whose batches are charged to the caller. They are left out if the response or the pool has no room. */
+/** A read whose batches are charged to the caller. They are left out if the response or the pool is full. */
 type HeldRead = ReadResult & { readonly isLeftOut?: true }
 
-/** What a connection knows about one offset of one partition. */
+/** A connection's cached state for one offset of one partition. */
 interface Position {
   bounds?: LogBounds
   /** Set while the log is known to have nothing new here. It cancels the read that waits for that to change. */
   watch?: AbortController | undefined
   /** The error of that read, until a poll reports it. */
   error?: unknown
-  /** The latest poll that was here. */
+  /** The number of the latest poll that asked for this position. */
   pollNumber: number
 }
 
@@ -76,12 +76,12 @@ interface Poll extends PollRequest {
   readonly caller: Caller
   readonly claim: Claim
   byteCount: number
-  /** Stored bytes that it has read and does not return. The protocol pays only for what it sends. */
+  /** Stored bytes that the poll has read and does not return. The protocol pays only for what it sends. */
   unusedBytes: number
   hasRecords: boolean
-  /** It waits no longer. */
+  /** The poll has finished waiting. */
   isReady: boolean
-  /** It takes no more records. */
+  /** The poll takes no more records. */
   isFull: boolean
 }
 
@@ -161,7 +161,7 @@ export class PollReader {
     if (!places.take(count - places.amount)) throw places.pool.overloaded()
   }
 
-  /** Reads the partitions that may have news, a few at a time, and adds their records in the order of the request. */
+  /** Reads the partitions that may have new records, a few at a time, and adds their records in the order of the request. */
   async #readAll(poll: Poll, results: readonly PollResult[]): Promise<void> {
     const { caller } = poll
     this.#hasNews = false
@@ -320,7 +320,7 @@ function mayWait({ waitMs, bytesMin }: Poll): boolean {
   return waitMs > 0 && bytesMin > 0
 }
 
-/** Returns false if they do not all fit. */
+/** Returns false if the batches do not all fit. */
 async function addBatches(
   poll: Poll,
   result: PollResult,
@@ -350,7 +350,7 @@ function addBatch(poll: Poll, result: PollResult, batch: CommittedBatch): boolea
   return true
 }
 
-/** What the batches and their encodings cost in memory and in time, as a number of bytes. */
+/** The memory and time cost of the batches and their encodings, as a number of bytes. */
 function weightOf(batches: readonly CommittedBatch[]): number {
   return batches.reduce((sum, batch) => sum + batch.byteLength + BATCH_OVERHEAD_BYTES, 0)
 }

@@ -5,7 +5,7 @@ import type { Freshness, StartPosition } from '../../../services/log/port/log.ts
 import { SCAN_LIMITS, type Selection } from '../../../services/log/port/selection.ts'
 import { ClientGone, type Caller } from '../caller.ts'
 
-/** For all partitions of a request. The client gets no response meanwhile. */
+/** The scan limit for all partitions of a request together. The client gets no response during the search. */
 const SEARCH_BYTES_MAX = 16 * SCAN_LIMITS.bytes
 const STEP = {
   recordsMax: 1_000,
@@ -56,7 +56,7 @@ export class PositionSearch {
       if (selection === undefined && fromOffset - left <= read.logStart) return read.logStart
       if (this.#bytes >= SEARCH_BYTES_MAX) {
         if (selection !== undefined) throw searchTooLong(count)
-        // The rest counts as if it had no gaps.
+        // Estimate the remaining distance by assuming that it has no gaps.
         return fromOffset - left
       }
       await meter.payOff('readBytesPerSecond', () => !account.isEnded)

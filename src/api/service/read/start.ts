@@ -28,7 +28,7 @@ export interface TargetRequest {
   /** See `parseFrom`. */
   readonly from: string | undefined
   readonly fallback: 'earliest' | 'latest'
-  /** As the caller sent it. */
+  /** The selection as the caller sent it. */
   readonly selection?: Selection | undefined
 }
 
@@ -128,8 +128,8 @@ export async function resumeStart(
 }
 
 /**
- * For a client that cannot choose another cursor, such as an EventSource. If its cursor belongs to a different log, it starts again
- * at the earliest record, or where the surviving records end. Errors: those of `findTarget` and `resumeStart`.
+ * Like `resumeStart`, for a client that cannot choose another cursor, such as an EventSource. If its cursor belongs to a different
+ * log, it starts again at the earliest record, or where the surviving records end.
  */
 export async function resumeOrRestart(
   caller: Caller,
@@ -150,8 +150,8 @@ export async function resumeOrRestart(
 }
 
 /**
- * The offset of each position, for a caller that has been authorized. A page validates explicit offsets by reading them, so it needs no
- * `checksOffsets`. Errors: those of `resolveStart`.
+ * The offset of each position, for a caller that has been authorized. A page validates explicit offsets by reading them, so it
+ * needs no `checksOffsets`.
  */
 export async function resolvePlan(
   caller: Caller,

@@ -37,7 +37,6 @@ export class TopicSubscription {
   #follower: TopicFollower
   #isStopped = false
 
-  /** Errors: those of `Caller.authorizeAgain`. */
   constructor(caller: Caller, start: ReadStart, options: SubscriptionOptions) {
     const { topic, isWholeTopic, positions, selection } = start
     this.#selection = selection
@@ -127,7 +126,7 @@ export class TopicSubscription {
   }
 }
 
-/** The current end of each partition, for a subscription that stops there. Errors: those of `resolveStart`. */
+/** The current end of each partition, for a subscription that stops there. */
 export async function currentEnds(
   caller: Caller,
   target: ReadTarget,

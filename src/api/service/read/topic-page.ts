@@ -22,7 +22,7 @@ import {
 import { PARTITION_BYTES } from './scheduler.ts'
 import { resolvePlan, type ReadTarget } from './start.ts'
 
-/** Reads a page of all partitions, visited round-robin. Errors: those of `readPartitionPage` and `resolveStart`. */
+/** Reads a page of all partitions, visited round-robin. */
 export async function readTopicPage<Item extends Encoded>(
   caller: Caller,
   target: ReadTarget,
@@ -68,13 +68,13 @@ interface Round {
   readonly scan: PageScan
   readonly positions: ReadonlyMap<number, number>
   readonly firstPartition: number
-  /** The round before found nothing more to read. */
+  /** The previous round found nothing more to read. */
   readonly isUpToDate?: boolean
-  /** In the round before, a partition had more records than it returned or scanned. */
+  /** In the previous round, a partition had more records than it returned or scanned. */
   readonly hasMore?: boolean
 }
 
-/** Each scan gets only a share of the page's bounds, so a page with a selection goes on while some are left. */
+/** Each scan gets only a share of the page's bounds, so a page with a selection reads more rounds until they are used up. */
 async function readRounds<Item extends Encoded>(
   caller: Caller,
   first: Round,

@@ -7,7 +7,7 @@ import type { Caller } from '../caller.ts'
 import { READER_SCHEDULER } from './scheduler.ts'
 
 export const PATTERN_TOPICS_MAX = 1_000
-/** Changes are noticed this late, so that a burst of them costs one list. */
+/** The delay before changes are checked, so that a burst of them produces only one list. */
 const CHECK_MS = 500
 /** A list of 1,000 long names takes as much memory as this many readers of a partition. */
 const READER_PLACES = 10

@@ -7,8 +7,8 @@ const RETRY_AFTER_MS = 1_000
 const STRICT_SHARE = 1 / 4
 const STRICT_MS = 5_000
 /**
- * The bytes of other callers in the same group count with this weight. A single caller gets the whole limit. Callers that
- * flood stop while there is still room for one that has less queued, and a group stays below 1.5 times the limit.
+ * The bytes of other callers in the same group count with this weight. A single caller gets the whole limit. Callers that flood
+ * stop while there is still capacity for one that has less queued, and a group stays below 1.5 times the limit.
  */
 const SAME_GROUP_WEIGHT = 2 / 3
 /** Lower, so that a group with any number of callers, such as the anonymous ones, leaves a tenth of the limit to others. */
@@ -28,7 +28,7 @@ export class Admission {
   readonly #nowMs: () => number
   readonly #bytesByCaller = new Map<string, number>()
   readonly #bytesByGroup = new Map<string, number>()
-  /** In the order of their ends. */
+  /** When each caller's strict period ends, earliest first. */
   readonly #strictUntilMs = new Map<string, number>()
   #bytes = 0
   #count = 0

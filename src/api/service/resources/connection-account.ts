@@ -26,11 +26,11 @@ export class ConnectionAccount {
   onEvicted: (error: SynodError) => void
   readonly #socket: Socket
   readonly #pools: Pools
-  /** The connection's place at its listener. */
+  /** The connection's slot in its listener's pool. */
   readonly #place: Claim
   readonly #backlog: Claim
   #holder: Holder
-  /** How often this connection holds each object. */
+  /** How many times this connection holds each object. */
   #held: Map<object, number> | undefined
   /** The writes since the socket was last empty: their buffers, their size, and the memory that they share with no other. */
   #unsent: object[] = []
@@ -70,7 +70,7 @@ export class ConnectionAccount {
     return this.#unsentBytes
   }
 
-  /** A writer waits while more than this is unsent. It is little while slow readers hold much of their pool. */
+  /** A writer waits while more than this is unsent. The limit is lower while slow readers hold much of their pool. */
   get bufferBytesMax(): number {
     const { used, capacity } = this.#pools.backlogs
     return used > capacity / 2 ? CROWDED_BUFFER_BYTES_MAX : BUFFER_BYTES_MAX
@@ -100,7 +100,7 @@ export class ConnectionAccount {
     if (!claim.take(amount)) this.#evict(claim.pool.overloaded())
   }
 
-  /** Charges an object that waits for this client, until `drop` is called as often. */
+  /** Charges an object that waits for this client, until `drop` is called the same number of times. */
   hold(object: object, byteCount: number): void {
     if (this.#isEnded) return
     const held = (this.#held ??= new Map())

@@ -4,7 +4,7 @@ import type { Key } from '../../../services/access/keys.ts'
 import type { Principal } from '../../../services/access/principal.ts'
 import type { Ports } from '../ports.ts'
 
-/** How long before its credentials expire a request is warned. Short-lived ones are warned at half their time. */
+/** How long before its credentials expire a request is warned. With short-lived credentials, the warning comes halfway. */
 const EXPIRING_MS = 60_000
 /** Closing 20,000 sockets takes seconds. Without breaks, the other brokers would take this one for dead. */
 const SLICE_MS = 25
@@ -69,7 +69,7 @@ export class LongRequests {
     }
   }
 
-  /** Ends the requests whose credentials have expired, and warns the next ones. */
+  /** Ends the requests whose credentials have expired, and warns those that expire soon. */
   sweep(): void {
     const nowMs = Date.now()
     for (const { key, entries } of this.#groups.values()) {

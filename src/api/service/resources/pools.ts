@@ -2,7 +2,7 @@ import { Pool, type PoolOptions } from '../../../base/pools/pool.ts'
 import { WorkQueue } from '../../../base/pools/work-queue.ts'
 import type { ServiceOptions } from '../options.ts'
 
-/** What the clients of one broker share. docs/threats.md lists every pool of a broker. */
+/** The resource pools that the clients of one broker share. docs/threats.md lists every pool of a broker. */
 export type Pools = ReturnType<typeof createPools>
 
 export function createPools(options: ServiceOptions) {
@@ -26,7 +26,7 @@ export function createPools(options: ServiceOptions) {
   }
 }
 
-/** Requests that make every broker, or the controller, work for them. */
+/** Queues for expensive requests, such as those that involve every broker or the controller. */
 export function createQueues() {
   const queue = (name: string, what: string, runningMax: number): WorkQueue =>
     new WorkQueue({ name, unit: `places for ${what}`, capacity: 1_000, runningMax })

@@ -1,4 +1,4 @@
-// The rules for those who look for the transactions that hold readers back, and abort them.
+// The rules for listing and aborting the transactions that block readers.
 import { SynodError } from '../../../base/errors.ts'
 import { ownerKey } from '../../../services/access/owner.ts'
 import { permits, Refusal } from '../../../services/access/requirements.ts'
@@ -9,10 +9,7 @@ import type {
 } from '../../../services/transactions/port/transactions.ts'
 import type { Caller } from '../caller.ts'
 
-/**
- * Up to `limit` unfinished transactions that the caller may see, without the topics and groups that it may not see.
- * Errors: those of `Transactions.unfinished`.
- */
+/** Up to `limit` unfinished transactions that the caller may see, without the topics and groups that it may not see. */
 export async function listUnfinished(
   caller: Caller,
   query: UnfinishedQuery,

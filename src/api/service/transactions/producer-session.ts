@@ -31,7 +31,7 @@ export class ProducerSession {
   readonly #serials = new Map<string, number>()
   #enlisted: Enlisted | undefined
 
-  /** For protocol 1. Errors: those of `Transactions.enlist`. */
+  /** Adds participants explicitly, under protocol 1. */
   async add(
     port: Transactions,
     producer: TransactionalProducer,
@@ -40,7 +40,7 @@ export class ProducerSession {
     this.#note(producer.id, (await port.enlist(producer, participants)).serial)
   }
 
-  /** The transaction that writes to these participants must carry. Errors: those of `Transactions.enlist` and `verify`. */
+  /** Returns the transaction reference that a write to these participants must carry. */
   async forWrite(
     port: Transactions,
     producer: TransactionalProducer,
@@ -71,7 +71,7 @@ export class ProducerSession {
     this.#enlisted = undefined
   }
 
-  /** Errors: those of `Transactions.end`. After one with the fact `isStale`, close the connection. */
+  /** Ends the transaction. After an error with the fact `isStale`, close the connection. */
   async end(
     port: Transactions,
     producer: TransactionalProducer,
@@ -80,7 +80,7 @@ export class ProducerSession {
   ): Promise<ProducerEpoch> {
     if (protocol === 2) return port.end(producer, { isCommit, serial: undefined })
     const { id, holder } = producer
-    // A connection that has seen no transaction means the current one.
+    // If the connection has seen no transaction of this id, the request refers to the current one.
     const serial = this.#serials.get(id) ?? (await port.describe(id, holder))?.serial ?? 0
     this.#note(id, serial)
     return port.end(producer, { isCommit, serial })

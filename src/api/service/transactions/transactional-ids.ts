@@ -16,14 +16,14 @@ import { withVisibleTopics } from './open-transactions.ts'
 
 // The rules for producers that keep a transaction open across requests. The coordinator checks who owns an id.
 
-/** For an id that is free, or the caller's own. Errors: 'invalid-parameter', and those of `Caller.authorize`. */
+/** Authorizes the use of an id that is free, or the caller's own. Errors: 'invalid-parameter', and those of `Caller.authorize`. */
 export function authorizeTransactionalId(caller: Caller, id: string): void {
   caller.authorize({ rule: 'known' })
   if (!mayUseTransactionalId(caller.principal.grants, id)) caller.authorize({ rule: 'transact', group: id })
   checkTransactionalId(id)
 }
 
-/** For a caller that has passed `authorizeTransactionalId`. Errors: those of `Transactions.init`. */
+/** The caller must already have passed `authorizeTransactionalId`. */
 export async function initProducer(
   { ports, principal, meter }: Caller,
   request: Pick<InitRequest, 'id' | 'timeoutMs' | 'previous'>,
@@ -33,7 +33,6 @@ export async function initProducer(
   return ports.transactions.init({ ...request, owner, mayTakeOver, holder: meter.holder })
 }
 
-/** Errors: those of `authorizeTransactionalId`. */
 export function transactionalProducer(
   caller: Caller,
   id: string,
@@ -44,17 +43,13 @@ export function transactionalProducer(
   return { id, producerId, epoch, owner, holder: caller.meter.holder }
 }
 
-/**
- * A marker takes an offset even in a partition that got no records, so a caller may enlist only what it may write.
- * Errors: those of `Caller.authorize`.
- */
+/** A marker takes an offset even in a partition that got no records, so a caller may enlist only what it may write. */
 export function partitionParticipant(caller: Caller, topic: Topic, partition: number): GroupId {
   caller.authorize({ rule: 'produce', topic: topic.name })
   rejectInternalTopic(topic.name)
   return topic.partitions[partition]!.group
 }
 
-/** Errors: those of `Caller.authorize` and `KafkaGroups.locate`. */
 export async function groupParticipant(caller: Caller, name: string): Promise<GroupId> {
   caller.authorize({ rule: 'join', group: name })
   return (await caller.ports.kafkaGroups.locate(name)).shard
@@ -66,7 +61,7 @@ export function maySeeTransaction({ principal, ports }: Caller, { id, owner }: T
   return isOwn && mayUseTransactionalId(principal.grants, id)
 }
 
-/** It leaves out the topics that the caller may not see. Errors: those of `authorizeTransactionalId`. */
+/** The description leaves out the topics that the caller may not see. */
 export async function describeTransaction(
   caller: Caller,
   id: string,

@@ -26,7 +26,7 @@ export class FolderStore implements BackupStore {
     return this.#explained('read', async () => {
       const path = join(this.target, name)
       const stats = await stat(path).catch(unlessMissing)
-      // A link to a device or a pipe would never end.
+      // Reading a link to a device or a pipe would never end.
       if (stats !== undefined && (!stats.isFile() || stats.size > FILE_BYTES_MAX))
         throw new Error(`${name} is too large, or not a regular file`)
       return readFile(path).catch(unlessMissing)
@@ -40,7 +40,7 @@ export class FolderStore implements BackupStore {
   remove(name: string): Promise<void> {
     return this.#explained('written', async () => {
       await rm(join(this.target, name), { force: true })
-      // The folder of a backup's blocks goes with the last of them.
+      // Remove a backup's block folder together with its last block.
       if (dirname(name).includes('/')) await rmdir(join(this.target, dirname(name))).catch(() => undefined)
     })
   }

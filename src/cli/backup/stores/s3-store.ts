@@ -7,7 +7,7 @@ import { CommandError, EXIT } from '../../process/errors.ts'
 import { printable } from '../../process/text.ts'
 import { FILE_BYTES_MAX, type BackupStore, type StoredFile } from './store.ts'
 
-/** Enough for a block over a slow link. */
+/** The request timeout: long enough to transfer a block over a slow link. */
 const REQUEST_MS = 300_000
 const ENTITIES: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" }
 const REGION_HINT = 'Set AWS_REGION to the region of the bucket.'
@@ -20,7 +20,7 @@ const HINTS: Readonly<Record<string, string>> = {
   PermanentRedirect: REGION_HINT,
 }
 
-/** `s3://bucket/prefix`, with the variables of Amazon's own tools. */
+/** A store at `s3://bucket/prefix`, configured by the standard AWS environment variables. */
 export class S3Store implements BackupStore {
   readonly target: string
   readonly #retry: RetryPolicy

@@ -51,7 +51,7 @@ async function set(
   { cluster, json }: ClientOptions,
   output: Output,
 ): Promise<void> {
-  // The broker validates it.
+  // The broker validates the settings.
   const body = readSettings(file) as Schemas['IssuerSpec']
   const isFirst = await hasNoOtherCredentials(cluster)
   const { data, response } = await cluster.api.PUT(ISSUER, { params: { path: { issuer: name } }, body })

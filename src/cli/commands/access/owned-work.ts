@@ -1,4 +1,4 @@
-// What the commands for keys and issuers say about the work that these own.
+// Describes the work that a key or an issuer owns, such as schedules and webhooks.
 import { sh } from '../../../base/codec/shell-word.ts'
 import type { Schemas } from '../../../../clients/typescript/src/api.ts'
 import { plural } from '../../../base/display/words.ts'
@@ -29,7 +29,7 @@ export function ownedText({ transactions, schedules, webhooks, deadLetters, inco
   return namesText(parts.filter((part) => part !== false))
 }
 
-/** `owner` has just lost rights. */
+/** Warns about the work that has stopped because `owner` just lost rights. */
 export function warnOfEndedWork(ended: OwnedWork | undefined, owner: string, output: Output): void {
   if (ended === undefined) return
   if (ended.transactions > 0)

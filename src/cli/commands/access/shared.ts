@@ -1,4 +1,4 @@
-// What the commands for keys, issuers and callers have in common.
+// Helpers shared by the commands for keys, issuers and callers.
 import { pages, type Schemas } from '../../../../clients/typescript/src/api.ts'
 import { durationText } from '../../../base/time/duration.ts'
 import { ANONYMOUS } from '../../../services/access/principal.ts'

@@ -98,7 +98,7 @@ function checkOmitted({ omitted = [] }: Manifest, { topics, onlyKeys }: RestoreO
     )
 }
 
-/** Whether a key that the cluster lacks was revoked or passed over, so that its schedules must not fire. */
+/** Whether a key missing from the cluster can be assumed revoked or deliberately skipped, so that its schedules must not fire. */
 async function knowsOwners({ cluster }: BackupJob, backup: Manifest, wanted: SavedAccess): Promise<boolean> {
   if (wanted.keys.length > 0 || (await dataOf(cluster.api.GET('/v1/cluster'))).id === backup.cluster.id)
     return true
@@ -131,7 +131,7 @@ function failureOf(failed: readonly FailedTopic[], plan: RestorePlan, options: R
   })
 }
 
-/** `synod topic import --from`. It takes the topic of that name, or else the only one that the target has. */
+/** Implements `synod topic import --from`. It takes the topic of that name, or else the only one that the target has. */
 export async function importBackup(
   name: string,
   target: string,
@@ -211,7 +211,7 @@ async function warnOfLaterLosses(
     )
 }
 
-/** Retention trims a topic between any two backups, so there it counts only if none of the earlier records is left. */
+/** Retention routinely trims topics between backups, so such a trim counts as a loss only if none of the earlier records is left. */
 function hasLost({ partitions }: SavedTopic, later: SavedTopic | undefined): boolean {
   if (later === undefined) return true
   const expires = (later.config.retentionMs ?? later.config.retentionBytes) !== null

@@ -74,7 +74,7 @@ export class BackupRun implements BackupReporter {
   leaveOut(item: LeftOut): void {
     const { kind, name, topic, reason } = item
     this.leftOut.push(item)
-    // A line of its own could pass for a suggested command.
+    // Line breaks are removed, because untrusted text on its own line could pass for a suggested command.
     const sentence = `The ${kind} ${name}${topic === undefined ? '' : ` of ${topic}`} is NOT restored. ${reason}`
     this.warn(sentence.replaceAll('\n', ' '))
   }

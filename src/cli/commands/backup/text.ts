@@ -1,4 +1,4 @@
-// Backups as people read them.
+// Formats backups for display.
 import { plural, withCommas } from '../../../base/display/words.ts'
 import { durationText } from '../../../base/time/duration.ts'
 import { omissionText, type BackupSummary, type TopicContents } from '../../backup/catalog.ts'

@@ -173,7 +173,7 @@ async function act(run: GroupRun<Selection>, action: RecordAction, records: stri
   if (missed > 0) run.output.note(`${plural(missed, 'record was', 'records were')} not ${states}.`)
 }
 
-/** Errors: `usage` if it takes a record that the user has named neither by its id nor by its exact error. */
+/** Errors: `usage` if the command would dismiss a record that the user has named neither by its id nor by its exact error. */
 async function checkDismissal(run: GroupRun<Selection>): Promise<void> {
   const counts = new Map<string | undefined, number>()
   for await (const item of unfinished(run, 'parked')) {

@@ -44,7 +44,7 @@ export async function redrive(run: Redrive): Promise<void> {
   const progress = { topic: from, name: progressName(run) }
   await copyAll(run, progress).catch((error: unknown) => {
     if (!isProblemWith(error, 'forbidden')) throw error
-    // The broker names only what one request lacks.
+    // The broker's error names only the grants that one request lacks, so list all that a redrive needs.
     const grants = `produce:${topic}, read:${from} and join:${progress.name}`
     throw new CommandError(EXIT.refused, error.message, {
       hint: `A redrive needs ${grants}. ${error.hint ?? ''}`.trim(),
@@ -56,7 +56,7 @@ async function copyAll(run: Redrive, progress: NamedGroup): Promise<void> {
   const { topic, output } = run
   const from = progress.topic
   const target = await getTopic(run.cluster, topic)
-  // Each request is safe to repeat: a lost lease expires, and the topic recognizes a letter that it has.
+  // Each request is safe to repeat: a lost lease expires, and the topic deduplicates a dead letter that it already has.
   const cluster = run.cluster.with({
     retry: { seconds: RETRY_SECONDS, note: output.note },
     isRepeatable: true,
@@ -95,7 +95,7 @@ async function copyAll(run: Redrive, progress: NamedGroup): Promise<void> {
     const settle = ({ api }: ClusterClient) =>
       api.POST(`${GROUP_ROUTE}/settle`, { params, body: { delivery, done, rest: 'released', delayMs: 0 } })
     try {
-      // One at a time, because the topic recognizes a repetition by its rising offset.
+      // Copy one record at a time, because deduplication relies on ascending offsets.
       for (const letter of letters.filter(isDue)) {
         redriven += await copyBack({ ...run, cluster }, letter, target).catch((error: unknown) => {
           if (run.outdated !== 'skip' || !isProblemWith(error, 'key-changed'))
@@ -184,7 +184,7 @@ async function copyBack(
   const members = memberSources(letter.line).set('headers', JSON.stringify(headers))
   const isGuarded =
     hasKeyIndex(config) && outdated !== 'copy' && (letter.key ?? letter.keyBase64) !== undefined
-  // A repetition must reach the same partition, also after the topic has got more.
+  // A retry must reach the same partition, even if partitions were added to the topic meanwhile.
   const record = batchRecordJson(
     members,
     Number(partition) % partitions.length,

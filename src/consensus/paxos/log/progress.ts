@@ -3,7 +3,7 @@ import type { VoterProgress } from '../../../base/status.ts'
 import type { Core } from '../core.ts'
 import type { Leadership, Learner, Peer } from '../volatile.ts'
 
-/** The resolution of commit times, in times per maxLagMs. */
+/** How many commit times are recorded per `maxLagMs`. */
 const COMMIT_TIMES_PER_MAX_LAG = 16
 const COMMIT_TIMES_MAX = 64
 

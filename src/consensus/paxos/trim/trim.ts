@@ -9,7 +9,7 @@ import { ENTRY_KIND, VOTERS_MAX, type Checkpoint, type Entry } from '../state.ts
 import { decodeTrim } from './trim-body.ts'
 import type { IncomingCheckpoint, OpenMark } from '../volatile.ts'
 
-/** Checkpoints above the log's start (docs/protocol-leaders.md#trimming). */
+/** The maximum number of checkpoints above the log's start (docs/protocol-leaders.md#trimming). */
 export const CHECKPOINTS_MAX = 3
 /** Without new records, the log must grow by this much to justify another checkpoint. */
 const IDLE_BYTES_MIN = 1024 * 1024

@@ -129,7 +129,7 @@ export class GarbageCollector {
     this.#left = left
   }
 
-  /** Frees all records that have a garbage row, however thinly they lie. Returns the live bytes that this has rewritten. */
+  /** Frees all records that have a garbage row, however sparse they are. Returns the live bytes that this has rewritten. */
   async freeAll(): Promise<number> {
     const floorLsn = await this.#prepare()
     let liveBytes = 0

@@ -15,9 +15,9 @@ import { markLeaks } from './leaks.ts'
 import { blanked, findRemnants, type Remnant } from './remnants.ts'
 import type { Sweeper } from './sweeper.ts'
 
-/** Purges that start by themselves rewrite this much live data on average, */
+/** The average rate at which automatic purges may rewrite live data. */
 const BYTES_PER_MS = 1024
-/** but one of them starts within this time. */
+/** The longest pause between automatic purges, even if that exceeds the rate above. */
 const REST_MS_MAX = 24 * 3_600_000
 /** A requested purge waits for three times as long as the last one took, up to this. */
 const REQUEST_REST_MS_MAX = 60_000
@@ -43,7 +43,7 @@ export class Purger {
   /** The log start up to which each group has been purged. */
   readonly #purgedTo = new WeakMap<GroupLog, number>()
   readonly #turns = new OneAtATime()
-  /** When the oldest deletion or trim happened that no purge has begun with. */
+  /** The time of the oldest deletion or trim that no purge has started to handle. */
   #noticedAtMs = Infinity
   #isScheduled = false
   #restsUntilMs = { timed: 0, requested: 0 }

@@ -17,7 +17,7 @@ const STALLED = 1
 const DRAINING = 2
 const FENCED = 4
 const FULL = 8
-/** With either of these, the size of the jump follows the heartbeat. Older readers ignore it. */
+/** With either of these flags, the size of the jump follows the heartbeat. Older readers ignore it. */
 const JUMPED_AHEAD = 16
 const JUMPED_BACK = 32
 

@@ -10,7 +10,7 @@ import { flushTag, type FlushTuning } from './flush.ts'
 
 /** Only simulators change these. Their traffic would never reach the real limits. */
 export interface LaneTuning extends FlushTuning {
-  /** For the frames that wait for an outgoing lane. */
+  /** The size limit of the frames that wait for an outgoing lane. */
   readonly queueBytesMax: Readonly<Record<LaneName, number>>
   /** Concurrent requests per peer, in each direction. */
   readonly requestsMax: number

@@ -9,11 +9,11 @@ import { TopicWriter, type AuditDestination } from './topic-writer.ts'
 
 /** How long a stopping broker waits for the audit topic. */
 const FLUSH_MS = 1_500
-/** No client can trim the audit topic, so a request without an effect cannot put longer texts into it. No valid path is longer. */
+/** Texts of requests that had no effect are cut to this length, because no client can trim the audit topic. No valid path is longer. */
 const TEXT_LENGTH_MAX = 600
-/** These could steer the terminal of a reader, or reorder what it shows. */
+/** Control and format characters, which could manipulate a reader's terminal or reorder what it shows. */
 const INVISIBLE = /[\p{Cc}\p{Cf}]/gu
-/** The losses of further principals are counted together. */
+/** Dropped events are counted separately for this many principals, and together for all others. */
 const LOSERS_MAX = 100
 
 export interface AuditLogOptions {
@@ -22,18 +22,18 @@ export interface AuditLogOptions {
   readonly wallMs: () => number
   readonly newId: () => string
   readonly logger: Logger
-  /** Writes its lines whatever `logLevel` says. */
+  /** A logger that writes regardless of `logLevel`. */
   readonly auditLogger: Logger
 }
 
 /** Writes each event to the broker's log at once, and to the audit topic in the background. */
 export class AuditLog implements Audit {
-  /** By the first right that was missing. */
+  /** The number of refusals, by the first missing right. */
   readonly refusalCounts = new Map<string, number>()
   readonly #options: AuditLogOptions
   readonly #refusals: RefusalWindow
   readonly #writer: TopicWriter
-  /** Events that found no room in the buffer, by principal, until the topic has their counts. */
+  /** The number of events dropped from the full buffer, by principal. Kept until these counts are written to the topic. */
   readonly #losses = new Map<string | undefined, number>()
   #destination: AuditDestination | undefined
   #isStopped = false
@@ -86,7 +86,7 @@ export class AuditLog implements Audit {
     if (!this.#isStopped) this.#refusals.add({ ...event, target: shorten(event.target) })
   }
 
-  /** For an event that is in the broker's log already. */
+  /** Like `record`, for an event that is already in the broker's log. */
   recordLogged(event: AuditEvent): void {
     this.#store(withoutSecrets(event))
   }
@@ -132,7 +132,7 @@ function mayHaveEffect({ outcome, code }: AuditEvent): boolean {
   return outcome === 'done' || code === 'outcome-unknown' || code === 'internal'
 }
 
-/** The fields of a change stay whole, and names that a caller chooses below them, such as claims, hide nothing. */
+/** Redacts secrets. The fields of a change are never cut, and caller-chosen names inside them, such as claims, trigger no redaction. */
 function withoutSecrets(event: AuditEvent): AuditEvent {
   const isWhole = mayHaveEffect(event)
   function clean(this: unknown, name: string, value: unknown): unknown {

@@ -18,7 +18,7 @@ export interface AuditEvent {
   readonly code?: ErrorCode | undefined
   /** The grants that the caller lacked. */
   readonly scope?: string | undefined
-  /** The sentence of the error. */
+  /** The error message. */
   readonly detail?: string | undefined
   readonly changes?: Readonly<Record<string, unknown>> | undefined
   /** For a summary: how many further refusals or lost events it stands for. */
@@ -28,6 +28,6 @@ export interface AuditEvent {
 /** The audit log, as the rest of the broker sees it. Neither method waits or throws. */
 export interface Audit {
   record(event: AuditEvent): void
-  /** For events that any stranger can cause at any rate. Repetitions are counted and summarized once a minute. */
+  /** Records an event that any unauthenticated caller can cause at any rate. Repetitions are counted and summarized once a minute. */
   recordRefusal(event: AuditEvent): void
 }

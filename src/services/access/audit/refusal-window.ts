@@ -4,8 +4,8 @@ import type { AuditEvent } from './events.ts'
 
 export const WINDOW_MS = 60_000
 /**
- * The different refusals that one window names. A source is the address of a stranger, or one operation of a caller with
- * credentials. The two have separate totals, because anyone can use up that of the strangers.
+ * How many distinct refusals one window reports. A source is the address of an unauthenticated caller, or one operation of an authenticated
+ * one. The two have separate totals, because anyone can exhaust the total for unauthenticated callers.
  */
 export const KINDS_MAX = { perSource: 20, strangers: 500, callers: 5_000 }
 
@@ -17,8 +17,8 @@ interface Tally {
 const OTHER: AuditEvent = { event: 'other-refusals', outcome: 'refused', target: '*' }
 
 /**
- * Passes on the first refusal of each kind at once, and a count of the repetitions when the minute is over. Memory and
- * output stay bounded whatever the callers send, and one caller cannot use up the room of the others.
+ * Passes on the first refusal of each kind at once, and a count of the repetitions when the minute is over. Memory and output stay bounded
+ * whatever the callers send, and one caller cannot use up the capacity of the others.
  */
 export class RefusalWindow {
   readonly #timers: Timers

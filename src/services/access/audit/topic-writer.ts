@@ -5,9 +5,9 @@ import type { RecordDraft } from '../../log/port/record.ts'
 import type { Topic } from '../../../base/topic.ts'
 
 export const BUFFER_MAX = { events: 10_000, bytes: 8 * 1024 * 1024 }
-/** Within the bounds of the log's batches. */
+/** The size limits of one append, which stay within the log's batch limits. */
 const BATCH_MAX = { events: 500, bytes: 512 * 1024 }
-/** Elections and moves fail fewer rounds than this. */
+/** Warn after this many failed rounds of appends. Elections and replica moves cause fewer. */
 const FAILURES_UNTIL_WARNING = 10
 /** The pause after each round of appends, in which the next events gather. */
 const PAUSE_MS = 1_000
@@ -32,7 +32,7 @@ export interface TopicWriterOptions {
   readonly onStuck: (error: unknown) => void
 }
 
-/** Appends events to the audit topic in the background. It drops and counts the events that find no room in its buffer. */
+/** Appends events to the audit topic in the background. It drops and counts the events that do not fit into its buffer. */
 export class TopicWriter {
   lostCount = 0
   readonly #options: TopicWriterOptions

@@ -10,8 +10,8 @@ import { ISSUER_KEYS_MAX, readKeySet, suits, type KeySet } from './public-keys.t
 const BROWSER_URL = /^https?:\/\/[\w.-]+(?::\d+)?(?:\/[^\s#]{0,2000})?$/
 
 /**
- * Checks that an issuer has usable keys, and returns the entry to store. It does not depend on an unchanged source, so
- * that an administrator can block a subject while the issuer is down. Errors: 'invalid-config'.
+ * Checks that an issuer has usable keys, and returns the entry to store. An unchanged key source need not be reachable, so that an
+ * administrator can block a subject while the issuer is down. Errors: 'invalid-config'.
  */
 export async function checkSource(
   spec: JwtIssuerSpec,

@@ -5,9 +5,9 @@ import { trustAnchors, type TrustAnchors } from '../../../base/listener/trust-an
 import { isLoopback } from '../../../base/loopback.ts'
 import { ISSUER_KEYS_MAX, readKeySet, type KeySet } from './public-keys.ts'
 
-/** Each key can come with a chain of certificates. */
+/** The size limit of a response. It allows for a certificate chain with each key. */
 const BYTES_MAX = 256 * 1024
-/** For discovery and keys together. */
+/** The timeout for discovery and keys together. */
 const FETCH_MS = 5_000
 
 /**

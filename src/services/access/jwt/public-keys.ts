@@ -25,7 +25,7 @@ export interface KeySet {
   readonly keys: readonly PublicJwk[]
   /** Why each of the other keys cannot verify JWTs. */
   readonly skipped: readonly string[]
-  /** The skipped keys that are secret, weak or malformed, and not just meant for something else. */
+  /** The skipped keys that are secret or private, weak or malformed, and not just meant for something else. */
   readonly faulty: readonly string[]
 }
 
@@ -48,7 +48,7 @@ function withoutUnset(jwk: object): Record<string, unknown> {
   return Object.fromEntries(Object.entries(jwk).filter(([, value]) => !isUnset(value)))
 }
 
-/** A string says what is wrong with the key. */
+/** Returns the usable key, or a string that says what is wrong with it. */
 function readKey(jwk: Readonly<Record<string, unknown>>): PublicJwk | string {
   const { use = 'sig', key_ops: operations = ['verify'] } = jwk
   if (SECRET_MEMBERS.some((name) => name in jwk)) return 'contains a secret'

@@ -42,9 +42,9 @@ export class JwtVerifier implements Jwts {
   })
   readonly #options: VerifierOptions
   #issuers: readonly Issuer[] = []
-  /** By name. Each issuer has its own keys, so one can never sign for another. */
+  /** The issuers by name. Each issuer has its own keys, so one can never sign for another. */
   #known = new Map<string, Known>()
-  /** By the SHA-256 of the JWT, oldest first. */
+  /** Verified identities by the SHA-256 of their JWT, oldest first. */
   readonly #cache = new Map<string, { readonly identity: JwtIdentity; readonly bytes: number }>()
   #cachedBytes = 0
   readonly #pending = new Map<string, Promise<JwtIdentity>>()

@@ -41,7 +41,7 @@ export class Meter {
     this.#address = address
   }
 
-  /** A long request replaces it when the caller's rights change. */
+  /** The caller whose limits apply. A long request replaces it when the caller's rights change. */
   get principal(): Principal {
     return this.#principal
   }
@@ -62,7 +62,7 @@ export class Meter {
     return { group: groupOf(this.principal), caller: this.callerId }
   }
 
-  /** To whom pools charge this request or connection. */
+  /** The holder that pools charge for this request or connection. */
   get holder(): Holder {
     return (this.#holder ??= holderOf(this.#principal, this.#address))
   }
@@ -95,8 +95,8 @@ export class Meter {
   }
 
   /**
-   * Undefined if the bucket is above zero. Otherwise it waits for the present debt, but not for later payments, so a
-   * connection that floods cannot starve the caller's other ones.
+   * Undefined if the bucket is above zero. Otherwise waits until the current debt is paid off, ignoring later charges, so a connection that
+   * floods cannot starve the caller's other ones.
    */
   payOff(rate: Rate, isWanted: () => boolean): Promise<void> | undefined {
     const waitMs = this.waitMs(rate)

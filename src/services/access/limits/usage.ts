@@ -41,7 +41,7 @@ class Buckets {
   }
 }
 
-/** What each caller has used at this broker. `Meter` compares it with the limits. */
+/** Each caller's usage at this broker. `Meter` compares it with the limits. */
 export class UsageTable {
   readonly timers: Timers
   /** How often each limit has rejected a request or paused a stream. */
@@ -59,7 +59,7 @@ export class UsageTable {
     return this.#buckets.size
   }
 
-  /** The tokens that the caller has spent, as of now. The result may be changed, but not kept. */
+  /** The tokens that the caller has spent, as of now. The result may be mutated, but do not keep a reference to it. */
   spent(caller: string, limits: Limits): Record<Rate, number> {
     const nowMs = this.timers.nowMs()
     let buckets = this.#buckets.get(caller)
@@ -94,8 +94,8 @@ export class UsageTable {
   }
 
   /**
-   * A forgotten caller gets full buckets. Rejecting new callers instead would let a flood from many addresses lock
-   * all others out. A tenth goes at once, because a Map is slow to iterate after many single deletions at its start.
+   * A forgotten caller gets full buckets. Rejecting new callers instead would let a flood from many addresses lock all others out. A tenth
+   * of the callers is evicted at once, because a Map is slow to iterate after many single deletions at its start.
    */
   #forgetOldest(): void {
     for (const caller of this.#buckets.keys()) {

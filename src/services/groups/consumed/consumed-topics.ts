@@ -39,7 +39,7 @@ export class ConsumedTopics {
     return topic?.id === id ? topic : undefined
   }
 
-  /** For background work, which tries again. Error: 'topic-not-found'. */
+  /** Looks only at this broker's metadata, so it suits background work that retries. Error: 'topic-not-found'. */
   withPartitions(id: string, count: number): Topic {
     const topic = this.byId(id)
     if (topic !== undefined && topic.partitions.length >= count) return topic
@@ -52,7 +52,7 @@ export class ConsumedTopics {
     return this.#metadata.topic(name)
   }
 
-  /** As far as this broker knows. */
+  /** The topic according to this broker's metadata, which may be stale. */
   known(name: string): Topic | undefined {
     return this.#metadata.topic(name)
   }

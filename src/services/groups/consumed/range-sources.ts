@@ -38,7 +38,7 @@ interface Parts {
 }
 
 const REPLY_MS = 1_000
-/** Further requests do not wait, which leaves most of the transport's capacity to other calls. */
+/** Requests beyond this limit do not wait, which leaves most of the transport's capacity to other calls. */
 const WAITING_REQUESTS_MAX = 2_000
 
 /** Asks replicas, here or at other brokers, where their logs start and end. One request covers many partitions. */

@@ -17,7 +17,7 @@ type Placements = readonly PartitionPlacement[]
 
 /** The last time that this broker saw records vanish from a log. Each time gives a new object. */
 export interface Compaction {
-  /** The sum of two replicas' slots, because reads go to either. */
+  /** The sum of two replicas' compaction slots, because reads go to either. */
   readonly slots: number
   /** The end of the log at that time. */
   readonly gapsBelow: number
@@ -46,12 +46,12 @@ export class TopicRanges {
     this.#clock = clock
   }
 
-  /** For leases and trims, to which any committed part of a log is useful. Omits the partitions without a reachable replica. */
+  /** The known ranges, even partial ones, which suffice for leases and trims. Omits the partitions without a reachable replica. */
   known(): LogRange[] {
     return this.#placements.map((placement) => this.#rangeOf(placement)).filter((log) => log !== undefined)
   }
 
-  /** For the lag, which needs the real end. Undefined unless a current replica is known to be reachable. */
+  /** The range with the real end of the log, as the lag needs it. Undefined unless a current replica is known to be reachable. */
   of(partition: number): LogRange | undefined {
     const placement = this.#placements[partition]
     if (placement === undefined) return undefined

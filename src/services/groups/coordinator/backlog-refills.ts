@@ -5,7 +5,7 @@ import { GroupChores } from './group-chores.ts'
 import type { ShardLeadership } from './leadership.ts'
 import { isSelected, keyHashes } from './lease-logs.ts'
 
-/** What one refill reads at most. The records of a key can be far apart, and then it takes several. */
+/** The read limits of one refill. If the records of a key are far apart, several refills are needed. */
 const READ_MAX = { records: 10_000, bytes: 4 * 1024 * 1024 }
 const CONCURRENT_MAX = 8
 const RETRY_MS = { min: 1_000, max: 2_000 }

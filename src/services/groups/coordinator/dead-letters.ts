@@ -108,7 +108,7 @@ export class DeadLetters {
 
 export type DeadLetterObstacle = 'gone' | 'compacted' | { readonly whyForbidden: string }
 
-/** Why the group's dead letters are not copied. Compaction would let one of them replace another of its key. */
+/** Why the group's dead letters are not copied. In a compacted target, dead letters with the same key would replace each other. */
 export function deadLetterObstacle(
   { topics, owners }: CoordinatorHost,
   group: ConsumerGroup,

@@ -1,4 +1,4 @@
-// What a broker and a coordinator exchange about fetches. DESIGN.md explains the conversation.
+// The messages about fetches between a broker and a coordinator. DESIGN.md explains the protocol.
 import type { Settled } from '../port/groups.ts'
 import type { GroupMode, LeaseTerms } from '../port/settings.ts'
 import type { Lease, SettleCommand, WhyEmpty } from '../machine/commands.ts'
@@ -9,7 +9,7 @@ export const COLLECT_WAIT_MS = 10_000
 
 /** Identifies one attempt of a fetch. */
 export interface Sender {
-  /** Stands for the calling broker's process. */
+  /** Identifies the calling broker's process. */
   readonly inbox: string
   readonly ticket: number
 }
@@ -31,7 +31,7 @@ export interface FetchCall extends LeaseRequest, Sender {
 
 export interface Granted extends Lease {
   readonly kind: 'granted'
-  /** On the monotonic clock of the broker that holds this object. In a reply, it counts from the arrival of the call. */
+  /** When the lease ends, on the local monotonic clock. In a reply, it is relative to the arrival of the call. */
   readonly endsMs: number
   readonly terms: LeaseTerms
 }

@@ -15,7 +15,7 @@ import { recordTrims, type Removals } from './removals.ts'
 
 /** The pause before the next lease, if the keys of new records cannot be read. */
 const UNREADABLE_PAUSE_MS = 250
-/** A fetch looks this often for a free key among further records, and then lets the others take their turn. */
+/** A fetch looks this many times for a free key among further records, and then lets the others take their turn. */
 const KEY_SEARCHES_MAX = 8
 /** The smallest share of a backlog that is too long to count. Smaller deliveries would only cost more entries. */
 const BACKLOG_SHARE_MIN = 100
@@ -31,7 +31,7 @@ interface Waiter {
   resolve(outcome: FetchOutcome): void
 }
 
-/** A place in the queue. Repetitions of a request share it. */
+/** An entry in the queue. Repetitions of a request share it. */
 interface Place extends LeaseRequest {
   readonly waiters: Set<Waiter>
 }
@@ -124,7 +124,7 @@ export class FetchQueue {
     return { kind: 'empty', why: this.availability().why ?? 'no-records' }
   }
 
-  /** Proposes a lease now. Waiting repetitions of the request get it too. Errors: those of `ShardLeadership.submit`. */
+  /** Proposes a lease now. Waiting repetitions of the request get it too. */
   lease(wanted: LeaseRequest): Promise<Granted | undefined> {
     const { request, limit } = wanted
     let leasing = this.#leasing.get(request)
@@ -223,7 +223,7 @@ export class FetchQueue {
     const leadership = this.#leadership
     const group = this.#group
     const isKeyed = group.config.order === 'key'
-    // Otherwise records that keep failing would occupy the workers, and no fetch would ever look for new ones.
+    // Keep reading ahead. Otherwise records that keep failing would occupy the workers, and no fetch would ever look for new ones.
     this.#lookahead?.readOn(group, this.wake)
     for (let search = 1, keyCount = this.#reserved + 2 * limit; ; search++, keyCount *= 8) {
       const before = isKeyed ? this.#positionSum() : 0

@@ -18,7 +18,7 @@ import { lostAmong } from './lost-records.ts'
 import { Mailbox } from './mailbox.ts'
 
 export const WAITING_PER_GROUP_MAX = 10_000
-/** Kafka's share consumers need one for each broker. A new record can cost each set a lease command. */
+/** The limit per group. Kafka's share consumers need one set per broker. A new record can cost each set a lease command. */
 const PARTITION_SETS_MAX = 100
 
 /** Serves the fetches and settlements of one shard. A fetch that must wait gets its outcome through a mailbox. */

@@ -3,7 +3,7 @@ import type { ConsumerGroup } from '../machine/state.ts'
 import type { ShardLeadership } from './leadership.ts'
 
 interface GroupWork extends Pick<ChoreSpec, 'pauseMs'> {
-  /** Such as "The copying of dead letters". */
+  /** Names the work in messages, such as "The copying of dead letters". */
   readonly subject: string
   readonly isDue: (group: ConsumerGroup) => boolean
   /** Does a part of the work. It is called again while the work is due. */
@@ -42,7 +42,7 @@ export class GroupChores {
         this.#chores.delete(group)
         return undefined
       },
-      // A listener runs inside the replica's turn, and reads from memory would never let the event loop turn.
+      // Wake later: a listener runs inside the replica's turn, and reads from memory would never yield to the event loop.
       onFree: () => clock.soon(() => chore.wake()),
       ...(pauseMs && { pauseMs }),
     })

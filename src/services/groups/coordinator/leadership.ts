@@ -80,7 +80,7 @@ export class ShardLeadership {
     return this.time.alarm(run)
   }
 
-  /** Commands enter the log in the order of the calls. Errors: the machine's refusal, and those of `Replica.propose`. */
+  /** Commands enter the log in the order of the calls. A refusal by the machine is thrown as an error. */
   async submit<Own extends ShardCommand>(command: Own): Promise<Results[Own['kind']]> {
     this.signal.throwIfAborted()
     const { level } = this.host.metadata
@@ -138,7 +138,7 @@ export class ShardLeadership {
     return found
   }
 
-  /** Like `reach`, for a caller that only looks. It leaves added partitions to `TopicSync`, so the group may still lack them. */
+  /** Like `reach`, for a read-only caller. It leaves added partitions to `TopicSync`, so the group may still lack them. */
   async view(key: GroupKey): Promise<{ readonly group: ConsumerGroup; readonly topic: Topic }> {
     const { group, topic } = await this.#withTopic(key)
     await this.waitUntil(

@@ -37,7 +37,7 @@ export function usableLogs(
     logs = logs.filter((log) => machine.availability(group, [log], at).records > 0)
   }
   logs = inTurn(group, logs)
-  // A full partition comes last. It stays, because a settlement in the same entry may make room.
+  // A full partition comes last. It stays, because a settlement in the same entry may free capacity.
   const isFull = ({ partition }: LogRange) => Number(!machine.hasRoom(group, partition))
   if (group.mode === 'queue' && logs.length > 1 && logs.some(isFull))
     logs = logs.toSorted((a, b) => isFull(a) - isFull(b))

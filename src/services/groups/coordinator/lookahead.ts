@@ -11,12 +11,12 @@ import type { ShardLeadership } from './leadership.ts'
 import { keyHashes } from './lease-logs.ts'
 import { skipGaps } from './lost-records.ts'
 
-/** What a fetch or a status call reads ahead at most, and for how long it starts new reads. */
+/** The most bytes that a fetch or a status call reads ahead, and (below) how long it keeps starting new reads. */
 export const CALL_SCAN_BYTES = 16 * 1024 * 1024
 const CALL_SCAN_MS = 1_000
 const READ_BYTES_MAX = 256 * 1024
 const SCAN_BYTES_MAX = 1024 * 1024
-/** Of one group. */
+/** The limit of concurrent reads per group. */
 const READS_MAX = 8
 /** The windows of a shard share this many records, but each may hold the records of a small delivery. */
 const RECORDS_PER_SHARD = 1_000_000
@@ -135,7 +135,7 @@ export class Lookahead {
     )
   }
 
-  /** Starts reads for the windows with room, the longest unread first. Returns all reads that run. */
+  /** Starts reads for the windows that are not full, least recently read first. Returns all reads that run. */
   #step(group: ConsumerGroup, isCharged: boolean): { reads: Promise<number>[]; hasFailed: boolean } {
     const { clock, machine } = this.#leadership
     const share = Math.floor(RECORDS_PER_SHARD / machine.partitionCount)

@@ -6,7 +6,7 @@ import type { ConsumerGroup } from '../machine/state.ts'
 import type { RecordId } from '../port/status.ts'
 import type { ShardLeadership } from './leadership.ts'
 
-/** Tells the group that it has no records at these offsets. Errors: those of `lostAmong` and `ShardLeadership.submit`. */
+/** Tells the group that it has no records at these offsets. */
 export async function skipGaps(
   leadership: ShardLeadership,
   group: ConsumerGroup,
@@ -16,7 +16,7 @@ export async function skipGaps(
   await leadership.submit({ kind: 'skip', group: group.id, gaps, lost })
 }
 
-/** See `SkipCommand.lost`. It asks a log only if the gaps hold such records. Errors: 'topic-not-found', those of `PartitionLog.dropped`. */
+/** See `SkipCommand.lost`. It asks a log only if the gaps hold such records. Errors: 'topic-not-found'. */
 export async function lostAmong(
   { host }: ShardLeadership,
   group: ConsumerGroup,
@@ -36,7 +36,7 @@ export async function lostAmong(
   return lost.length === 0 ? undefined : toRuns(lost)
 }
 
-/** A record that no worker has seen vanishes like one that the group has not reached. */
+/** Only records that a worker has tried can count as lost. The others vanish like records that the group has not reached. */
 function triedIn(group: ConsumerGroup, [partition, first, count]: RecordRun): RecordId[] {
   const own = group.partitions[partition]
   if (own === undefined) return []

@@ -14,15 +14,15 @@ const POSTPONE_SHARE = 0.8
 
 interface Lease {
   readonly instance: string
-  /** In the coordinator's `ranMs`. */
+  /** When the member was last heard from, on the coordinator's `ranMs` clock. */
   heardAtMs: number
   /** When the client stops relying on its partitions, in `ranMs`. Infinity unless its broker has reported that. */
   trustEndMs: number
-  /** As of the last heartbeat, like `seen`. */
+  /** The member's count of leased records. Like `seen`, it comes from the last heartbeat. */
   leased: number
   seen: number
   isProven: boolean
-  /** Final, because a proposal that timed out can still be chosen. */
+  /** The member's removal was proposed. This is never reset, because a proposal that timed out can still be chosen. */
   isExpiring: boolean
 }
 
@@ -139,7 +139,7 @@ export class MemberLeases {
     const members = []
     let nextMs = leases.leaseMs / SWEEPS_PER_LEASE
     for (const [member, lease] of leases.byMember) {
-      // Its session decides about a member of KIP-848.
+      // A KIP-848 member expires by its session, not by a lease.
       if (stored?.get(member)?.kafka !== undefined) continue
       const leftMs = lease.isExpiring ? 0 : removalMs(lease, leases.leaseMs) - ranMs
       lease.isExpiring = leftMs <= 0

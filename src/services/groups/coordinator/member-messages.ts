@@ -1,4 +1,4 @@
-// What the broker of a member and the coordinator exchange. See ../members/DESIGN.md.
+// The messages between a member's broker and the coordinator. See ../members/DESIGN.md.
 import { crc32 } from 'node:zlib'
 import type { MemberInstance } from '../machine/commands.ts'
 import type { MemberView } from '../machine/views.ts'
@@ -42,7 +42,7 @@ export interface MemberHeartbeat {
 
 export interface MemberReply {
   readonly coordinator: string
-  /** The last applied slot. It orders replies, also those of different coordinators. */
+  /** The last applied slot. It orders replies, even those of different coordinators. */
   readonly slot: number
   /** How long the request waited at the coordinator. */
   readonly heldMs: number

@@ -97,7 +97,7 @@ export class MemberRequests {
     await this.#leadership.submit({ kind: 'leave', group, members: [member], why })
   }
 
-  /** An administrator removes a member in order not to wait for its lease. Error: 'not-found'. */
+  /** Removes a member for an administrator, without waiting for its lease. Error: 'not-found'. */
   async remove(key: GroupKey, member: string): Promise<void> {
     const leadership = this.#leadership
     await leadership.confirm()

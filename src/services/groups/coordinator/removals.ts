@@ -16,7 +16,7 @@ const SWEEP_MAX = { reads: 1_000, bytes: 16 * 1024 * 1024 }
 const READ_LIMITS = { recordsMax: 1_000, bytesMax: 64 * 1024 }
 /** A sweep visits all open records, so a group has one only this often. */
 const SWEEP_EVERY_MS = 1_000
-/** `LogFollower` checks a group within a second of a change. */
+/** How long a read waits for background work. `LogFollower` checks a group within a second of a change. */
 const AWAITED_MS = 1_500
 
 interface Sweeps {
@@ -24,7 +24,7 @@ interface Sweeps {
   startedAtMs: number
 }
 
-/** No lease would ever look at a parked record, and a waiting one may hold up its key for hours. So this looks for them in the log. */
+/** Finds waiting and parked records that have left the log. No lease reads a parked one, and a waiting one may block its key for hours. */
 export class Removals {
   readonly #leadership: ShardLeadership
   readonly #chores: GroupChores
@@ -50,18 +50,18 @@ export class Removals {
     this.#chores.check(group)
   }
 
-  /** For a caller that changes the group anyway. Errors: those of reads, and of `ShardLeadership.submit`. */
+  /** Records the removals now, for a caller that changes the group anyway. */
   async record(group: ConsumerGroup): Promise<void> {
     await recordTrims(this.#leadership, group, this.#rangesOf(group).known())
     if (this.#hasUnchecked(group)) await this.#sweepsOf(group).run()
   }
 
-  /** For the fetches of a full group, which may come by the thousand. */
+  /** Sweeps a full group to free capacity. Sweeps are rate-limited, because thousands of fetches may call this. */
   makeRoom(group: ConsumerGroup): Promise<void> | undefined {
     return this.#restMs(group) === 0 ? this.#sweepsOf(group).run().catch(ignoreExpected) : undefined
   }
 
-  /** For a caller that only looks. It starts nothing, but gives the background work a moment, so that it sees a trim that it has made. */
+  /** Waits briefly for the background work without starting any, so that a read-only caller sees the effect of its own trim. */
   awaited(group: ConsumerGroup): Promise<void> {
     const isOver = () =>
       this.#chores.hasFailed(group) || !(this.#hasTrims(group) || this.#hasUnchecked(group))

@@ -32,7 +32,7 @@ export interface LogRange {
 
 export interface MemberInstance {
   readonly member: string
-  /** Drawn for each join, so that late commands of an earlier connection have no effect. */
+  /** A random id for each join, so that late commands of an earlier connection have no effect. */
   readonly instance: string
 }
 
@@ -44,7 +44,7 @@ interface ToGroup<Kind> {
 
 export interface CreateCommand extends DeadLetterOwnership {
   readonly kind: 'create'
-  /** Drawn once per call, like every `request`. It identifies repetitions. */
+  /** A random id for each call, like every `request`. It identifies retries. */
   readonly request: string
   readonly topicId: string
   readonly name: string
@@ -61,7 +61,7 @@ export interface CreateCommand extends DeadLetterOwnership {
 
 export interface AlterCommand extends ToGroup<'alter'>, GroupChange {
   readonly request: string
-  /** Without it, a command that is delayed can overwrite a later change. */
+  /** The expected revision. Without it, a command that is delayed can overwrite a later change. */
   readonly ifRevision?: number | undefined
 }
 
@@ -151,7 +151,7 @@ export interface StageCommand extends ToGroup<'stage'> {
   readonly transaction: TransactionRef
   /** The id of a delivery, or the fence of a member. */
   readonly holder: number
-  /** Of the delivery's token. Undefined for a member. */
+  /** The runs in the delivery's token. Undefined for a member. */
   readonly runs?: readonly RecordRun[] | undefined
   /** Default: the rest of the delivery. For a member, the caller checks that they are not beyond the end of the log. */
   readonly done?: readonly RecordRun[] | undefined
@@ -175,7 +175,7 @@ export interface RecoverCommand {
   }[]
 }
 
-/** Saves the time. */
+/** Writes the shard time to the log. */
 export interface TickCommand {
   readonly kind: 'tick'
   /** Raises the shard to this feature level. */
@@ -217,7 +217,7 @@ export interface Lease {
   readonly seekFences: readonly number[]
   /** For each record, in the order of `runs`. */
   readonly attempts: readonly number[]
-  /** The only record may be killing its workers. */
+  /** The delivery has a single record, which is suspected of crashing its workers. */
   readonly isIsolated: boolean
   /** An earlier command created the delivery, so another call may have handed it to the client. */
   readonly isRepeat: boolean

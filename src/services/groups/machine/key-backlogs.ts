@@ -4,7 +4,7 @@ import { UNTRIED } from './open-records.ts'
 import type { ShardState } from './shard-state.ts'
 import type { Backlog, ConsumerGroup, GroupPartition } from './state.ts'
 
-/** The most open records that wait for one key, and the share of the group's room that they may take. */
+/** The most open records that wait for one key, and the share of the group's capacity that they may take. */
 const WAITING_PER_KEY_MAX = 32
 const ROOM_SHARE = 1 / 100
 

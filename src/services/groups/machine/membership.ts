@@ -122,7 +122,7 @@ export class GroupMembership {
     return partition?.owner === member && partition.fence === claim.fence ? partition : undefined
   }
 
-  /** By then, a member that gets no further responses has stopped working. */
+  /** The shard time by which a member that gets no further responses has stopped working. */
   leaseEndsAt(group: ConsumerGroup, silentMs = 0): number {
     return Math.max(this.#state.now + group.config.leaseMs - Math.floor(silentMs), group.longLeaseEndsAt)
   }

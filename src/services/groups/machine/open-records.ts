@@ -32,7 +32,7 @@ export const UNTRIED: OpenRecord = {
 
 /** The records of one key, without the parked ones. */
 interface Lane {
-  /** Ascending. */
+  /** The offsets of the waiting records, in ascending order. */
   readonly waiting: number[]
   isLeased: boolean
 }

@@ -90,7 +90,7 @@ export class OrderedPartitions {
     this.#moveTo(partition, next)
   }
 
-  /** Ends an unsuccessful attempt of the record at the position. Without room to park it, the record keeps being retried. */
+  /** Ends an unsuccessful attempt of the record at the position. Without capacity to park it, the record keeps being retried. */
   fail(partition: GroupPartition, outcome: RecordOutcome): void {
     const state = this.#state
     const { group, index, next } = partition

@@ -28,7 +28,7 @@ export function backoffMs(
   return Math.floor(delayMs * (1 + JITTER * spread))
 }
 
-/** One expiry is usually the worker's fault. A record that keeps killing its workers must leave them time for others. */
+/** One expiry is usually the worker's fault. A record that keeps crashing its workers is delayed, so that other records get a turn. */
 export function expiryDelayMs(config: GroupConfig, expiries: number, id: RecordId): number {
   return expiries < EXPIRIES_BEFORE_ISOLATION ? 0 : backoffMs(config, expiries - 1, id)
 }
@@ -55,7 +55,7 @@ export function isExhausted({ attemptsMax }: GroupConfig, attempts: number): boo
   return attemptsMax !== null && attempts >= attemptsMax
 }
 
-/** A record that may be killing its workers is leased alone, so that no other record is parked because of it. */
+/** A record that may be crashing its workers is leased alone, so that no other record is parked because of it. */
 export function needsIsolation(config: GroupConfig, past: { attempts: number; expiries: number }): boolean {
   return (
     past.expiries >= EXPIRIES_BEFORE_ISOLATION ||

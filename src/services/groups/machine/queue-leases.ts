@@ -8,7 +8,7 @@ import type { ShardState } from './shard-state.ts'
 import type { Delivery, ConsumerGroup, GroupPartition } from './state.ts'
 import type { Availability } from './views.ts'
 
-/** Other groups make room in a full shard, which does not show as a change of the blocked group. */
+/** How often a group that a full shard blocks checks again. It gets no event when other groups free capacity. */
 const FULL_SHARD_POLL_MS = 1_000
 /** Unused time that `ratePerSecond` makes up for, because workers do not ask at exact moments. */
 const RATE_SLACK_MS = 100
@@ -54,7 +54,7 @@ export class QueueLeases {
       const count = partition?.seekTo === undefined ? unreadCount(group, log) : 0
       unread += count
       if (count === 0) continue
-      // The lease will drop trimmed records, which may make room.
+      // The lease will drop trimmed records, which may free capacity.
       const mayGetRoom = partition?.records !== undefined && log.start > partition.start
       fresh += Math.min(count, this.#state.roomForNew(group, partition) || Number(mayGetRoom))
     }
@@ -100,7 +100,7 @@ export class QueueLeases {
       const offset = partition.records!.ready.first!
       const record = partition.records!.get(offset)!
       if (needsIsolation(group.config, record)) {
-        // It stays first in line for the next lease.
+        // The isolated record stays first in line for the next lease.
         if (draft.runs.length > 0) return
         draft.isIsolated = true
         draft.remaining = 1
@@ -118,7 +118,7 @@ export class QueueLeases {
     const keyless = leased(UNTRIED, draft)
     let index = sparse === undefined ? first - (keys?.from ?? 0) : lowerBound(sparse.offsets, first)
     let offset = sparse === undefined ? first : (sparse.offsets[index] ?? end)
-    // A record takes at most one place, so the room is measured again only when it may have run out.
+    // Each record uses at most one unit of capacity, so capacity is measured again only when it may have run out.
     for (let room = 0; offset < end && draft.remaining > 0; room--) {
       if (room <= 0) room = state.roomForNew(group, partition)
       if (room <= 0) break
@@ -160,7 +160,7 @@ function intervalMs({ config }: ConsumerGroup): number {
   return 1_000 / config.ratePerSecond!
 }
 
-/** The slack covers only whole attempts, so a low rate keeps its distances exactly. */
+/** The slack covers only whole attempts, so a low rate keeps its exact intervals. */
 function rateStartAt(group: ConsumerGroup, at: number): number {
   return Math.max(group.rateAt, at - RATE_SLACK_MS + (RATE_SLACK_MS % intervalMs(group)))
 }

@@ -124,7 +124,7 @@ export class QueueRecords {
       count++
       const partition = group.partitions[id.partition]!
       const isTrimmed = id.offset < partition.start
-      // Without an expiry, no extension revives the record.
+      // Reset the expiries, so that an extension cannot revive the record.
       state.setRecord(
         partition,
         id.offset,
@@ -258,7 +258,7 @@ export class QueueRecords {
     const partition = group.partitions[id.partition]
     const record = find(group, id)
     if (partition === undefined || record?.delivery !== delivery || record.isReturned) return false
-    // A time limit leaves no expiry behind.
+    // A lease that ended at `timeoutMs` counts as a nack, not as an expiry, so it cannot be revived.
     if (record.state === 'leased' || record.expiries === 0 || isSought(group, id)) return false
     if (group.leased >= (group.config.concurrencyMax ?? Infinity)) return false
     // A parked record has let the later ones of its key pass.

@@ -18,7 +18,7 @@ interface Plan {
   readonly group: ConsumerGroup
   /** The smaller quota. The larger one is one more. */
   readonly base: number
-  /** Of the members that are not draining. */
+  /** The shares of the members that are not draining. */
   readonly shares: readonly Share[]
 }
 
@@ -80,7 +80,7 @@ function planOf(group: ConsumerGroup): Plan {
   return { group, base, shares }
 }
 
-/** Passes larger quotas to members with less load, the cheapest first. Otherwise one member would get all topics of one partition. */
+/** Passes larger quotas to members with less load, the cheapest first. Otherwise one member would get all single-partition topics. */
 function evenOutTopics(plans: readonly Plan[]): void {
   const loads = new Map<string, number>()
   const loadOf = ({ member }: Share) => loads.get(member.name) ?? 0
@@ -115,7 +115,7 @@ function usesRanges({ members }: ConsumerGroup): boolean {
   return prefersRanges(Array.from(members.values(), ({ kafka }) => kafka?.assignor))
 }
 
-/** In the order of the names, so that a member gets the same numbers in all topics with as many partitions. */
+/** Assigns ranges in name order, so that a member gets the same partition numbers in all topics of equal size. */
 function rangesOf(group: ConsumerGroup): [StoredMember, GroupPartition[]][] {
   const staying = stayingIn(group).sort((a, b) => (a.name < b.name ? -1 : 1))
   const { length } = group.partitions

@@ -24,7 +24,7 @@ import {
   type GroupPartition,
 } from './state.ts'
 
-/** In the order of a restore, in which a row needs only the ones before it. */
+/** The key prefixes, in restore order: a row depends only on the kinds before it. */
 const PREFIX = {
   shard: 's',
   tombstones: 't',
@@ -94,7 +94,7 @@ export class ShardRows implements StoredPart {
     if (state.now !== now || state.serial !== serial || state.level !== level)
       rows.push(row(PREFIX.shard, pack(state, ROW_FIELDS.shard)))
     if (state.tombstones !== tombstones) rows.push(row(PREFIX.tombstones, state.tombstones))
-    // A revived delivery or a new backlog can have the key of a removed one, which it follows in this map.
+    // A revived delivery or a new backlog can reuse the row key of a removed one. It comes later, so it wins in this map.
     const latest = new Map<string, Entity | KafkaEntity | false>()
     const note = (exists: boolean, entity: Entity | KafkaEntity) =>
       latest.set(keyOf(entity), exists && entity)

@@ -43,7 +43,7 @@ export interface AppliedEntry {
   readonly results: readonly ResultOf[]
   /** The groups that a command or a deadline changed, including deleted ones. */
   readonly changed: ReadonlySet<ConsumerGroup>
-  /** Those of them whose members may see something new, apart from positions. */
+  /** The changed groups whose members may see something new, apart from positions. */
   readonly reassigned: ReadonlySet<ConsumerGroup>
   /** The Kafka groups and members that changed, including deleted and replaced ones. */
   readonly kafkaChanged?: ReadonlySet<KafkaEntity> | undefined
@@ -177,7 +177,7 @@ export class ShardMachine extends RowMachine<AppliedEntry> {
   blockedBy(group: ConsumerGroup): GroupStatus['blockedBy'] {
     const { state } = this.#parts
     if (group.partitions.every((partition) => state.roomForNew(group, partition) > 0)) return undefined
-    // An ordered group needs room only to park a failing record.
+    // An ordered group needs capacity only to park a failing record.
     if (
       group.mode === 'ordered' &&
       !group.partitions.some(({ attempts }) => isExhausted(group.config, attempts))

@@ -15,7 +15,7 @@ import {
   type GroupPartition,
 } from './state.ts'
 
-/** More than a shard issues in a millisecond. A delivery token has 48 bits for a serial number. */
+/** `perMs` is more serials than a shard issues in a millisecond. A delivery token has 48 bits for a serial number. */
 const SERIALS_BY_TIME = { perMs: 32, max: 2 ** 47 }
 
 /** The open records of this many offsets share a row. It is part of the stored format. */
@@ -61,7 +61,7 @@ export class ShardState {
   /** Rows to write (true) or to delete (false). */
   readonly dirty = new Map<Entity, boolean>()
   readonly dirtyChunks = new Map<GroupPartition, Set<number>>()
-  /** Of the current entry: see `AppliedEntry`. */
+  /** The groups that the current entry has changed. See `AppliedEntry`. */
   changed = new Set<ConsumerGroup>()
   reassigned = new Set<ConsumerGroup>()
 
@@ -85,7 +85,7 @@ export class ShardState {
     return [...(this.named.get(name) ?? [])].sort((a, b) => a.id - b.id)
   }
 
-  /** A backup, or a shard that starts empty, does not show which fences were issued later. Only the time is sure to be beyond them. */
+  /** Advances the serial by the wall clock, because a backup or an empty shard does not show which fences were issued later. */
   passLostSerials(): void {
     const { perMs, max } = SERIALS_BY_TIME
     this.serial = Math.max(this.serial, Math.min(max, Math.floor(this.wallMs) * perMs))
@@ -248,13 +248,13 @@ export class ShardState {
     return Math.min(share, GROUP_LIMITS.openPerShard - this.totals.open)
   }
 
-  /** Whether the shard's limit leaves the group less room than its own `openMax` does. */
+  /** Whether the shard's limit leaves the group less capacity than its own `openMax` does. */
   isLimitedByShard(group: ConsumerGroup): boolean {
     return this.room(group) < group.config.openMax - group.open
   }
 
   /**
-   * Each backlog keeps a place for its next record, which new records would otherwise always take. The last tenth of
+   * Each backlog reserves capacity for its next record, which new records would otherwise always take. The last tenth of
    * `openMax` is for the partitions that have less than their share, so that one whose records all fail cannot stop them.
    */
   roomForNew(group: ConsumerGroup, partition: GroupPartition | undefined): number {

@@ -9,7 +9,7 @@ import type { Results, RecordRun } from './commands.ts'
 import type { OpenRecords } from './open-records.ts'
 import type { FenceCause, GroupCounters } from './views.ts'
 
-/** A repetition arrives within seconds, so a short memory is enough. */
+/** How many request ids a group remembers. A retry arrives within seconds, so a few are enough. */
 export const REQUESTS_REMEMBERED = 8
 
 export interface ConsumerGroup {
@@ -18,7 +18,7 @@ export interface ConsumerGroup {
   readonly topicId: string
   readonly name: string
   readonly mode: GroupMode
-  /** Only the coordinator looks at it. The machine learns from commands which offsets match. */
+  /** Only the coordinator evaluates the selection. The machine learns from commands which offsets match. */
   readonly selection: Selection | undefined
   readonly createRequest: string
   config: GroupConfig
@@ -38,7 +38,7 @@ export interface ConsumerGroup {
   isNewFirst: boolean
   /** With `ratePerSecond`: when the next attempt may begin. */
   rateAt: number
-  /** The failures since the last success. Expiries are left out, because they are no sign of a worker. */
+  /** The failures since the last success. Expiries are left out, because they do not show that a worker exists. */
   failedInARow: number
   /** Retention has deleted unfinished records since the last success. */
   isLosing: boolean
@@ -70,11 +70,11 @@ export interface GroupPartition {
   seekFence: number
   /** Queue: the target of a seek that waits for leases to end. */
   seekTo: number | undefined
-  /** Undefined if there are none. An ordered partition has only parked ones. */
+  /** The open records, or undefined if there are none. An ordered partition has only parked ones. */
   records: OpenRecords | undefined
   /** By key. Undefined if there are none. */
   backlogs: Map<number, Backlog> | undefined
-  /** Ordered: the partition becomes free then, unless it is released earlier. Queue: the seek stops waiting then. */
+  /** Ordered: when the partition becomes free, unless it is released earlier. Queue: when the seek stops waiting. */
   releaseBy: number | undefined
 
   // The remaining fields are for ordered mode.
@@ -118,7 +118,7 @@ export interface Backlog {
   from: number
   /** The offset of its last record. */
   last: number
-  /** After a trim, a seek or compaction, this can be too high. */
+  /** The number of records. After a trim, a seek or compaction, this can be too high. */
   count: number
   /** A seek has made some of the counted records new again, so missing ones are not lost. */
   wasCut: boolean
@@ -135,7 +135,7 @@ export interface StoredMember {
   instance: string
   /** The last instances that were replaced. */
   former: readonly string[]
-  /** It is stopping, so its share of the partitions is 0. */
+  /** The member is stopping, so its share of the partitions is 0. */
   isDraining?: true | undefined
   /** Set for a member of KIP-848. It has a session in its Kafka group instead of a lease. */
   kafka?: KafkaTerms | undefined
@@ -155,11 +155,11 @@ export interface Delivery {
   readonly group: ConsumerGroup
   readonly id: number
   readonly request: string
-  /** As first leased. */
+  /** The records that were originally leased. */
   readonly runs: readonly RecordRun[]
   readonly isIsolated: boolean
   readonly leasedAt: number
-  /** A name for operators. */
+  /** The worker's name, which is shown to operators. */
   readonly worker: string | undefined
   expiresAt: number
   /** Its lease command came again, so more than one call may have handed it to the client. */
@@ -170,7 +170,7 @@ export interface Delivery {
   givenBack?: readonly RecordRun[] | undefined
 }
 
-/** Each has a row of its own. */
+/** The objects that are each stored in their own row. */
 export type Entity = ConsumerGroup | GroupPartition | StoredMember | Delivery | Backlog
 
 export function newGroup(

@@ -1,7 +1,7 @@
 import { overloaded } from '../../../base/errors.ts'
 import type { MemberCommit } from '../port/groups.ts'
 
-/** Positions, failures and releases, for one member and for one request. */
+/** The limit of queued positions, failures and releases, for one member and for one request. */
 const QUEUED_CLAIMS_MAX = 20_000
 const MERGED_CLAIMS_MAX = 2_000
 
@@ -24,7 +24,7 @@ export class CommitQueue {
     this.#send = send
   }
 
-  /** Errors: 'overloaded', and those of `send`. */
+  /** Errors: 'overloaded'. */
   async add(commit: MemberCommit): Promise<readonly number[]> {
     const count = claimsOf(commit).length
     if (count === 0) return []

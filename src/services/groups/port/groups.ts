@@ -27,7 +27,7 @@ export interface GroupRef {
   readonly name: string
   /** If given, a newer group with the same name counts as not found. */
   readonly id?: number | undefined
-  /** Whose share the call uses on its way to the coordinator. */
+  /** The caller whose pool share is charged for the call to the coordinator. */
   readonly holder?: Holder | undefined
 }
 
@@ -61,13 +61,13 @@ export interface ConsumerGroups {
   copyOf(group: GroupRef): Promise<GroupCopy>
   /**
    * Replaces the group. A position beyond the end of its partition moves back to it.
-   * Errors: 'topic-not-restoring', 'partition-not-found', 'invalid-field', and those of `create`.
+   * Errors: 'topic-not-restoring', 'partition-not-found', 'invalid-field'.
    */
   restore(group: GroupRef, copy: GroupCopy & DeadLetterOwnership): Promise<GroupInfo>
   describe(group: GroupRef): Promise<GroupStatus>
   /** Oldest first. Asking makes the coordinator sample the group, if it does not already. */
   lagSamples(group: GroupRef): Promise<readonly LagSample[]>
-  /** It fails only if no shard responds. */
+  /** The call fails only if no shard responds. */
   list(query: GroupQuery): Promise<GroupPage>
   /** `ownerGroup` is the `group` of an `Owner`. It fails unless all shards respond. */
   deadLettersOwnedBy(ownerGroup: string, holder: Holder): Promise<OwnedDeadLetters[]>
@@ -80,7 +80,7 @@ export interface ConsumerGroups {
   errors(group: GroupRef, state: RecordState): Promise<ErrorSummary>
   /**
    * Ignores records that the action does not apply to, and returns the number of the others. Errors: 'invalid-field' for
-   * a replay in ordered mode, which would break the order, and if an ordered group has no room to park a record.
+   * a replay in ordered mode, which would break the order, and if an ordered group has no capacity to park a record.
    */
   act(group: GroupRef, action: RecordAction, records: readonly RecordId[] | RecordSelection): Promise<number>
   /** Error: 'not-found'. */
@@ -106,7 +106,7 @@ export interface ConsumerGroups {
 }
 
 export interface DeadLetterOwnership {
-  /** Replaces the owner of the copying if `config` has a `deadLetterTopic`. Without an owner, records stay parked. */
+  /** If `config` has a `deadLetterTopic`: the new owner, whose rights the copying uses. Without an owner, records stay parked. */
   readonly deadLetterOwner?: Owner | undefined
 }
 
@@ -152,7 +152,7 @@ export interface GroupQuery {
   readonly prefix: string
   /** By topic name and group name. `state` puts the worst state first. */
   readonly sort?: 'name' | 'state' | undefined
-  /** With `sort: state`, it must have a `state`. */
+  /** The last group of the previous page. With `sort: state`, it must have a `state`. */
   readonly after:
     | { readonly topic: string; readonly name: string; readonly state?: GroupState | undefined }
     | undefined
@@ -190,7 +190,7 @@ export interface FetchRequest {
   /** Only records of these partitions, which are ascending. */
   readonly partitions?: readonly number[] | undefined
   readonly limit: number
-  /** Of keys and values. The first record is returned whatever its size. */
+  /** The limit on the bytes of keys and values. The first record is returned whatever its size. */
   readonly bytesMax: number
   readonly waitMs: number
   /** A repeated fetch with the same key returns the same records while they are leased. */
@@ -199,7 +199,7 @@ export interface FetchRequest {
   readonly settle?: readonly Settlement[] | undefined
   /** Aborted when the client has gone. Records that were leased for it are then released. */
   readonly signal: WaitSignal | undefined
-  /** Charges records that were read to the client. If it returns false, the fetch reads no further ones. */
+  /** Charges the client for the bytes that were read. If it returns false, the fetch reads no further ones. */
   readonly reserve?: ((byteCount: number) => boolean) | undefined
 }
 
@@ -219,9 +219,9 @@ export interface Fetched {
     | 'limited'
     | 'held-back'
     | undefined
-  /** The only record may be killing its workers. The worker should hold no other. */
+  /** The delivery has a single record, which is suspected of crashing its workers. The worker should hold no other. */
   readonly isIsolated: boolean
-  /** What the coordinator has scanned for the group's selection since the last fetch of any worker. */
+  /** The bytes that the coordinator has scanned for the group's selection since the last fetch of any worker. */
   readonly scannedBytes?: number | undefined
   /** The records of `FetchRequest.settle` that the caller no longer held. */
   readonly lost: readonly RecordId[]
@@ -266,7 +266,7 @@ export interface Settlement {
   readonly extend?: boolean | undefined
 }
 
-/** Without `done`, it covers the rest of the delivery. A member's position moves behind the last of its records. */
+/** An ack in a transaction. Without `done`, it covers the rest of the delivery. A member's position moves past its last record. */
 export type TransactionAck =
   | { readonly delivery: string; readonly done: readonly RecordId[] | undefined }
   | { readonly fence: number; readonly done: readonly RecordId[] }
@@ -299,7 +299,7 @@ export interface Assignment extends PartitionClaim, GroupPosition {
   readonly source: string
   /** The attempt of the record at `nextOffset`, from 1. */
   readonly attempt: number
-  /** A record below this offset may be killing the members. The member should get each one alone. */
+  /** A record below this offset may be crashing the members. The member should get each one alone. */
   readonly isolateBelow?: number | undefined
 }
 
@@ -338,7 +338,7 @@ export interface MemberCommit {
 export interface Silence {
   /** The end of the records that it may have been working on. */
   readonly endOffset: number
-  /** It held no other record, also of no other partition. */
+  /** The member held no other record, in any partition. */
   readonly isAlone: boolean
 }
 

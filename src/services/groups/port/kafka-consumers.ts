@@ -6,7 +6,7 @@ import type { KafkaGroupSettings } from './kafka-settings.ts'
 /** Replicas enforce these bounds, so changing one needs a new feature level. */
 export const CONSUMER_LIMITS = {
   topicsPerMember: 1_000,
-  /** Of KIP-848, whose rebalances visit all topics of all members. They are checked when a member gets a further topic. */
+  /** Limits for KIP-848, whose rebalances visit all topics of all members. They are checked when a member adds a topic. */
   subscriptionsPerGroup: 20_000,
   partitionsPerGroup: 50_000,
 } as const
@@ -26,7 +26,7 @@ export interface ConsumerProfile {
   readonly topicNames: readonly string[]
   readonly regex?: string | undefined
   readonly assignor?: Assignor | undefined
-  /** How long it may take to give up a partition. */
+  /** How long the member may take to give up a partition. */
   readonly rebalanceMs: number
 }
 
@@ -40,7 +40,7 @@ export interface ConsumerBeat extends KafkaMemberId {
   /** 0 to join. */
   readonly epoch: number
   readonly profile: ConsumerProfile
-  /** What the member works on. Undefined if that has not changed. */
+  /** The partitions that the member works on. Undefined if that has not changed. */
   readonly owned?: readonly TopicPartitions[] | undefined
   /** Whether missing groups are created. */
   readonly mayCreate: boolean
@@ -49,7 +49,7 @@ export interface ConsumerBeat extends KafkaMemberId {
 export interface ConsumerState {
   readonly epoch: number
   readonly heartbeatMs: number
-  /** All that the member may work on. Empty in a share group, whose members work on all partitions. */
+  /** All partitions that the member may work on. Empty in a share group, whose members work on all partitions. */
   readonly assignment: readonly TopicPartitions[]
   /** The ids of the topics that got a new group. */
   readonly created: readonly string[]
@@ -67,7 +67,7 @@ export interface ConsumerLookup {
 export interface DescribedConsumer extends KafkaMemberId {
   readonly epoch: number
   readonly profile: ConsumerProfile
-  /** What the member may be working on, and what it is meant to keep. */
+  /** The partitions that the member may be working on, and (below) those that it is meant to keep. */
   readonly held: readonly NamedPartitions[]
   readonly kept: readonly NamedPartitions[]
 }
@@ -108,7 +108,7 @@ export interface KafkaConsumers {
     group: KafkaGroupRef,
     protocol: ConsumerProtocol,
   ): Promise<ConsumerGroupDescription | KafkaRejection>
-  /** Of the queues with the group's name in these topics. */
+  /** The progress of the queues with the group's name in these topics. */
   progress(group: KafkaGroupRef, topics: readonly string[]): Promise<readonly ShareProgress[]>
   /** Null restores a default. The group need not exist. Error: 'too-many-groups'. */
   configure(group: KafkaGroupRef, changes: Readonly<Record<string, string | null>>): Promise<void>

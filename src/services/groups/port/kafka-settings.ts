@@ -4,7 +4,7 @@ import { GROUP_SETTINGS } from './settings.ts'
 export interface KafkaGroupSetting {
   readonly default: string
   readonly doc: string
-  /** In words. */
+  /** The allowed values, in words. */
   readonly allowed: string
   readonly isNumber: boolean
   accepts(value: string): boolean
@@ -67,7 +67,7 @@ export const KAFKA_GROUP_SETTINGS = {
 
 type SettingName = keyof typeof KAFKA_GROUP_SETTINGS
 
-/** Only those that were set. */
+/** Only the settings that were set. */
 export type KafkaGroupSettings = Readonly<Partial<Record<SettingName, string>>>
 
 /** Undefined if the setting may have this value. Null stands for its default. */

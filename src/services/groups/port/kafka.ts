@@ -7,18 +7,18 @@ import type { GroupMode } from './settings.ts'
 
 /** Replicas enforce these bounds, so changing one needs a new feature level. Bytes are counted as stored, so in base64. */
 export const KAFKA_GROUP_LIMITS = {
-  /** Of the ids and names that a client chooses. */
+  /** The size of each id or name that a client chooses. */
   textBytes: 512,
   protocolsPerMember: 32,
   sessionMsMin: 2_000,
   sessionMsMax: 1_800_000,
-  /** Of a member's metadata and subscription, and again of its assignment. */
+  /** The size of a member's metadata and subscription. The same limit applies separately to its assignment. */
   memberBytes: 1024 * 1024,
-  /** Of all members together. It also bounds a command, which must fit into one entry. */
+  /** The total size of a group's members. It also bounds a command, which must fit into one entry. */
   groupBytes: 6 * 1024 * 1024,
-  /** Of all members, and of the metadata of all offsets. */
+  /** The total size of a shard's members and offset metadata. */
   shardBytes: 64 * 1024 * 1024,
-  /** Of the offsets that one open transaction has in a shard. It is enough for 16,000 without metadata. */
+  /** The size of the offsets that one open transaction has in a shard. It is enough for 16,000 without metadata. */
   transactionBytes: 1024 * 1024,
   offsetMetadataChars: 4_096,
   /** Metadata up to this size may use the shard's reserve. Streams and librdkafka write less. */
@@ -44,7 +44,7 @@ export interface KafkaRejection {
     | 'STALE_MEMBER_EPOCH'
     | 'UNKNOWN_MEMBER_ID'
     | 'UNRELEASED_INSTANCE_ID'
-  /** Only if the name alone would mislead. */
+  /** An explanation, set only if the error's name alone would mislead. */
   readonly detail?: string | undefined
 }
 
@@ -54,7 +54,7 @@ export function isKafkaRejection(result: object): result is KafkaRejection {
 
 export interface KafkaGroupRef {
   readonly name: string
-  /** Whose share the call uses on its way to the coordinator. */
+  /** The caller whose pool share is charged for the call to the coordinator. */
   readonly holder?: Holder | undefined
 }
 
@@ -71,7 +71,7 @@ export interface KafkaClaim extends KafkaMemberId {
 
 export interface KafkaOffset {
   readonly partition: number
-  /** A negative one is no offset. */
+  /** A negative value means that there is no offset. */
   readonly offset: number
   readonly metadata?: string | undefined
   readonly leaderEpoch?: number | undefined
@@ -80,11 +80,11 @@ export interface KafkaOffset {
 export interface KafkaCommit extends KafkaClaim {
   /** Each topic at most once. */
   readonly topics: readonly { readonly topic: Topic; readonly offsets: readonly KafkaOffset[] }[]
-  /** Whether a topic that lacks the group gets it. */
+  /** Whether to create the group in a topic that lacks it. */
   readonly mayCreate: boolean
   /**
-   * The offsets count only if it commits. It must have enlisted the shard from `locate`. It adds the errors 'transaction-ended',
-   * 'transaction-busy' and 'too-many-transactions'.
+   * The offsets count only if this transaction commits. It must have enlisted the shard from `locate`. It adds
+   * the errors 'transaction-ended', 'transaction-busy' and 'too-many-transactions'.
    */
   readonly transaction?: TransactionRef | undefined
 }
@@ -119,9 +119,9 @@ export interface ClassicProfile extends KafkaMemberId {
 
 export interface ClassicJoin extends ClassicProfile {
   readonly protocolType: string
-  /** The broker has just drawn the member's id. Otherwise the group must know it. */
+  /** The broker has just generated the member's id. Otherwise the group must know it. */
   readonly isNew: boolean
-  /** Whether a group may begin under a name that no topic has a group of. */
+  /** Whether the join may create the group if no topic has a group with this name. */
   readonly mayCreate: boolean
 }
 
@@ -130,7 +130,7 @@ export interface ClassicGeneration {
   readonly protocolType: string
   readonly protocol: string
   readonly leader: string
-  /** Only the leader gets them. */
+  /** Only the group's leader gets the list of members. */
   readonly members: readonly (KafkaMemberId & { readonly metadata: string })[]
   /** The generation already has its assignments, as when a static member returns. */
   readonly isAssigned: boolean
@@ -149,9 +149,9 @@ export interface ClassicAssignment extends Pick<ClassicGeneration, 'protocolType
 
 /** A request that waits for other members. */
 export interface ClassicWait {
-  /** Its reason is thrown. The member stays in the group until its session ends. */
+  /** Aborts the wait, which then throws the signal's reason. The member stays in the group until its session ends. */
   readonly signal: AbortSignal
-  /** Called for each further call to the coordinator. */
+  /** Charges the client for each further call to the coordinator. */
   pay(): void
 }
 
@@ -189,7 +189,7 @@ export interface KafkaGroups {
 
   /** Stores all offsets or none. Errors: 'group-config-differs', 'group-not-found', 'too-many-groups'. */
   commit(group: KafkaGroupRef, commit: KafkaCommit): Answer<KafkaCommitted>
-  /** Without `topics`, those of all topics. Error: 'group-config-differs'. */
+  /** The committed offsets in `topics`, or by default in all topics. Error: 'group-config-differs'. */
   offsets(
     group: KafkaGroupRef,
     topics: readonly Topic[] | undefined,

@@ -158,7 +158,7 @@ export function groupDifferences(
 
 /** Replicas enforce these bounds while they apply commands, so changing one needs a new feature level. */
 export const GROUP_LIMITS = {
-  /** In each shard, so that one topic cannot fill it. */
+  /** This limit applies in each shard, so that one topic cannot fill it. */
   groupsPerTopic: 1_000,
   groupsPerShard: 10_000,
   /** Summed over the groups, and checked when one is created. */

@@ -19,7 +19,7 @@ export interface GroupInfo {
   /** Changes if the group is deleted and created again. */
   readonly id: number
   readonly mode: GroupMode
-  /** Fixed at its creation. All other records are gaps for this group. */
+  /** The records that the group consumes, fixed at its creation. All other records are gaps for this group. */
   readonly selection?: Selection | undefined
   readonly config: GroupConfig
   readonly paused: boolean
@@ -114,7 +114,7 @@ export interface GroupPage {
   readonly groups: readonly GroupSummary[]
   /** Some shards did not respond, so their groups are missing. */
   readonly isIncomplete: boolean
-  /** Of all pages. Only a list that is sorted by state has them. */
+  /** The totals over all pages. Only a list that is sorted by state has them. */
   readonly totals?: GroupTotals | undefined
 }
 
@@ -167,7 +167,7 @@ export const RECORD_ACTIONS = {
 } as const satisfies Record<string, readonly RecordState[]>
 export type RecordAction = keyof typeof RECORD_ACTIONS
 
-/** A place in a list of records. */
+/** A position in a list of records. */
 export interface RecordPlace extends RecordId {
   /** The id of the delivery that holds the record. An older delivery has a lower one. */
   readonly delivery?: number | undefined
@@ -176,9 +176,9 @@ export interface RecordPlace extends RecordId {
 /** An open record, or the one at the position of an ordered partition. Times are epoch milliseconds. */
 export interface UnfinishedRecord extends RecordPlace {
   readonly state: RecordState
-  /** Includes one that is running. */
+  /** The number of attempts, including a running one. */
   readonly attempts: number
-  /** Of the last failure. */
+  /** The reason for the last failure. */
   readonly reason: string | undefined
   readonly holder?: string | undefined
   readonly leasedAtMs?: number | undefined
@@ -188,7 +188,7 @@ export interface UnfinishedRecord extends RecordPlace {
 }
 
 interface RecordCounts {
-  /** All selected records, not only those in the response. */
+  /** The number of all selected records, not only those in the response. */
   readonly total: number
   /** The open records of the group, which the coordinator had to look at. */
   readonly open: number
@@ -202,13 +202,13 @@ export interface ErrorCount {
   /** The reason without its ids and numbers. */
   readonly error: string
   readonly count: number
-  /** Of one of the records. Unless `varies` is set, all have the same. */
+  /** The full reason of one of the records. Unless `varies` is set, all have the same. */
   readonly reason: string | undefined
   readonly varies: boolean
 }
 
 export interface ErrorSummary extends RecordCounts {
-  /** The most frequent ones. */
+  /** The most frequent errors. */
   readonly errors: readonly ErrorCount[]
 }
 
@@ -229,7 +229,7 @@ const HASHED = /^redrive\..+-[\da-f]{8}$/
 
 export function progressName({ topic, name }: GroupName): string {
   const plain = `redrive.${topic}.${name}`
-  // With a dot in its name, two different groups could otherwise share one.
+  // Only simple names are used as they are. With dots in their names, two groups could map to the same progress group.
   if (plain.length <= NAME_CHARS_MAX && /^[\w-]+$/.test(name)) return plain
   // FNV-1a, which also runs in a browser.
   let hash = 0x811c9dc5
@@ -243,7 +243,7 @@ export function redriveCommand({ topic, name }: GroupName): string {
 
 /** The command that moves a progress group on. Undefined for any other group. */
 export function progressCommand(group: GroupName & { readonly mode: string }): string | undefined {
-  // A name with a hash does not tell whose it is.
+  // A hashed name does not reveal the original topic and group, so placeholders are shown.
   const [, topic, name] = HASHED.test(group.name) ? ['', 'TOPIC', 'GROUP'] : (PLAIN.exec(group.name) ?? [])
   if (topic === undefined || name === undefined || group.mode !== 'ordered') return undefined
   return redriveCommand({ topic, name }) + sh` --from ${group.topic}`

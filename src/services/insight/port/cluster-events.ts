@@ -4,7 +4,7 @@ import type { BrokerStatus } from '../../../base/status.ts'
 import type { FeedOptions } from './feed.ts'
 import type { TermStart } from '../../../consensus/trace/leadership.ts'
 
-/** `process-ended`: its port refuses connections. `silent`: it may also be paused or cut off. */
+/** `process-ended`: the broker's port refuses connections. `silent`: it may also be paused or cut off. */
 export type BrokerCause = 'started' | 'process-ended' | 'silent'
 
 interface PartitionName {
@@ -40,7 +40,7 @@ export interface BrokerSummary extends Pick<
 > {
   readonly sinceMs: number | undefined
   readonly cause: BrokerCause | undefined
-  /** It votes on the metadata. */
+  /** Whether the broker is a voter of the metadata group. */
   readonly isVoter: boolean
   readonly leaderCount: number
   readonly laggingCount: number
@@ -57,7 +57,7 @@ export interface PartitionSummary {
 export interface CopiesCount {
   readonly replicaCount: number
   readonly inSyncCount: number
-  /** With fewer in sync, they accept no records. */
+  /** The number of in-sync replicas that these partitions need to accept records. */
   readonly inSyncNeeded: number
   readonly partitionCount: number
 }
@@ -84,7 +84,7 @@ export interface ClusterSnapshot {
 
 export type ClusterEvent = ClusterSnapshot | ClusterChange
 
-/** The feed asks again for each batch, because the caller's rights can change. */
+/** The feed checks visibility again for each batch, because the caller's rights can change. */
 export interface ClusterFeedOptions extends FeedOptions {
   readonly seesTopic: (name: string) => boolean
   readonly seesOperations: () => boolean

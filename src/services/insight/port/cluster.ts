@@ -12,7 +12,7 @@ export interface Cluster {
   /** The controller, as far as this broker knows. */
   controller(): BrokerId | undefined
   featureLevel(): number | undefined
-  /** Its cost does not depend on the number of partitions, because even requests without credentials need it. */
+  /** Lists the members. The cost does not depend on the number of partitions, because even unauthenticated requests need it. */
   brokers(): readonly MemberStatus[]
   /** Like `brokers`, but also counts partitions, and asks each broker for its exact `leaderCount`. */
   describe(): Promise<readonly BrokerStatus[]>

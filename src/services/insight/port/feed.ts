@@ -1,6 +1,6 @@
 export interface EventBatch<Event> {
   readonly events: readonly Event[]
-  /** Passed as `after`, it continues the feed behind these events. A feed that cannot be continued has none. */
+  /** Pass this as `after` to resume the feed after these events. A feed that cannot be resumed has none. */
   readonly cursor?: string | undefined
 }
 

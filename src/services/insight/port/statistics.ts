@@ -4,7 +4,7 @@ import type { Topic } from '../../../base/topic.ts'
 
 /** Measurements of the whole cluster. No call fails because a broker is down: the result says what is missing. */
 export interface Statistics {
-  /** In the order of `topics`. It asks each broker once, however many there are. */
+  /** Returns statistics in the order of `topics`. Asks each broker only once, however many topics there are. */
   topics(topics: readonly Topic[]): Promise<readonly TopicStats[]>
   rates(topics: readonly Topic[], query: RatesQuery): Promise<Rates>
   histogram(topic: Topic, query: HistogramQuery): Promise<Histogram>
@@ -44,7 +44,7 @@ export interface Rates {
   /** Earlier values may be too low, because all replicas of some partition have restarted since then. */
   readonly completeFromMs: number
   readonly missingCount: number
-  /** By the id of the broker or the name of the topic. A series without records may be absent. */
+  /** The series, by the id of the broker or the name of the topic. A series without records may be absent. */
   readonly series: ReadonlyMap<string, Series>
 }
 

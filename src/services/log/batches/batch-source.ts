@@ -81,8 +81,8 @@ export class BatchSource {
   }
 
   /**
-   * See `PartitionLog.batchAt`. On a miss, `fetch` reads from the offset on, at any replica. The result is kept, or each record
-   * would load and decode a whole batch.
+   * See `PartitionLog.batchAt`. On a miss, `fetch` reads from the offset on, at any replica. The result is
+   * cached. Otherwise each record would load and decode a whole batch.
    */
   async batchAt(
     group: GroupId,
@@ -91,7 +91,7 @@ export class BatchSource {
   ): Promise<CommittedBatch | number> {
     let batch = this.#cached(group, offset)
     if (batch === undefined && this.#fetching.has(group)) {
-      // Concurrent readers are usually adjacent.
+      // Concurrent readers usually want adjacent offsets, so the running fetch may load this one too.
       await this.#fetching.get(group)
       batch = this.#cached(group, offset)
     }
@@ -133,7 +133,7 @@ interface SharedParts extends Pick<SourceOptions, 'store' | 'pace'> {
 export class ReplicaBatches {
   readonly #owner: BatchOwner
   readonly #shared: SharedParts
-  /** It never serves pages from other brokers, because an unsafe recovery may have reused their offsets. */
+  /** Tags this replica's pages. A replica never serves other brokers' pages: an unsafe recovery may have reused their offsets. */
   readonly #pageOwner = Symbol()
   readonly #survivorOwner = Symbol()
   #tail: Tail
@@ -212,7 +212,7 @@ export class ReplicaBatches {
     return older && this.#continuedInTail(older, offset, limits)
   }
 
-  /** Without this, a read would stop at the end of the index, just before the newest records. */
+  /** Extends a read with batches from the tail cache. Otherwise it would stop at the end of the index, before the newest records. */
   #continuedInTail(older: Batches, offset: number, { recordsMax, bytesMax }: ReadLimits): Batches {
     const last = older.at(-1)
     const newer = last && this.#tail.from(last.endOffset, recordsMax, bytesMax)
@@ -240,7 +240,7 @@ export class ReplicaBatches {
     )
   }
 
-  /** At least one location, from the one that holds a committed offset. */
+  /** Returns at least one batch location, starting with the batch that holds the committed `offset`. */
   async locations(offset: number, countMax: number): Promise<readonly BatchLocation[]> {
     const { store } = this.#shared
     const { group } = this.#owner
@@ -256,7 +256,7 @@ export class ReplicaBatches {
     return this.#tailLocations(this.#owner.appendedFrom)
   }
 
-  /** Those that the index lacks, from the one that holds the offset. */
+  /** The batch locations that are not indexed yet, starting with the batch that holds `offset`. */
   #tailLocations(offset: number): readonly BatchLocation[] {
     const indexed = this.#shared.store.indexedOffset(this.#owner.group)
     const locations: BatchLocation[] = []
@@ -285,7 +285,7 @@ export class ReplicaBatches {
     return new Tail(() => store.indexedOffset(group))
   }
 
-  /** Other brokers' reads take turns by partition. */
+  /** The holder that is charged for other brokers' reads. There is one per partition, so partitions take turns. */
   #ownHolder(): NonNullable<ReadLimits['holder']> {
     return { group: `partition:${this.#owner.group}`, caller: '', isAdmin: false }
   }
@@ -300,13 +300,13 @@ export class ReplicaBatches {
       const batches = await this.#load(offset, isAhead ? AHEAD : limits)
       const taken = takeUpTo(batches, 0, offset, limits.recordsMax, limits.bytesMax)
       pages.add(this.#pageOwner, batches, taken.at(-1))
-      // A queue of loads would make every iteration of the event loop long.
+      // Pace the loads while others are pending. Otherwise they would lengthen every iteration of the event loop.
       if (loads.places.used > 0) await pace?.(batches.reduce((sum, { byteLength }) => sum + byteLength, 0))
       return this.#continuedInTail(taken, offset, limits)
     })
   }
 
-  /** May exceed the limits a little. */
+  /** Loads batches from disk. The result may slightly exceed the limits. */
   async #load(offset: number, { recordsMax, bytesMax }: ReadLimits): Promise<Batches> {
     this.#owner.checkReadable(offset)
     const locations = await this.locations(offset, Math.min(LOCATIONS_COUNT_MAX, recordsMax))

@@ -5,7 +5,7 @@ import type { CommittedBatch } from '../port/record.ts'
 /** The memory of a batch in addition to its body. Without it, tiny batches would exceed a budget many times over. */
 export const BATCH_OVERHEAD_BYTES = 256
 
-/** In offset order. Only the elements before index `first` may be undefined. */
+/** Batches in offset order. Only the elements before index `first` may be undefined. */
 type Batches = readonly (CommittedBatch | undefined)[]
 
 export function heldBytesOf({ byteLength }: CommittedBatch): number {

@@ -11,7 +11,7 @@ const IDLE_MS_MAX = 2_000
 /** No event tells this broker that another one has erased a record, so it uses that broker's pages only for this long. */
 export const FOREIGN_MS_MAX = 2_000
 
-/** A replica, for the pages from its own disk, or a partition, for those from other brokers. */
+/** Pages from the local disk belong to a replica (a symbol). Pages from other brokers belong to a partition. */
 export type PageOwner = symbol | GroupId
 
 /** Consecutive batches that were loaded together. */
@@ -72,7 +72,7 @@ export class PageCache {
     return taken
   }
 
-  /** Whether a read at `offset` continues an earlier one, and there is room to load `bytes` for its next reads. */
+  /** Whether a read at `offset` continues an earlier one, and the cache has capacity to load `bytes` for its next reads. */
   mayReadAhead(owner: PageOwner, offset: number, bytes: number): boolean {
     if (this.#byOwner.get(owner)?.some(({ end }) => end === offset) !== true) return false
     const idleMs = this.#nowMs() - IDLE_MS_MAX

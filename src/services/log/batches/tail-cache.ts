@@ -122,7 +122,7 @@ export class TailCache {
     this.#compactOrder()
   }
 
-  /** The tail must not be used again: its old places in the eviction queue would evict its new batches. */
+  /** The tail must not be used again: its old entries in the eviction queue would evict its new batches. */
   clear(tail: Tail): void {
     for (; tail.oldest !== undefined; this.#clearedCount++) this.#bytes -= tail.shift()
     this.#compactOrder()

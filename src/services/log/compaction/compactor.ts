@@ -9,16 +9,16 @@ import { ageLimit } from '../retention/retention.ts'
 import type { AddChore } from '../retention/trimming.ts'
 import { liesAhead, Round, type Erased, type Erasure, type RoundParts } from './round.ts'
 
-/** A smaller log is not worth a round for its size. */
+/** A log below this size is not compacted merely because it has grown. */
 const GROWTH_BYTES_MIN = 1024 * 1024
-/** A partition that is nearly full of current records would otherwise be rewritten for every few appends. */
+/** The growth that a nearly full partition needs between rounds. Otherwise it would be rewritten after every few appends. */
 const FILLING_GROWTH = 1 / 16
 const PAUSE_MS = { min: 500, max: 15_000 }
 /** Trims that follow each other within this time share the round that frees their survivors. */
 const TRIMMED_SURVIVORS_MS = 60_000
-/** Erasures that wait or have ended. An ended one is forgotten first, and then runs again if it is asked for. */
+/** The limit of remembered erasures, pending or finished. Finished ones are evicted first, and run again if requested again. */
 const ERASURES_MAX = 64
-/** The caller of an erasure asks every second. One that it has not asked about for this long was cancelled. */
+/** Callers poll an erasure every second. An erasure that is not polled for this long counts as cancelled. */
 const UNASKED_MS = 30_000
 
 interface Parts extends Omit<RoundParts, 'advanced'> {
@@ -47,7 +47,7 @@ export class Compactor {
     this.#chore = parts.addChore('rewrite', () => this.#nextStep(), PAUSE_MS)
   }
 
-  /** Starts the erasure, unless it has started. See `PartitionLog.erase`. Errors: 'overloaded', also while its rounds fail. */
+  /** Starts the erasure, unless it has started. See `PartitionLog.erase`. Errors: 'overloaded', which is also thrown while rounds fail. */
   erase(erasure: Erasure): Erased | undefined {
     const ended = this.#ended.get(erasure.id)
     if (ended !== undefined) return ended
@@ -164,7 +164,7 @@ export class Compactor {
     const hasDoubled = grownBytes >= Math.max(GROWTH_BYTES_MIN, rounds.survivorBytes)
     // Without `compactAfterMs`, only too many keys make a round stop short.
     const isUnfinished = compactAfterMs === 0 && from < rounds.state.active.below
-    // A partition that rejects records when it is full may never double. Its round begins when half of its room is used up.
+    // A partition that rejects records when it is full may never double. Its round begins when half of its free space is used up.
     const isFilling =
       freeBytes() <= 0 || grownBytes >= Math.max(freeBytes(), rounds.survivorBytes * FILLING_GROWTH)
     if (hasDoubled || isUnfinished || isFilling) return mayInMs
@@ -174,7 +174,7 @@ export class Compactor {
   async #findOldest(from: number): Promise<void> {
     const { records, time } = this.#parts
     const [batch] = (await records.find(from, { recordsMax: 1, bytesMax: 1 })).batches
-    // A time that lies ahead would postpone the round for as long.
+    // Clamp a timestamp that is in the future, because it would postpone the round.
     const appendedAtMs = Math.min(time.nowMs(), batch?.appendedAtMsOf(batch.indexAt(from)) ?? 0)
     this.#oldest = { from, appendedAtMs }
   }
@@ -210,7 +210,7 @@ export class Compactor {
       compacts === true && machine.rounds.state.compactedBelow < Math.min(beforeOffset, machine.nextOffset)
     const mayKeepLog = isOnlyErasing && !erasures.some(isUncompacted)
     await inTurn(() => (round = new Round(parts, erasures)).run(mayKeepLog))
-    // A transaction can stay open for minutes, and must not hold the turn or the room that other partitions need.
+    // A transaction can stay open for minutes, and must not hold the turn or the disk space that other partitions need.
     if (round.isWaiting) {
       await room.release()
       await round.transactionsEnded()
@@ -221,7 +221,7 @@ export class Compactor {
       this.#ended.set(id, { slot: machine.rounds.state.freeThrough, recordCount: round.erasedCount(id) })
     }
     for (const id of [...this.#ended.keys()].slice(0, -ERASURES_MAX)) this.#ended.delete(id)
-    // Whatever its settings are, a partition then takes at most half of the time.
+    // Rest for as long as the round took, so that a partition compacts at most half of the time, whatever its settings.
     this.#restsUntilMs = clock.nowMs() + workMs
     this.#oldest = undefined
   }

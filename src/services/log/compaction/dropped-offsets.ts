@@ -1,12 +1,12 @@
 import type { DroppedRange } from '../records/compaction-steps.ts'
 
-/** The state of a partition holds this many ranges. */
+/** The state of a partition holds at most this many ranges. */
 const RANGES_MAX = 128
 const UNJOINED_MAX = 16 * RANGES_MAX
 
 /**
- * Collects the offsets of the records that went without a successor: expired tombstones and erased records. A group that has not
- * processed such a record has lost it. To stay small, the list joins the ranges that lie closest, so it may include other offsets.
+ * Collects the offsets of the records that were removed but not superseded: expired tombstones and erased records. A group that has
+ * not processed such a record has lost it. To stay small, the list joins the ranges that lie closest, so it may include other offsets.
  */
 export class DroppedOffsets {
   #ranges: DroppedRange[] = []
@@ -16,7 +16,7 @@ export class DroppedOffsets {
       this.#ranges = fewest(this.#ranges)
   }
 
-  /** Ascending, and at most 128. It omits what lies below `logStart`, because groups count trimmed records anyway. */
+  /** Merges with `earlier` into at most 128 ascending ranges. Omits offsets below `logStart`: groups count trimmed records anyway. */
   joinedWith(earlier: readonly DroppedRange[], logStart: number): DroppedRange[] {
     return fewest([...earlier, ...this.#ranges].filter(({ below }) => below > logStart))
   }

@@ -1,6 +1,6 @@
 import type { KeyHash } from '../port/key-hash.ts'
 
-/** At 24 bytes per place, a full table has 48 MiB. */
+/** At 24 bytes per bucket, a full table has 48 MiB. */
 const KEYS_MAX = 1_500_000
 const PLACES_MIN = 1_024
 const LOAD_MAX = 0.75
@@ -9,7 +9,7 @@ const HASH_WORDS = 4
 /** The last offset of each key. It is an open-addressing table, because a `Map` would take six times the memory, on the heap. */
 export class LatestOffsets {
   #hashes = new Uint32Array(PLACES_MIN * HASH_WORDS)
-  /** The offset plus 1. An empty place has 0. */
+  /** Each bucket holds its offset plus 1, or 0 if it is empty. */
   #ends = new Float64Array(PLACES_MIN)
   #size = 0
   readonly #wanted = new Uint32Array(HASH_WORDS)
@@ -42,7 +42,7 @@ export class LatestOffsets {
     this.#ends[place] = end
   }
 
-  /** The place that has the hash at `words[at]`, or the empty one that would get it. */
+  /** The bucket that holds the hash at `words[at]`, or the empty bucket where it belongs. */
   #placeOf(words: Uint32Array, at: number): number {
     const mask = this.#ends.length - 1
     for (let place = words[at]! & mask; ; place = (place + 1) & mask) {

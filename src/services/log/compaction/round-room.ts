@@ -3,29 +3,29 @@ import type { Clock } from '../../../base/time/clock.ts'
 import { RENEW_ROOM_MS, type DiskRoom, type RoomClaim } from '../../../replication/routing/disk-room.ts'
 import type { AnyReplica } from '../../../replication/hosting/group-kind.ts'
 
-/** While a round waits for room, reading the log to measure it takes at most this share of the time. */
+/** While a round waits for disk space, reading the log to measure it takes at most this share of the time. */
 const MEASURING_SHARE = 1 / 20
 
 /** What a round has yet to copy. */
 export interface CopySize {
-  /** An upper bound that costs nothing. */
+  /** An upper bound of the bytes to copy, which is known without reading the log. */
   readonly bytesMax: number
-  /** The size of the entries that the round lets go. */
+  /** The size of the entries that the round will free. */
   readonly logBytes: number
-  /** Some of its copies are in the log already. */
+  /** Some of the round's copies are in the log already. */
   readonly hasBegun: boolean
   /** Reads the log, and returns the bytes of the survivors. */
   readonly measure: () => Promise<number>
 }
 
-/** The reservation of one partition's rounds, on the disks of all its replicas. Its methods fail with 'disk-full'. */
+/** Reserves disk space for one partition's rounds at all its replicas. Its methods fail with 'disk-full'. */
 export class RoundRoom {
   readonly #disks: Pick<DiskRoom, 'reserve' | 'release'>
   readonly #replica: AnyReplica
   readonly #clock: Clock
   #leftBytes = 0
   #renewAtMs = Infinity
-  /** The last claim that did not fit, and until when it stands for the next round. */
+  /** The last reservation that was refused. Until `untilMs`, it serves as the estimate for the next round. */
   #refused: (Omit<RoomClaim, 'name'> & { readonly untilMs: number }) | undefined
 
   constructor(disks: Pick<DiskRoom, 'reserve' | 'release'>, replica: AnyReplica, clock: Clock) {
@@ -34,14 +34,14 @@ export class RoundRoom {
     this.#clock = clock
   }
 
-  /** Fails before a round has read anything, if the last one found no room and there still is none. */
+  /** Fails before a round reads anything, if the previous round lacked disk space and there still is not enough. */
   async checkRefused(): Promise<void> {
     const refused = this.#refused
     if (refused !== undefined && this.#clock.nowMs() < refused.untilMs) await this.#claim(refused)
     this.#refused = undefined
   }
 
-  /** A log that is mostly replaced records needs far less than its size, so a refusal leads to an exact count. */
+  /** Reserves the upper bound. If that is refused, measures the survivors, which may need far less space than the log. */
   async reserve({ bytesMax, logBytes, hasBegun, measure }: CopySize, startedAtMs: number): Promise<void> {
     try {
       return await this.#claim({ bytes: bytesMax, stage: hasBegun ? 'begun' : 'new' })

@@ -26,10 +26,10 @@ import type { RoundRoom } from './round-room.ts'
 const STEP_TIMEOUT_MS = 10_000
 const RETRY_MS = 200
 const ATTEMPTS_MAX = 25
-/** A reader of one record loads its whole batch. */
+/** The target size of a batch of survivors. It is small, because reading one record loads its whole batch. */
 const BATCH_BYTES = 128 * 1024
 const PAGE = { recordsMax: 2_000, bytesMax: 256 * 1024 }
-/** A round shares the disks and the event loop with produces. A record counts as at least `RECORD_BYTES_MIN`, for its hash. */
+/** Limits the copy rate, to leave disk and CPU for produces. A record counts as at least `RECORD_BYTES_MIN`, for its hash. */
 const COPIED_BYTES_PER_MS = 16_000
 const READ_BYTES_PER_MS = 64_000
 const RECORD_BYTES_MIN = 256
@@ -52,7 +52,7 @@ export interface Erasure {
 export interface Erased {
   /** Replicas must drop their entries through this slot. */
   readonly slot: number
-  /** The records that this leader has removed for it. An earlier leader may have removed more. */
+  /** The records that this leader has removed for this erasure. An earlier leader may have removed more. */
   readonly recordCount: number
 }
 
@@ -109,8 +109,8 @@ export class Round {
   }
 
   /**
-   * Rewrites the log. If the round `isOnlyErasing`, it first searches the log, because most partitions do not have the keys.
-   * It returns early if transactions are open at its start: see `isWaiting`. Errors: 'disk-full', those of reads and of `Replica.propose`.
+   * Rewrites the log. If the round `isOnlyErasing`, it first searches the log, because most partitions do not
+   * have the keys. It returns early if transactions are open at its start: see `isWaiting`. Errors: 'disk-full'.
    */
   async run(isOnlyErasing: boolean): Promise<void> {
     const { replica, machine, bounds, hide, host } = this.#parts
@@ -145,18 +145,18 @@ export class Round {
   }
 
   /**
-   * `run` has finished the copy of an earlier round. It cannot know what that one left out, so it has not erased anything, and the
-   * records count as not compacted.
+   * True if `run` has continued an earlier, unfinished round. It cannot know which records that round left out,
+   * so no erasure counts as done, and the records count as not compacted.
    */
   get continues(): boolean {
     return this.#continues
   }
 
-  /** Only the end of a round frees its copies, so starting over would need room for yet another copy. */
+  /** Whether to continue an unfinished round. Only its end frees its copies, so starting over would need disk space for another copy. */
   async #mayContinue(): Promise<boolean> {
     const { rounds } = this.#parts.machine
     if (rounds.state.unfinished.slot === 0 || this.#parts.bounds.lacksRecords) return false
-    // This step changes nothing, but it is applied after any copy that a failed attempt has left on its way.
+    // This step changes nothing, but it is applied after any copy that a failed attempt has left in flight.
     await this.#propose({ kind: 'free', throughSlot: 0 })
     return rounds.copies.length > 0 && rounds.state.plan.rules === rulesOf(this.#config)
   }
@@ -169,7 +169,7 @@ export class Round {
     const copiedBytes = this.#continues ? rounds.copies.reduce((sum, each) => sum + each.byteLength, 0) : 0
     const appendedCount = nextOffset - bounds.appendedFrom
     const bytesMax = Math.max(1, logBytes - unusedBytes - copiedBytes + appendedCount * COPY_EXTRA_BYTES)
-    // Measuring fills the tables of a round, so it gets one of its own.
+    // Measuring fills a round's tables, so it uses a separate `Round`.
     const measure = () =>
       this.#continues
         ? new Round(this.#parts, []).#measure(this.#copiedBelow, rounds.state.unfinished.below)
@@ -189,12 +189,12 @@ export class Round {
     return this.#parts.machine.rounds.copies.at(-1)?.endOffset ?? 0
   }
 
-  /** `run` has only begun the round. Call `transactionsEnded`, and then `resume`. */
+  /** True if `run` has only begun the round. Call `transactionsEnded`, and then `resume`. */
   get isWaiting(): boolean {
     return this.#waitingRound !== undefined
   }
 
-  /** An undecided record may neither survive for certain nor replace another. */
+  /** Waits for the open transactions below the round's start, because their records may still be aborted. */
   async transactionsEnded(): Promise<void> {
     const { machine } = this.#parts
     while (machine.stableOffset < machine.rounds.state.unfinished.below) await this.#pause(RETRY_MS)
@@ -274,7 +274,7 @@ export class Round {
     return below
   }
 
-  /** A record without a key dates from before the topic was compacted. Nothing replaces it. Counts the erased records. */
+  /** Whether to keep the record. Also counts erased records. A record without a key predates compaction, and is never superseded. */
   #survives({ offset, bytes }: EncodedRecord): boolean {
     const key = keyOfRecord(bytes)
     if (key === undefined) return true
@@ -309,7 +309,7 @@ export class Round {
     }
   }
 
-  /** It reads entries instead of records, because those of rejected appends, trimmed records and unfinished rounds hold keys too. */
+  /** Searches raw entries, not visible records, because rejected appends, trimmed records and unfinished rounds also contain keys. */
   async #logHasErasedKey(afterSlot: number): Promise<boolean> {
     const { replica, host } = this.#parts
     const last = replica.appliedSlot
@@ -342,7 +342,7 @@ export class Round {
     return (await this.#retried(() => this.#parts.replica.propose(proposal))).slot
   }
 
-  /** A long round should outlast a short overload. */
+  /** Retries a step, so that a short overload does not fail a long round. */
   async #retried<Result>(step: () => Promise<Result>): Promise<Result> {
     for (let attempt = 1; ; attempt++) {
       this.#check()
@@ -392,7 +392,7 @@ function progressOf({ compactedBelow, tombstonesBelow, tombstonesSinceMs }: Comp
   return { compactedBelow, tombstonesBelow, tombstonesSinceMs }
 }
 
-/** Whether a wrong clock gave this time. It would postpone the expiry of tombstones by its error. */
+/** Whether the time is in the future because a clock was wrong. Such a time would delay the expiry of tombstones. */
 export function liesAhead(timeMs: number, time: RecordTime): boolean {
   return nextAppendTime(timeMs, time.nowMs()) < timeMs
 }

@@ -17,7 +17,7 @@ interface Restore {
 }
 
 interface MeasuredBounds extends CopyBounds {
-  /** What the leader has read from its disk for them. */
+  /** The bytes that the leader has read from its disk to compute these bounds. */
   readonly readBytes: number
 }
 

@@ -26,9 +26,9 @@ import { defineCopyCalls } from './copy-calls.ts'
 
 /** One page of a copy. It takes several reads if the batches are small. */
 const PAGE = { bytes: 1024 * 1024, records: 20_000, reads: 16 }
-/** What a leader gets at once. Every replica checks it in one turn. */
+/** The limits of one call to the leader. Every replica validates that much in one turn. */
 const CALL = { bytes: 2 * 1024 * 1024, segments: 32 }
-/** In the unit of `pace`, in addition to the bytes. */
+/** The cost that is charged to `pace` for each record and each segment, in addition to their bytes. */
 const COST = { record: 32, segment: 1_024 }
 
 type CopyNode = Pick<Node, 'registry' | 'router' | 'traffic'>
@@ -148,7 +148,7 @@ export class CopyLog implements LogCopies {
   }
 }
 
-/** At least one call, which may have no segments. */
+/** Splits segments into calls. Returns at least one call, which may be empty. */
 function inCalls(segments: readonly Segment[]): Segment[][] {
   const calls: Segment[][] = [[]]
   let byteCount = 0

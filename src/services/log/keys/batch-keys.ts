@@ -11,7 +11,7 @@ export function eachKey(body: Uint8Array, visit: (key: Buffer, index: number) =>
   })
 }
 
-/** One character for each byte, so that a key can be looked up in a map. */
+/** The key as a string with one character per byte, so that it can be looked up in a map. */
 export function keyText(key: Buffer): string {
   return key.toString('latin1')
 }

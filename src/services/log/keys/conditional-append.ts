@@ -20,10 +20,7 @@ export interface ConditionalAppend {
   readonly timeoutMs: number
 }
 
-/**
- * Leader only. Stores the batch if its conditions hold at its slot (DESIGN.md#conditional-writes).
- * Errors: 'key-changed' {keyOffset}, and those of `findInLatest` and `Partition.append`.
- */
+/** Leader only. Stores the batch if its conditions hold at its slot (DESIGN.md#conditional-writes). Errors: 'key-changed' {keyOffset}. */
 export async function appendIf(
   index: KeyIndex,
   { batch, conditions, acks, timeoutMs }: ConditionalAppend,
@@ -66,7 +63,7 @@ export async function appendIf(
   throw tooLate()
 }
 
-/** A lookup sees only the records below the high watermark, and the guard only those that come after it was reset. */
+/** Waits for open transactions. Neither a lookup (below the high watermark) nor the guard (later entries) would see their records. */
 async function transactionsEnded(
   { partition, guards }: KeyIndex,
   clock: Timers,
@@ -103,7 +100,7 @@ function firstUnmet(
     if (isLate()) throw tooLate()
     const { expected } = conditions[at]!
     const keyOffset = record === undefined || isTombstoneRecord(record.bytes) ? NO_VALUE : record.offset
-    // A writer that has read a key's history up to a tombstone may name the offset of that.
+    // A writer that has read a key's history up to a tombstone may name the tombstone's offset.
     const holds = expected === 'any' ? keyOffset !== NO_VALUE : [keyOffset, record?.offset].includes(expected)
     return holds ? undefined : keyChanged(keys[at]!, keyOffset)
   })

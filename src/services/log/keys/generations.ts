@@ -49,10 +49,7 @@ export function isStale(
   return head.compactionSlot < compactionSlot || (trimmed > 0 && trimmed >= head.untilOffset - logStart)
 }
 
-/**
- * Reads the next records below `untilOffset`, adds their rows to `rows`, and returns the head that includes them.
- * Errors: those of `Partition.read`.
- */
+/** Reads the next records below `untilOffset`, adds their rows to `rows`, and returns the head that includes them. */
 export async function extend(
   head: GenerationHead,
   index: KeyIndex,

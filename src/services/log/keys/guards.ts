@@ -9,13 +9,13 @@ import { eachKey, keyText } from './batch-keys.ts'
 
 /** The limit of concurrent conditional appends per partition. */
 const GUARDS_MAX = 10_000
-/** A proposal that was in the way may be refused, and is then never applied. */
+/** How often a blocked append checks again. The conflicting proposal may be refused, and is then never applied. */
 const RECHECK_MS = 100
 
 /** Rejects a proposal whose conditions must be checked again. It never leaves the leader. */
 export const CHECK_AGAIN = new SynodError('overloaded', 'A key changed while its condition was checked.')
 
-/** Lasts from before the lookup of a conditional append until its outcome. */
+/** Watches the keys of a conditional append, from before their lookup until the append's outcome. */
 export interface ConditionGuard {
   readonly keys: readonly string[]
   /** An entry that was applied since the lookup began may have changed one of the keys. */
@@ -24,11 +24,11 @@ export interface ConditionGuard {
 
 type Queue = readonly Waiting<AppliedBatch>[]
 
-/** Lets a conditional append into the log only if nothing lies between its lookup and its slot that touches its keys. */
+/** Admits a conditional append to the log only if no entry between its lookup and its slot touches its keys. */
 export class ConditionGuards {
   readonly #byBody = new Map<Uint8Array, ConditionGuard>()
   readonly #byKey = new Map<string, Set<ConditionGuard>>()
-  /** An undecided entry is looked at in every turn until it is applied. */
+  /** Caches the keys of each body, because an undecided entry is checked in every turn until it is applied. */
   readonly #keysOfBodies = new WeakMap<Uint8Array, readonly string[]>()
   readonly #waiters = new Waiters<'applied'>()
 
@@ -106,7 +106,7 @@ export class ConditionGuards {
   }
 }
 
-/** A round can have thousands of copies, and a lookup that started again after each might never end. */
+/** Whether the entry may remove values. A round's copies do not count: a lookup that restarted after each might never end. */
 function mayRemoveValues({ kind, body }: Entry): boolean {
   return (
     kind !== ENTRY_KIND.DATA ||

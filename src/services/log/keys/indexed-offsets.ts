@@ -17,7 +17,7 @@ export const INDEXED_OFFSETS: KeyOffsets = {
       for (const key of keys) {
         offsets.push(...(await index.seek(head, key, seek)))
         offsets = offsets.sort((one, other) => (isBackward ? other - one : one - other)).slice(0, countMax)
-        // The other keys need not be searched beyond the offsets that are enough already.
+        // Enough offsets were found, so narrow the search range for the remaining keys.
         if (offsets.length === countMax) seek[isBackward ? 'fromOffset' : 'untilOffset'] = offsets.at(-1)!
       }
     } catch (error) {

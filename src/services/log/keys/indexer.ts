@@ -15,7 +15,7 @@ import { putHead, type GenerationHead } from './rows.ts'
 
 /** New records wait this long for their rows, so that one write covers many. */
 const DELAY_MS = 20
-/** After a failed read, on a full disk, and after the database was discarded. */
+/** The retry delay after a failed read, on a full disk, and after the database was discarded. */
 const RETRY_MS = { min: 1_000, max: 4_000 }
 /** The size of one write. It may be exceeded by one read of the log. */
 const ROWS_MAX = 8_000
@@ -35,7 +35,7 @@ interface Progress {
 
 type IndexerNode = Pick<Node, 'store' | 'clock' | 'logger' | 'metadata' | 'chores'>
 
-/** Keeps the key indexes of a broker up to date, in the background and one write at a time. It has no timer while they are. */
+/** Keeps the key indexes of a broker up to date, in the background and one write at a time. It has no timer while idle. */
 export class Indexer implements IndexHost {
   readonly diskReads: WorkQueue
   readonly pace: IndexHost['pace']
@@ -43,7 +43,7 @@ export class Indexer implements IndexHost {
   readonly #node: IndexerNode
   readonly #disk: { readonly refusesWrites: boolean }
   readonly #indexes = new Set<KeyIndex>()
-  /** In the order of their turns. */
+  /** The indexes that have pending work, in the order in which they are served. */
   readonly #due = new Set<KeyIndex>()
   /** Why the logs of these indexes could not be read. They have their own chore, so that its pauses do not delay the others. */
   readonly #unreadable = new Map<KeyIndex, Error>()
@@ -89,7 +89,7 @@ export class Indexer implements IndexHost {
     this.wake(index)
   }
 
-  /** All replicas are open. What no index claims belongs to a topic that was deleted or changed while the broker was down. */
+  /** Call it once all replicas are open. Removes unclaimed generations, whose topic was deleted or changed while the broker was down. */
   async removeOrphans(): Promise<void> {
     this.#mayHaveOrphans = (await this.#node.store.keyDatabase?.exists().catch(() => false)) === true
     if (this.#mayHaveOrphans) this.#writing.wake(DELAY_MS)
@@ -213,7 +213,7 @@ export class Indexer implements IndexHost {
     return isBehind ? 0 : DELAY_MS
   }
 
-  /** Adds rows and heads to `rows`. Errors: those of the replica. */
+  /** Adds rows and heads to `rows`. */
   async #advance(
     index: KeyIndex,
     database: KeyDatabase,

@@ -17,7 +17,7 @@ import { appendIf, type ConditionalAppend } from './conditional-append.ts'
 import { indexBehind, KeyIndex } from './key-index.ts'
 import { findInLatest, hasStrays, tablePart, untilKeyIsShown } from './lookups.ts'
 
-/** Most transactions end within milliseconds. */
+/** How long a read waits for an open transaction. Most transactions end within milliseconds. */
 const TRANSACTION_WAIT_MS = 2_000
 
 export interface KeyReadCall {

@@ -74,7 +74,7 @@ export class KeyDatabase {
     return ++this.#lastGeneration
   }
 
-  /** Atomic, and not synced. It adds to `operations`. */
+  /** Writes atomically, without a sync. It appends its own operations to `operations`. */
   write(operations: WriteOperation[]): Promise<void> {
     operations.push({ type: 'del', key: writeKey(this.#lastWrite) }, putKey(writeKey(++this.#lastWrite)))
     return this.#rows.batch(operations, { sync: false })
@@ -100,7 +100,7 @@ export class KeyDatabase {
     const isLast = page.length < PAGE_ROWS
     await this.write([
       ...page.map(({ key }) => ({ type: 'del', key }) as const),
-      // A restart must not serve what is left.
+      // A restart must not serve a partly deleted generation.
       isLast ? { type: 'del', key: headRowKey(head.generation) } : putHead({ ...head, isServing: false }),
     ])
     if (!isLast) return void (first.from = page.at(-1)!.key)

@@ -15,7 +15,7 @@ import type { KeyDatabase } from './key-database.ts'
 import { ConditionGuards } from './guards.ts'
 import { rowsOfKey, type GenerationHead } from './rows.ts'
 
-/** In the unit of `pace`. */
+/** The cost that is charged to `pace` for each record. */
 const RECORD_COST = 32
 
 /** What the indexes of a broker share. */
@@ -55,7 +55,7 @@ export class KeyIndex implements PartitionKeys {
   readonly guards: ConditionGuards
   /** The generation that readers use. Undefined until the indexer has loaded or begun one. */
   serving: GenerationHead | undefined
-  /** It replaces `serving` once it has caught up. */
+  /** The generation being built, which replaces `serving` once it has caught up. */
   next: GenerationHead | undefined
   /** Counts the times that the generations were given up, so that the indexer notices it after a wait. */
   epoch = 0
@@ -74,7 +74,7 @@ export class KeyIndex implements PartitionKeys {
     return hashPartition(this.placement.partitioner, key, this.placement.partitionCount)
   }
 
-  /** The sender may not know yet that the topic has an index. */
+  /** Rejects keys that belong in another partition. The sender may not know yet that the topic has an index. */
   checkPlacement(body: Uint8Array): void {
     const { partition, partitionCount } = this.placement
     if (partitionCount === 1 || this.isStopped) return
@@ -129,7 +129,7 @@ export class KeyIndex implements PartitionKeys {
     return this.#host.pace?.(recordCount * RECORD_COST, turnOf(holder))
   }
 
-  /** The checks of conditions take turns by partition. */
+  /** The holder that is charged for condition checks. There is one per partition, so partitions take turns. */
   get #ownHolder(): Holder {
     return { group: `partition:${this.partition.group}`, caller: '', isAdmin: false }
   }

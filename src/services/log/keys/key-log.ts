@@ -13,7 +13,7 @@ import { Partition } from '../replica/partition.ts'
 import { defineKeyCalls, type KeyReadCall } from './key-calls.ts'
 import { strayRecord } from './lookups.ts'
 
-/** Partitions that are asked at the same time whether they hold keys of other partitions. */
+/** How many partitions are asked concurrently whether they hold misplaced keys. */
 const CONCURRENT_SURVEYS_MAX = 8
 /** The lookups in other partitions that one request may cause. */
 const STRAY_LOOKUPS_MAX = 200
@@ -38,7 +38,7 @@ export class KeyLog {
   readonly #node: Pick<Node, 'registry' | 'router'>
   readonly #log: PartitionLog
   readonly #calls: ReturnType<typeof defineKeyCalls>
-  /** Each change of a topic makes a new `config`. */
+  /** Keyed by the `config` object, so each change of a topic starts a new survey. */
   readonly #surveys = new WeakMap<Topic['config'], Survey>()
 
   constructor(
@@ -102,7 +102,7 @@ export class KeyLog {
       }
   }
 
-  /** Its result stays true, because a leader that has answered refuses misplaced keys. */
+  /** The partitions that hold misplaced keys. The result can be cached, because a leader that has answered refuses further ones. */
   async #partitionsWithStrays(topic: Topic): Promise<readonly number[]> {
     const survey: Survey = this.#surveys.get(topic.config) ?? {
       open: new Set(topic.partitions.keys()),

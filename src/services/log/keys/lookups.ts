@@ -12,16 +12,16 @@ import type { GenerationHead } from './rows.ts'
 
 /** How much of the log a lookup reads because the index does not cover it yet. */
 const UNCOVERED = { recordsMax: 20_000, bytesMax: 16 * 1024 * 1024 }
-/** One read of the log. A part of a table makes one. */
+/** The limits of one read of the log. `tablePart` makes one such read. */
 const STEP = { recordsMax: 2_000, bytesMax: 1024 * 1024 }
-/** Seeks that one lookup has in the queue of the disk. */
+/** The limit of index seeks that one lookup queues at a time. */
 const CONCURRENT_SEEKS_MAX = 4
 const ATTEMPTS_MAX = 4
 
 /**
- * Shows `visit` the latest record of each key, which may be a tombstone, until it returns a result. One record is loaded at a time,
- * because each may be large. The lookup includes all that the replica had applied at the call, and may start again.
- * Errors: 'key-index-behind', 'overloaded', and those of `Partition.read`.
+ * Shows `visit` the latest record of each key, which may be a tombstone, until it returns a result. One record
+ * is loaded at a time, because each may be large. The lookup includes all that the replica had applied at the
+ * call, and may start again. Errors: 'key-index-behind', 'overloaded'.
  */
 export function findInLatest<Result>(
   index: KeyIndex,
@@ -40,8 +40,8 @@ export function findInLatest<Result>(
 }
 
 /**
- * For a linearizable read. An open transaction can hide a later record of the key whose producer has its receipt, and the read must
- * not return the value before that. Errors: 'overloaded' if the record is still hidden after `waitMs`, and as `findInLatest`.
+ * Makes a linearizable read wait. An open transaction can hide a later, acknowledged record of the key, and the
+ * read must not return the older value. Errors: 'overloaded' if the record is still hidden after `waitMs`.
  */
 export async function untilKeyIsShown(
   index: KeyIndex,
@@ -66,7 +66,7 @@ export async function untilKeyIsShown(
   )
 }
 
-/** Whether the partition may hold a key that belongs in another one. Errors: as `findInLatest`. */
+/** Whether the partition may hold a key that belongs in another one. */
 export function hasStrays(index: KeyIndex): Promise<boolean> {
   return look(index, undefined, async (view) => {
     let isFound = index.serving?.hasStrays === true
@@ -79,7 +79,7 @@ export function hasStrays(index: KeyIndex): Promise<boolean> {
   })
 }
 
-/** Reads the log in order, and keeps each record that the index shows as the last of its key. Errors: as `findInLatest`. */
+/** Reads the log in order, and keeps each record that the index shows as the last of its key. */
 export function tablePart(index: KeyIndex, bounds: TableBounds, holder?: Holder): Promise<TablePart> {
   const { untilOffset, selection, recordsMax, bytesMax } = bounds
   const matcher = selection && matcherOf(selection)
@@ -230,7 +230,7 @@ class View {
     return record
   }
 
-  /** In a view that is no longer valid, anything may seem wrong. */
+  /** Reports that a row contradicts the log, unless this view is outdated and so proves nothing. */
   contradicts(reason: string): void {
     if (this.isValid) throw this.#index.distrust(reason)
   }
@@ -246,7 +246,7 @@ class View {
     return read
   }
 
-  /** For an offset below the high watermark. */
+  /** Reads the log. `fromOffset` must be below the high watermark. */
   async #read(fromOffset: number, limits: { readonly recordsMax: number; readonly bytesMax: number }) {
     const bounds = {
       fromOffset,

@@ -115,7 +115,7 @@ export function rowsOfGeneration(generation: number): KeyRange {
   }
 }
 
-/** For a row whose key says everything. */
+/** Writes a row whose data is all in its key. */
 export function putKey(key: Buffer): WriteOperation {
   return { type: 'put', key, value: seal(key, Buffer.allocUnsafe(SEAL_BYTES)) }
 }

@@ -7,7 +7,7 @@ export function isContextHeader(name: string): boolean {
   return CONTEXT_NAME.test(name)
 }
 
-/** The record as every attempt of its request has it. */
+/** The record without its inherited headers, which can differ between the attempts of a request. */
 export function withoutInherited(draft: RecordDraft): RecordDraft {
   const { inheritedCount = 0, ...rest } = draft
   return inheritedCount === 0 ? draft : { ...rest, headers: draft.headers.slice(0, -inheritedCount) }

@@ -8,7 +8,7 @@ export const COPY_TYPE = 'application/vnd.synod.copy'
 /** The limits of one request. The largest record fits. */
 export const COPY_BYTES_MAX = 16 * 1024 * 1024
 export const COPY_SEGMENTS_MAX = 4_096
-/** The end of what a restore takes. It is half of what the key index can store, so that a restored partition has room to grow. */
+/** The offset limit of a restore. It is half of what the key index can store, so that a restored partition can still grow. */
 export const COPY_OFFSET_MAX = 2 ** 47
 
 /**
@@ -36,7 +36,7 @@ export interface CopyBounds {
   readonly logStart: number
   /** The high watermark. */
   readonly end: number
-  /** It grows whenever compaction or an erasure may have removed records that an earlier copy has. */
+  /** A number that grows whenever compaction or an erasure may have removed records that an earlier copy has. */
   readonly rewrite: number
   /** The offset that the next record gets. It lies beyond `end` while a transaction is open. */
   readonly logEnd: number
@@ -61,7 +61,7 @@ export interface CopyPage {
   /** Consecutive segments. */
   readonly body: Buffer
   readonly next: number
-  /** In the order of their offsets. */
+  /** The ranges that transactions wrote, in offset order. */
   readonly spans: readonly TransactionSpan[]
 }
 
@@ -97,13 +97,13 @@ export interface LogCopies {
   /** Linearizable. `history` comes from earlier bounds. */
   bounds(place: CopyPlace, history?: string): Promise<CopyBounds>
   /**
-   * About 1 MiB of segments, which cover the offsets from `from` up to `next`. `until` defaults to the high watermark. It is
-   * linearizable. With `isUndecided` it may go on to `logEnd`, and includes the records of open transactions. Errors: those of `Log.read`.
+   * About 1 MiB of segments, which cover the offsets from `from` up to `next`. `until` defaults to the high watermark.
+   * It is linearizable. With `isUndecided` it may go on to `logEnd`, and includes the records of open transactions.
    */
   read(place: CopyPlace, from: number, until: number | undefined, isUndecided?: boolean): Promise<CopyPage>
   /**
-   * Appends what the partition does not have yet. After an error, it may have the beginning of the body.
-   * Errors: 'invalid-copy', 'topic-not-restoring', 'offset-mismatch' {highWatermark}, 'disk-full', and those of `Log.append`.
+   * Appends what the partition does not have yet. After an error, it may have the beginning of the body. Errors:
+   * 'invalid-copy', 'topic-not-restoring', 'offset-mismatch' {highWatermark}, 'disk-full'.
    */
   append(place: CopyPlace, input: CopyInput): Promise<CopyReceipt>
 }
@@ -141,9 +141,9 @@ export function requireRestoring({ name, config }: Pick<Topic, 'name' | 'config'
 }
 
 /**
- * For work that would go wrong on a part of a topic: a worker would begin before its group is back, and an erasure would miss the
- * records that are yet to come. An origin can only be cleared, so even old metadata never lets such work begin early.
- * Error: 'topic-restoring'.
+ * Guards work that would go wrong on a partly restored topic: a worker would begin before its group is back, and
+ * an erasure would miss the records that are yet to come. An origin can only be cleared, so even old metadata
+ * never lets such work begin early. Error: 'topic-restoring'.
  */
 export function requireWhole({ name, config }: Pick<Topic, 'name' | 'config'>): void {
   if (config.origin === null) return

@@ -6,8 +6,8 @@ import type { CommittedBatch, TextOrBytes } from './record.ts'
 import type { Selection } from './selection.ts'
 
 /**
- * The latest values of a topic that has a key index. Each call works at any broker. Errors: 'key-index-required',
- * 'key-index-behind', 'key-misplaced', and those of `Log.read`.
+ * The latest values of a topic that has a key index. Each call works at any broker. Errors:
+ * 'key-index-required', 'key-index-behind', 'key-misplaced'.
  */
 export interface LatestValues {
   /** A batch of one record. Undefined if the key has no record, or if its latest one is a tombstone. */
@@ -28,7 +28,7 @@ export interface ValueRequest extends KeyRead {
 }
 
 export interface TableBounds {
-  /** A trimmed offset stands for the first record. */
+  /** If this offset is trimmed, the scan starts at the first retained record. */
   readonly fromOffset: number
   readonly untilOffset: number
   readonly selection: Selection | undefined

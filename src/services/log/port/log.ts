@@ -41,7 +41,7 @@ export interface KafkaProducer {
   readonly producerId: number
   readonly epoch: number
   readonly lastSeq: number
-  /** Of its last batch. */
+  /** The append time of the producer's last batch, in epoch milliseconds. */
   readonly appendedAtMs: number
   /** The first offset of its open transaction. */
   readonly openFrom?: number | undefined
@@ -67,9 +67,9 @@ export interface AppendRequest {
   /** Readers get the records only after its commit. It adds 'transaction-ended', 'too-many-transactions' and 'transactions-disabled'. */
   readonly transaction?: TransactionRef | undefined
   readonly acks: 'majority' | 'all'
-  /** The append stores nothing. It returns the receipt of an earlier attempt, or else fails with this error. */
+  /** If set, the append stores nothing. It returns the receipt of an earlier attempt, or else fails with this error. */
   readonly refusal?: SynodError | undefined
-  /** Whose share is used if the call goes to another broker. Undefined for the broker's own work. */
+  /** The caller whose pool share is charged if the call goes to another broker. Undefined for the broker's own work. */
   readonly holder?: Holder | undefined
 }
 
@@ -107,7 +107,7 @@ export interface ReadBounds {
   /** With `isUncommitted` and without a wait: leaves out the records of aborted transactions after all. */
   readonly skipsAborted?: boolean | undefined
   readonly signal: AbortSignal | undefined
-  /** Whose share the read uses at the disk, or on its way to another broker. Undefined for the broker's own work. */
+  /** The caller whose pool share is charged for disk reads and forwarding. Undefined for the broker's own work. */
   readonly holder?: Holder | undefined
 }
 

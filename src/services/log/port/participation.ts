@@ -4,9 +4,9 @@ import type { StoredState } from '../../../replication/replica/row-machine.ts'
 import { tableByNumber, type Table } from '../../../replication/replica/table.ts'
 import type { Marker, TransactionRef } from './transaction.ts'
 
-/** For each participant. It is below the number of producers that a partition remembers, so that it can always evict one. */
+/** The limit per participant. A partition remembers more producers than this, so it can always evict one. */
 export const OPEN_TRANSACTIONS_MAX = 5_000
-/** A write that comes even later opens its transaction again. No reader gets it, and an inquiry aborts it. Simulators lower this. */
+/** How many ended transactions are remembered (fewer in simulators). A write to a forgotten one stays hidden until an inquiry aborts it. */
 export const ENDED_TRANSACTIONS = { max: 10_000 }
 
 export interface OpenTransaction<Held> extends TransactionRef {
@@ -15,11 +15,11 @@ export interface OpenTransaction<Held> extends TransactionRef {
 }
 
 interface Ended extends TransactionRef {
-  /** Restores the order of eviction. */
+  /** A sequence number from which the eviction order is rebuilt after a restore. */
   readonly order: number
 }
 
-/** Why a participant rejects a write. `participationError` has the words. */
+/** Why a participant rejects a write. `participationError` builds the error message. */
 export type WriteRefusal = 'transaction-ended' | 'too-many-transactions'
 
 interface ParticipationOptions<Held> {
@@ -57,7 +57,7 @@ export class Participation<Held> {
     return this.#order
   }
 
-  /** The order differs between replicas. */
+  /** The open transactions. Their order differs between replicas. */
   open(): Iterable<OpenTransaction<Held>> {
     return this.#open.values()
   }

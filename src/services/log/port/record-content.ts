@@ -23,7 +23,7 @@ export function formOfValue(value: Uint8Array): RecordForm {
   return (first === OPEN_BRACE || first === OPEN_BRACKET) && hasJsonSyntax(value) ? 'json' : 'text'
 }
 
-/** What is wrong with a record that a caller has sent in a stored format, and so may have forged. It continues "The record …". */
+/** Why a record that a caller sent in a stored format is invalid, as it may be forged. The text completes "The record …". */
 export function contentFault({
   form,
   value,

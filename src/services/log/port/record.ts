@@ -11,7 +11,7 @@ export type RecordHeader = readonly [name: string, value: TextOrBytes | null]
 
 /** A record as a producer sends it. */
 export interface RecordDraft {
-  /** With `unknown`, each reader finds the form, so that no producer waits for that. */
+  /** With `unknown`, readers detect the form, so that producers do not wait for the detection. */
   readonly form: RecordForm | 'unknown'
   readonly key: TextOrBytes | undefined
   /** Empty for a tombstone. */
@@ -21,8 +21,8 @@ export interface RecordDraft {
   readonly timestampMs: number | undefined
   readonly headers: readonly RecordHeader[]
   /**
-   * So many of the last headers come from the request's trace or CloudEvent. A retry may have others, so the log ignores them
-   * when it compares the two.
+   * This many of the last headers come from the request's trace or CloudEvent. A retry may have others, so the
+   * log ignores them when it compares the two.
    */
   readonly inheritedCount?: number | undefined
 }
@@ -117,5 +117,5 @@ export function kafkaProducerIdOf(id: string): number | undefined {
 export const RECORDS_PER_APPEND_MAX = 262_144
 export const BATCH_BYTES_MAX = 16 * 1024 * 1024
 
-/** Stored batches are checked against it, so it can never be lowered. */
+/** Stored batches are checked against this limit, so it can never be lowered. */
 export const CONTENT_TYPE_BYTES_MAX = 1024

@@ -1,4 +1,4 @@
-// The console imports this through the settings of groups, so it must not lead to a module of Node.
+// The console imports this through the settings of groups, so it must not depend on a Node module.
 
 /**
  * Which records a reader wants. It is plain JSON, so it can travel between brokers and be stored. A record matches if its key is

@@ -145,7 +145,7 @@ class Matcher {
     return this.#keys.has(bytes) || this.#prefixes.some((prefix) => bytes.startsWith(prefix))
   }
 
-  /** The second half. It adds the filter's steps to `work`. */
+  /** The second half of `matches`. It adds the filter's steps to `work`. */
   passesFilter(record: StoredRecord, work = { steps: 0 }): boolean {
     if (!this.hasFilter) return true
     const searchable = new Searchable(record)

@@ -1,19 +1,19 @@
-/** What a write in a transaction carries. It is plain JSON. */
+/** Identifies the transaction that a write belongs to. It is plain JSON. */
 export interface TransactionRef {
   /** Above 0 and below 2^53. The coordinator's shard follows from it, so an inquiry needs nothing else. */
   readonly producerId: number
-  /** Each transaction of a producer has a higher one than those before it. The first is above 0. */
+  /** Each transaction of a producer has a higher serial than those before it. The first is above 0. */
   readonly serial: number
 }
 
 export const TRANSACTION_NAME = /^[\da-z]{1,11}-\d{1,16}$/
 
-/** For people. A participant can name a transaction this way without asking its coordinator. */
+/** A human-readable name, which a participant can derive without asking the transaction's coordinator. */
 export function transactionName({ producerId, serial }: TransactionRef): string {
   return `${producerId.toString(36)}-${serial}`
 }
 
-/** For a text that matches `TRANSACTION_NAME`. */
+/** `name` must match `TRANSACTION_NAME`. */
 export function parseTransactionName(name: string): TransactionRef {
   const [producer, serial] = name.split('-')
   return { producerId: Number.parseInt(producer!, 36), serial: Number(serial) }
@@ -23,11 +23,11 @@ export function parseTransactionName(name: string): TransactionRef {
 export interface HeldBack {
   /** The name of the oldest open transaction. */
   readonly transaction: string
-  /** Of its first record. This is the high watermark. */
+  /** The offset of that transaction's first record. This is the high watermark. */
   readonly offset: number
   /** When that record was appended, in epoch milliseconds. */
   readonly sinceMs: number
-  /** The offsets from there to the end of the log. */
+  /** The number of offsets from there to the end of the log. */
   readonly count: number
 }
 
@@ -52,10 +52,10 @@ export interface Marker extends TransactionRef {
  */
 export interface Participant {
   /**
-   * Resolves when this leader has applied the marker. Until then the transaction blocks readers, so a closed or full topic must
-   * not refuse it. Errors: those of `Replica.propose`.
+   * Resolves when this leader has applied the marker. Until then the transaction blocks readers, so a closed or
+   * full topic must not refuse it.
    */
   applyMarker(marker: Marker, timeoutMs: number): Promise<void>
-  /** As far as this replica has applied its log. */
+  /** The transactions that are open in this replica's applied state. */
   openTransactions(): Iterable<TransactionRef>
 }

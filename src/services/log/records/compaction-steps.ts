@@ -19,7 +19,7 @@ export interface CompactionProgress {
   readonly tombstonesBelow: number
   /** Epoch milliseconds. */
   readonly tombstonesSinceMs: number
-  /** Ascending. They include each record that a round has removed although nothing had replaced it. See `DroppedOffsets`. */
+  /** Ascending ranges that cover each record that a round has removed although it was not superseded. See `DroppedOffsets`. */
   readonly dropped: readonly DroppedRange[]
 }
 

@@ -116,9 +116,9 @@ export function batchOf(entry: Entry): OfferedBatch | undefined {
 /** The applied state before the batch. */
 export interface DuplicateView {
   producer(id: string): ProducerState | undefined
-  /** It falls only if the replica is reset, because only a full table evicts. */
+  /** The number of remembered producers. It falls only if the replica is reset, because only a full table evicts. */
   readonly producerCount: number
-  /** As seen by a batch appended at `atMs`. */
+  /** The state of an idempotency key, as seen by a batch appended at `atMs`. */
   key(key: string, atMs: number): KeyState | undefined
   /** The offset that the next record gets. */
   readonly nextOffset: number

@@ -1,4 +1,4 @@
-// Finds the records in entries of any kind, also those that no reader gets.
+// Finds the records in entries of any kind, even those that no reader gets.
 import { ENTRY_KIND, type Entry } from '../../../consensus/paxos/state.ts'
 import { isOversized, splitBatch } from './batch-parts.ts'
 import { batchBody, committedBatch, encodedRecords, type EncodedRecord } from './committed-batch.ts'
@@ -16,7 +16,7 @@ export function onlyDeletes(batch: Uint8Array): boolean {
   return partsOf(batch).every((part) => encodedRecords(committedBatch(part, 0)).every(isKeysTombstone))
 }
 
-/** In pages, because one entry may have too many to hash at once. Their offsets have no meaning. */
+/** Yields the records in pages, because one entry may have too many to hash at once. Their offsets have no meaning. */
 export function* recordsOfEntries(
   entries: readonly Entry[],
   countMax: number,

@@ -5,10 +5,10 @@ import { tableByNumber, type Table } from '../../../replication/replica/table.ts
 import { Participation, type OpenTransaction, type WriteRefusal } from '../port/participation.ts'
 import { transactionName, type HeldBack, type Marker, type TransactionRef } from '../port/transaction.ts'
 
-/** At `round`, the leader rewrites the log without the aborted records. At `max`, no transaction can begin until that is done. */
+/** Limits of aborted transactions. At `round`, the leader rewrites the log without them. At `max`, no new transaction can begin. */
 export const ABORTED_COUNT = { round: 100_000, max: 200_000 } as const
 
-/** From the first record of a transaction up to the offset after its last. Other producers' records may lie in between. */
+/** The offsets from a transaction's first record to just after its last. Other producers' records may lie in between. */
 interface Span {
   readonly first: number
   readonly end: number
@@ -32,7 +32,7 @@ const ABORTED = struct<Aborted>({ producerId: u64, first: u64, end: u64 })
 export class PartitionTransactions {
   readonly #participation: Participation<Held>
   readonly #aborted: Table<number, Aborted>
-  /** The same rows. Those of one producer do not overlap, and are in order. */
+  /** The aborted spans, by producer. Those of one producer do not overlap, and are in order. */
   readonly #abortedByProducer = new Map<number, Aborted[]>()
   readonly #gapsBelow: Cell<number>
   /** The first offset of the oldest open transaction, or Infinity. Only this class changes it. Every read and append looks at it. */
@@ -87,7 +87,7 @@ export class PartitionTransactions {
     return this.#participation.openOf(producerId)?.held.first
   }
 
-  /** For a batch of this producer's transactions that is neither trimmed nor replaced by survivors. */
+  /** Whether this producer's transactional batch at `offset` was aborted. It must be neither trimmed nor replaced by survivors. */
   isAborted(producerId: number, offset: number): boolean {
     const spans = this.#abortedByProducer.get(producerId) ?? []
     return (spans[firstIndex(spans.length, (at) => spans[at]!.end > offset)]?.first ?? Infinity) <= offset

@@ -28,7 +28,7 @@ export interface ProducerState {
   readonly storedSeq?: number
   /** The slot of its newest batch. It determines the eviction order. */
   readonly lastSlot: number
-  /** Oldest first, of this epoch, 1 to `REMEMBERED_BATCHES_MAX`. */
+  /** The last 1 to `REMEMBERED_BATCHES_MAX` batches of this epoch, oldest first. */
   readonly batches: readonly RememberedBatch[]
 }
 

@@ -266,12 +266,12 @@ export function isPlainBatch(body: Uint8Array): boolean {
   return body[0] === VERSION && body[1] === 0
 }
 
-/** For a batch that `encodeBatch` has made or `peekBatch` has checked. */
+/** The batch must come from `encodeBatch`, or have passed `peekBatch`. */
 export function recordCountOf(body: Uint8Array): number {
   return body[1]! & LONG ? readU32(body, BATCH_FIXED_BYTES) : readU16(body, COUNT_AT)
 }
 
-/** Returns the position after it. */
+/** Returns the position after the header. */
 export function writeFixedHeader(
   body: Buffer,
   flags: number,

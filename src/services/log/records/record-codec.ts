@@ -15,7 +15,7 @@ import { SynodError } from '../../../base/errors.ts'
 /** Limits of the stored format. The API and topic settings may impose lower ones. */
 export const VALUE_BYTES_MAX = 8 * 1024 * 1024
 export const HEADERS_PER_RECORD_MAX = 0xffff
-/** A record beyond these limits is wide. HTTP's limits are lower. */
+/** A record beyond these limits uses the wide encoding. HTTP's limits are lower. */
 const NARROW_MAX = {
   keyBytes: 64 * 1024,
   headers: 128,

@@ -104,8 +104,8 @@ export class RecordMachine extends RowMachine<AppliedBatch> implements Duplicate
   }
 
   /**
-   * The fence of a restore: the first offset that is not a copy ends it permanently. A leader with old metadata, or a request that was
-   * delayed, could otherwise put restored records behind new ones.
+   * Whether a restore may still append. The first offset that is not a copy ends the restore permanently. A leader
+   * with old metadata, or a request that was delayed, could otherwise put restored records behind new ones.
    */
   get takesCopies(): boolean {
     return this.#nextOffset === this.#restoredBelow.value
@@ -123,7 +123,7 @@ export class RecordMachine extends RowMachine<AppliedBatch> implements Duplicate
     return this.#producers.get(id)
   }
 
-  /** If such a producer were evicted, its transaction could store a retried batch twice. */
+  /** A producer with an open transaction must not be evicted, or the transaction could store a retried batch twice. */
   hasOpenTransaction(id: string): boolean {
     if (this.transactions.firstOpenOffset === Infinity) return false
     return this.transactions.firstOffsetOf(kafkaProducerIdOf(id) ?? 0) !== undefined

@@ -16,7 +16,7 @@ export interface SurvivorBatch {
   readonly slot: number
   readonly baseOffset: number
   readonly endOffset: number
-  /** Of its first record. */
+  /** The append time of the batch's first record, in epoch milliseconds. */
   readonly appendedAtMs: number
   readonly byteLength: number
 }
@@ -31,7 +31,7 @@ interface RoundStart {
 interface State extends CompactionProgress {
   readonly active: RoundStart
   readonly unfinished: RoundStart
-  /** Of the unfinished round. */
+  /** The plan of the unfinished round. */
   readonly plan: RoundPlan
   readonly freeThrough: number
   /** The bytes of all survivors since the active round began, including those of rounds that did not finish. */
@@ -96,7 +96,7 @@ export class Rounds {
     return this.#state.value
   }
 
-  /** The log may begin behind records that still exist, because a round has copied them. */
+  /** Whether any round has begun. If so, the log may start after the original entries of records that survive as copies. */
   get hasBegun(): boolean {
     const { active, unfinished } = this.#state.value
     return active.slot > 0 || unfinished.slot > 0

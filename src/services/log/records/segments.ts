@@ -24,7 +24,7 @@ import {
 
 /** A reader of one record loads its whole segment. A segment ends with the record that reaches this size. */
 const SEGMENT_BYTES = { usual: 256 * 1024, max: 1024 * 1024 }
-/** No topic takes more for key, headers and value together. The rest is for the lengths of the headers. */
+/** No topic allows more than `VALUE_BYTES_MAX` for key, headers and value together. The rest is for the lengths of the headers. */
 const STORED_RECORD_BYTES_MAX = VALUE_BYTES_MAX + 1024 * 1024
 /** The last time that RFC 3339 can express. */
 const APPENDED_AT_MS_MAX = Date.UTC(9999, 11, 31, 23, 59, 59, 999)
@@ -104,7 +104,7 @@ function checkRecords({ from, next, bytes }: Segment): SegmentTimes {
   return { lastMs, stamps: hasStamps ? { highestMs, leadMs } : undefined }
 }
 
-/** For a segment that `checkSegment` has accepted, like the functions below. */
+/** This function and those below require a segment that `checkSegment` has accepted. */
 export function recordsOfSegment({ from, recordCount, bytes }: Segment): EncodedRecord[] {
   return recordCount === 0 ? [] : encodedRecords(committedBatch(bytes.subarray(SEGMENT_HEAD_BYTES), from))
 }
@@ -126,7 +126,7 @@ export function segmentsWithout(
   ranges: readonly (readonly [from: number, next: number, ...unknown[]])[],
 ): Segment[] {
   let index = 0
-  /** Offsets must be asked in order. */
+  /** Call this with ascending offsets. */
   const firstRemovedFrom = (offset: number): number => {
     while ((ranges[index]?.[1] ?? Infinity) <= offset) index++
     return ranges[index]?.[0] ?? Infinity

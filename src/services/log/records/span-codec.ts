@@ -10,7 +10,7 @@ import {
   writeInt53,
 } from './record-codec.ts'
 
-/** Like `encodeBatch`. Each record is wide and leaves its form to its readers. */
+/** Like `encodeBatch`. Each record uses the wide encoding, and readers detect its form. */
 export function encodeSpans(batch: BatchFields, spans: RecordSpans): Buffer {
   const { timestamps, fields } = spans
   let recordsBytes = 0

@@ -5,7 +5,7 @@ import { tableByNumber, type Table } from '../../../replication/replica/table.ts
 export const STRETCHES_MAX = 1_024
 /** A search reads `min` in one step anyway. Sizes are capped, because a restore can leave a gap of 2^47 offsets. */
 export const STRETCH_BYTES = { min: 256 * 1024, max: 2 ** 50 }
-/** The machine does not count the bytes of batches without timestamps. */
+/** The estimated size of a record in a batch without timestamps, whose bytes the machine does not count. */
 const ASSUMED_RECORD_BYTES = 256
 
 /** Bounds for the timestamps of the records from offset `from` up to `end`. Some of these records may be gone. */
@@ -14,7 +14,7 @@ export interface Stretch {
   readonly end: number
   readonly bytes: number
   readonly highestMs: number
-  /** No timestamp is further ahead of its record's append time. It is negative if all are behind. */
+  /** The most by which a timestamp is ahead of its record's append time. It is negative if all are behind. */
   readonly leadMs: number
 }
 
@@ -63,7 +63,7 @@ export class Stretches {
     this.#push(batch)
   }
 
-  /** A marker or a gap has no timestamp. As part of the next `add`, it would count as a record that has its append time. */
+  /** Skips a marker or a gap. Otherwise the next `add` would count it as a record whose timestamp is its append time. */
   passOver(offset: number, end = offset + 1): void {
     const last = this.#list.at(-1)
     if (last?.end === offset) this.#put(this.#list.length - 1, { ...last, end })

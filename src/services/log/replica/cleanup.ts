@@ -23,7 +23,7 @@ export interface CleanupResources {
   readonly rounds: OneAtATime
   /** Called inside the turn in which a trim or a round has removed records from a replica. */
   readonly onRemoval?: ((group: GroupId) => void) | undefined
-  /** Such as `orders/0`. */
+  /** The partition's display name, such as `orders/0`. */
   readonly nameOf: (group: GroupId) => string
 }
 
@@ -42,7 +42,7 @@ export class Cleanup {
   readonly #parts: Parts
   readonly #onRemoval: CleanupResources['onRemoval']
   readonly #chores: Chore[] = []
-  /** As `cleanupOf` gives it. */
+  /** The topic's settings, as `cleanupOf` returns them. */
   #config: TopicConfig
   /** A number that grows with each trim and each round. */
   #removals = 0

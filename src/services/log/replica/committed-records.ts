@@ -36,7 +36,7 @@ interface Parts {
   readonly bounds: LogBounds
   readonly host: ReplicaHost
   readonly time: RecordTime
-  /** It is created later, and needs `batches`. */
+  /** A function, because the replica needs `batches` and so is created later. */
   replica(): AnyReplica
 }
 
@@ -111,7 +111,7 @@ export class CommittedRecords {
     return found.batches.length > 0 ? found : undefined
   }
 
-  /** What a reader gets from an offset below the end that it may see. Errors: as `find`. */
+  /** The batches that a reader may see, starting at `from`, which must be below the reader's end of the log. */
   async findShown(from: number, limits: ShownLimits): Promise<Found> {
     for (let [next, steps, bytes] = [from, 0, 0]; ;) {
       const all = await this.find(next, limits)
@@ -144,7 +144,7 @@ export class CommittedRecords {
     return isUncommitted === true ? machine.nextOffset : machine.stableOffset
   }
 
-  /** All batches from a committed offset on, also those that no reader may get. Errors: those of `check`, 'replica-behind', and those of the store. */
+  /** All batches from a committed offset on, even those that are hidden from readers. Error: 'replica-behind'. */
   find(from: number, limits: ReadLimits): Promise<Found> {
     return this.#retried(from, async () => {
       const { below } = this.#parts.machine.rounds.state.active
@@ -197,7 +197,7 @@ export class CommittedRecords {
     })
   }
 
-  /** The entry of an applied slot, or undefined if it is trimmed or damaged. Errors: 'replica-behind', and those of the store. */
+  /** The entry of an applied slot, or undefined if it is trimmed or damaged. Errors: 'replica-behind'. */
   async entryAt(at: number): Promise<Entry | undefined> {
     const { host } = this.#parts
     const error = () => recordUnavailable('The end of the log')
@@ -343,7 +343,7 @@ function recordLocations(
   })
 }
 
-/** What a read may still add to these batches, or undefined if it is full. */
+/** The limits that remain for a read after these batches, or undefined if it is full. */
 function roomAfter(
   batches: readonly CommittedBatch[],
   from: number,

@@ -16,7 +16,7 @@ export class OwnLag {
   readonly #clock: Pick<Clock, 'nowMs'>
   #tuning: PaxosTuning
   #sample: Sample | undefined
-  /** From the last contact with a leader. MaxLag excuses none of these entries, because their age is unknown. */
+  /** The slot to reach after making contact with a leader. MaxLag does not apply below it, because the entries' age is unknown. */
   #backlogEnd = Infinity
 
   constructor(paxos: Observed, clock: Pick<Clock, 'nowMs'>, tuning: PaxosTuning) {

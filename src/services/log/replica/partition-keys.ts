@@ -2,7 +2,7 @@ import type { Entry } from '../../../consensus/paxos/state.ts'
 import type { Waiting } from '../../../replication/replica/proposals.ts'
 import type { AppliedBatch } from '../records/record-machine.ts'
 
-/** What a partition tells its key index (keys/DESIGN.md). A partition that never had an index makes none of these calls. */
+/** The calls from a partition to its key index (keys/DESIGN.md). A partition that never had an index makes none of these calls. */
 export interface PartitionKeys {
   readonly isStopped: boolean
   /** Errors: 'key-misplaced'. */

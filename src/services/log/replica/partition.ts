@@ -172,7 +172,7 @@ export class Partition implements HostedGroup, Participant {
     return this.#bounds.logStart
   }
 
-  /** It changes whenever a round of compaction may have removed records. 0 if there was none. */
+  /** A slot that changes whenever a round of compaction may have removed records. 0 if there was none. */
   get compactionSlot(): number {
     return this.#machine.rounds.state.active.slot
   }
@@ -206,8 +206,8 @@ export class Partition implements HostedGroup, Participant {
   }
 
   /**
-   * Stores a well-formed batch in one slot, possibly coalesced with concurrent batches. With `acks: 'all'`, also waits
-   * until it is durable on all in-sync replicas. Errors: 'topic-full', those of `Replica.propose` and `outcomeOf`.
+   * Stores a well-formed batch in one slot, possibly coalesced with concurrent batches. With `acks: 'all'`, also
+   * waits until it is durable on all in-sync replicas. Errors: 'topic-full'.
    */
   async append(
     body: Uint8Array,
@@ -227,8 +227,8 @@ export class Partition implements HostedGroup, Participant {
   }
 
   /**
-   * Leader only. The receipt of an earlier attempt to append this batch (see `earlierAttempt`). It writes nothing, so it also works
-   * in a full partition. Errors: those of `proposalsDecided`; 'sequence-gap'; 'outcome-unknown' with `acks: 'all'`.
+   * Leader only. The receipt of an earlier attempt to append this batch (see `earlierAttempt`). It writes
+   * nothing, so it also works in a full partition. Errors: 'sequence-gap'; 'outcome-unknown' with `acks: 'all'`.
    */
   async findReceipt(
     body: Uint8Array,
@@ -268,7 +268,7 @@ export class Partition implements HostedGroup, Participant {
       : { ...receipt, isHeldBack: true }
   }
 
-  /** A topic that refuses transactions gets no gap from one that only named it. */
+  /** The marker takes no offset if the topic refuses transactions, so merely enlisting such a topic leaves no gap in it. */
   async applyMarker(marker: Marker, timeoutMs: number): Promise<void> {
     const takesOffset = marker.takesOffset && this.#config.transactions && !this.isRestoring
     const body = encodeMarker({ ...marker, takesOffset })
@@ -289,9 +289,9 @@ export class Partition implements HostedGroup, Participant {
   }
 
   /**
-   * Reads committed batches from the one with the first record at or after `fromOffset`. At the high watermark, it waits up to
-   * `waitMs`. It leaves out markers and aborted records, so no code above it needs to know of transactions.
-   * Errors: 'offset-trimmed', 'replica-behind', those of the store, and the one with which the partition stopped.
+   * Reads committed batches from the one with the first record at or after `fromOffset`. At the high watermark,
+   * it waits up to `waitMs`. It leaves out markers and aborted records, so no code above it needs to know of
+   * transactions. Errors: 'offset-trimmed', 'replica-behind', and the one with which the partition stopped.
    */
   async read(bounds: ReadBounds): Promise<ReadResult> {
     const from = bounds.fromOffset
@@ -343,8 +343,8 @@ export class Partition implements HostedGroup, Participant {
   }
 
   /**
-   * Leader only. Hides records below `beforeOffset`, and returns the new log start.
-   * Their space is freed in the background. Errors: 'offset-out-of-range', those of `Replica.propose`.
+   * Leader only. Hides records below `beforeOffset`, and returns the new log start. Their space is freed in the
+   * background. Errors: 'offset-out-of-range'.
    */
   trim(beforeOffset: number, timeoutMs: number): Promise<number> {
     return this.#cleanup.trim(beforeOffset, timeoutMs)

@@ -11,8 +11,8 @@ export const ALL_ACKS_MAX = 10_000
 const DECISION_POLL_MS = 10
 
 /**
- * Leader only. Resolves when the entries that are in the log now are applied, including those whose callers have given up.
- * Errors: 'overloaded', and those of `Replica.readBarrier`.
+ * Leader only. Resolves when the entries that are in the log now are applied, including those whose callers have
+ * given up. Errors: 'overloaded'.
  */
 export async function proposalsDecided(replica: AnyReplica, clock: Clock, timeoutMs: number): Promise<void> {
   const deadlineMs = clock.nowMs() + timeoutMs

@@ -3,10 +3,10 @@ import type { Timers } from '../../../base/time/clock.ts'
 import { Waiters } from '../../../base/time/waiters.ts'
 import type { ReadBounds } from '../port/log.ts'
 
-/** The limit of readers that wait for new records of one partition, for each of its two ends. */
+/** The limit of readers that wait for new records of one partition, at the high watermark and again at `logEnd`. */
 export const READERS_MAX = 100_000
 
-/** The readers that wait until one end of a partition has passed their offset. */
+/** The readers that wait until a partition's high watermark (or its `logEnd`) has passed their offset. */
 export class WaitingReaders {
   readonly #waiters = new Waiters<number>({ total: { max: READERS_MAX, error: tooManyReaders } })
   #end: number

@@ -14,7 +14,7 @@ import type { AddChore } from './trimming.ts'
 
 /** Trims that follow each other closely share one replay. */
 const DELAY_MS = 1_000
-/** The log start moves after at most this much, so that a full disk gets room early and a restart loses little work. */
+/** The log start moves after at most this many bytes, so that a full disk gets space early and a restart loses little work. */
 const STEP_BYTES = 256 * 1024 * 1024
 const PAGE_BYTES = 1024 * 1024
 const PAGE_SLOTS = 1_024
@@ -24,7 +24,7 @@ interface Parts {
   readonly machine: RecordMachine
   readonly bounds: LogBounds
   readonly host: ReplicaHost
-  /** Each replay holds a second copy of a state machine. */
+  /** Replays run one at a time, because each holds a second copy of a state machine. */
   readonly replays: OneAtATime
   readonly addChore: AddChore
   newMachine(): RecordMachine

@@ -98,7 +98,7 @@ export function isSameRetention(one: Rules, other: Rules): boolean {
   )
 }
 
-/** Infinity for a partition that never rejects records. */
+/** The bytes left below the size limit. Infinity for a partition that never rejects records. */
 export function bytesBelowLimit(
   rules: Rules,
   { logStart, end }: Pick<RetainedExtent, 'logStart' | 'end'>,
@@ -151,7 +151,7 @@ function isMarkDue({ ms, segmentBytes }: Bounds, extent: RetainedExtent, nowMs: 
   return isLong || isOld
 }
 
-/** Another checkpoint would displace an existing one. The next trim creates one anyway. */
+/** Whether the replica has all the checkpoints that it can keep. Another would displace one, and the next trim creates one anyway. */
 function hasAllMarks({ checkpoints }: RetainedExtent): boolean {
   return checkpoints.length >= CHECKPOINTS_MAX
 }

@@ -58,13 +58,13 @@ export class Trimming {
   readonly #search: Search
   #config: TopicConfig
   readonly #chore: Chore
-  /** Of the tombstones that this replica has let in since the partition became full. */
+  /** The bytes of the tombstones that this replica has accepted since the partition became full. */
   #deletionBytes = 0
   /** Retention has changed, and the next cut by size or by age must apply it without the usual allowance. */
   #isExact = { bytes: false, age: false }
   /** The earliest monotonic times of the next cuts. */
   #cutAtMs = { bytes: 0, age: 0 }
-  /** The size of the log when a cut last found no place, because of one large batch. */
+  /** The size of the log when a cut last found no offset to trim at, because of one large batch. */
   #searchedBytes = 0
   /** The monotonic time of the next time-based check. */
   #dueMs = Infinity
@@ -113,7 +113,7 @@ export class Trimming {
     return bytesBelowLimit(this.#config, { logStart, end: { ...end, logBytes } })
   }
 
-  /** Deleting keys is the way to make room in a compacted topic, so a full one still takes some tombstones. Error: 'topic-full'. */
+  /** Deleting keys is the way to free space in a compacted topic, so a full one still takes some tombstones. Error: 'topic-full'. */
   checkRoom(batch: Uint8Array): void {
     const { freeBytes } = this
     if (freeBytes > 0) {
@@ -153,7 +153,7 @@ export class Trimming {
     )
   }
 
-  /** Marks a checkpoint at the end of the log and hides records below `beforeOffset`. Errors: as `Replica.propose`. */
+  /** Marks a checkpoint at the end of the log and hides records below `beforeOffset`. */
   async hide(beforeOffset: number, timeoutMs: number): Promise<void> {
     await this.#propose({ upTo: 0, beforeOffset }, timeoutMs)
   }

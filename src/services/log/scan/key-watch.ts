@@ -7,7 +7,7 @@ import { keyOfRecord } from '../records/record-codec.ts'
 
 /** A key stays in the map at least this long after its last read, so that its reader finds it again. */
 export const KEY_LINGER_MS = 10_000
-/** Keys without a reader, in all partitions. No caller is charged for them. */
+/** The limit of keys without a reader, in all partitions. No caller is charged for them. */
 const IDLE_KEYS_MAX = 50_000
 /** The offsets that a key remembers. A reader that is further behind has to scan. */
 const OFFSETS_MAX = 32
@@ -17,7 +17,7 @@ const PAUSE_MS = 100
 /** What the watches of one broker share. */
 export interface WatchCommons {
   readonly timers: Timers
-  /** Keeps callers from choosing keys that collide. */
+  /** A hash seed, which keeps callers from choosing keys that collide. */
   readonly seed: number
   idleKeyCount: number
 }
@@ -35,7 +35,7 @@ interface WatchedKey {
   isStale: boolean
 }
 
-/** One read's place in a watch. */
+/** One read's registration with a watch. */
 export interface KeyReader {
   readonly keys: readonly WatchedKey[]
   /** Present while the reader waits: it collects the offsets of each of its keys in the records that end the wait. */

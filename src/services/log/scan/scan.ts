@@ -7,7 +7,7 @@ import { RECORDS_PER_BATCH_MAX } from '../records/record-batch.ts'
 import { keyOfRecord, readStoredRecord } from '../records/record-codec.ts'
 
 export interface ScanRequest extends Omit<ReadBounds, 'waitMs'>, ScanOptions {
-  /** For a forward scan with `untilOffset`: no other offsets can match. They rise. */
+  /** For a forward scan with `untilOffset`: the only offsets that can match, in ascending order. */
   readonly candidates?: readonly number[] | undefined
 }
 
@@ -24,10 +24,10 @@ export interface ScanTools {
   readonly pace?: ((cost: number, turn: string) => Promise<void> | undefined) | undefined
 }
 
-/** In the unit of `pace`, where a step of a filter costs about 1. */
+/** The costs that are charged to `pace`. One step of a filter costs about 1. */
 const COST = { record: 48, filteredRecord: 256, filteredByte: 16, slice: 16 * 1024 }
 
-/** No ordinary filter takes more. A record that does counts as larger, so that the bounds of a scan and the caller's limit apply. */
+/** Ordinary filters stay below this. A record that takes more steps counts as larger against the scan's and the caller's limits. */
 const STEPS_PER_BYTE = 128
 
 /** The state of one scan: where it is, what it has found, and what it has spent. Its caller supplies the batches. */
@@ -129,7 +129,7 @@ export class RecordScan {
     return this.#tools.pace?.(cost, holder === undefined ? 'scans' : turnOf(holder))
   }
 
-  /** A busy broker must not make every scan return at once. */
+  /** The time limit applies only after a minimum of bytes, so that scans make progress even on a busy broker. */
   #checkTime(): void {
     if (this.#scanned.bytes >= SCAN_LIMITS.bytesInAnyTime)
       this.#isLate = this.#tools.nowMs() - this.#startedMs >= SCAN_LIMITS.ms

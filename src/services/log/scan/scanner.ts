@@ -20,7 +20,7 @@ const OWN_WORK: Holder = { group: 'scans', caller: '', isAdmin: false }
 
 /** Runs the scans of this broker's replicas. It builds on their plain read, and never waits for new records. */
 export class Scanner {
-  /** A running scan holds batches for which no caller is charged yet. */
+  /** Limits concurrent scans, because each holds batches for which no caller is charged yet. */
   readonly queue = new WorkQueue({
     name: 'scans',
     unit: 'places for scans that wait',
@@ -35,12 +35,12 @@ export class Scanner {
     this.#index = index
   }
 
-  /** See `LogPosition`. Errors: as `scan`. */
+  /** See `LogPosition`. */
   findTimestamp(partition: Partition, position: TimestampPosition, holder = OWN_WORK): Promise<number> {
     return new TimestampSearch(partition, position, { ...this.#tools, queue: this.queue, holder }).run()
   }
 
-  /** The start of the last records. A transaction leaves gaps, which count as records only beyond the bounds of one scan. */
+  /** Where the last `count` records begin. Beyond the bounds of one scan, the gaps left by transactions count as records. */
   async findLast(partition: Partition, count: number, holder?: Holder): Promise<number> {
     const { highWatermark: fromOffset, gapsBelow, logStart } = partition
     const dense = Math.max(logStart, fromOffset - count)
@@ -57,11 +57,11 @@ export class Scanner {
     return Math.max(read.logStart, read.nextOffset - missing)
   }
 
-  /** Errors: 'overloaded', and those of `Partition.read`. */
+  /** Errors: 'overloaded'. */
   scan(partition: Partition, request: ScanRequest): Promise<ReadResult> {
     return this.queue.run(request.holder ?? OWN_WORK, async () => {
       const { highWatermark, isCurrent } = partition
-      // A reader may stand behind an open transaction. Going back, it passes over that like a gap.
+      // A reader may be positioned beyond the start of an open transaction. A backward scan skips that range like a gap.
       if (request.isBackward === true && request.fromOffset > highWatermark)
         request = { ...request, fromOffset: highWatermark }
       const scan = new RecordScan(request, this.#tools)

@@ -79,7 +79,7 @@ class SelectedRead {
   readonly #isByKeys: boolean
   readonly #scanned = { records: 0, bytes: 0 }
   #position: number
-  /** A shared wait that times out does not know it. */
+  /** Remembered here, because a shared wait that times out does not report the log start. */
   #logStart = 0
   /** The result of the latest step. */
   #latest: ReadResult | undefined
@@ -106,7 +106,7 @@ class SelectedRead {
         this.#latest = read
       } while (this.#goesOn(this.#latest) && this.#position < untilOffset)
     } catch (error) {
-      // A reader that keeps reading meets the error again, and must not lose what was ruled out.
+      // A subscriber gets the error on its next read. Return the progress so far, so that it need not scan that range again.
       if (isFollowing !== true || this.#latest === undefined || this.#position === fromOffset) throw error
     } finally {
       this.#entered?.watch.leave(this.#entered.reader, this.#request.selection)
@@ -118,7 +118,7 @@ class SelectedRead {
 
   #goesOn({ batches, scanned, nextOffset, highWatermark }: ReadResult): boolean {
     if (batches.length > 0 || this.#leftMs <= 0 || this.#scanned.bytes >= this.#scanBytesMax) return false
-    // Such a scan has run out of time.
+    // A scan that stopped short of the high watermark after `bytesInAnyTime` has run out of time.
     return nextOffset >= highWatermark || (scanned?.bytes ?? 0) < SCAN_LIMITS.bytesInAnyTime
   }
 
@@ -200,7 +200,7 @@ class SelectedRead {
     return this.#scanAtReplica({ freshness, candidates, untilOffset: this.#within(end) })
   }
 
-  /** It has no signal, because a scan is short, and the reader must learn how far it came. */
+  /** Passes no abort signal, because a scan is short, and the reader must learn how far it got. */
   #scanAtReplica(more?: Partial<ReadRequest & ScanRequest>): Promise<ReadResult> {
     return this.#owner.parts.log.read({ ...this.#rest(), waitMs: 0, signal: undefined, ...more })
   }

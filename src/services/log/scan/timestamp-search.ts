@@ -11,9 +11,9 @@ import type { ScanTools } from './scan.ts'
 export type TimestampPosition = Extract<LogPosition, { kind: 'timestamp' }>
 
 const STEP = { recordsMax: 2_000, bytesMax: 256 * 1024, waitMs: 0, signal: undefined }
-/** In the unit of `pace`. */
+/** The cost that is charged to `pace` for each record. */
 const RECORD_COST = 32
-/** Less than the time that the caller waits. */
+/** The time limit of a search. It is shorter than the caller's timeout. */
 const SEARCH_MS_MAX = 4_000
 
 interface Timed {
@@ -41,7 +41,7 @@ export class TimestampSearch {
     this.#deadlineMs = tools.nowMs() + SEARCH_MS_MAX
   }
 
-  /** Errors: 'overloaded', and those of `Partition.read`. */
+  /** Errors: 'overloaded'. */
   async run(): Promise<number> {
     const { timestampMs, isUncommitted } = this.#position
     const { logStart, stretches } = this.#partition
@@ -94,7 +94,7 @@ export class TimestampSearch {
     return timestampMs > best.timestampMs || (timestampMs === best.timestampMs && offset < best.offset)
   }
 
-  /** No earlier record of the stretch reaches the time, because it was appended too early for that. */
+  /** The offset at which to start searching. Earlier records of the stretch were appended too early for their timestamps to match. */
   async #startFor(timeMs: number, { from, leadMs }: Stretch): Promise<number> {
     return Math.max(from, await this.#step(() => this.#partition.offsetAt(timeMs - leadMs)))
   }

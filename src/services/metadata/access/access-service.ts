@@ -50,7 +50,7 @@ export class AccessService implements Access {
   /** The listeners that are still acting on a change. */
   readonly #reacting = new Set<Promise<void>>()
   readonly #gate: StartupGate
-  /** The verifiers of one key take about 5 ms. */
+  /** Throttles the derivation of SCRAM verifiers, which takes about 5 ms per key. */
   readonly #hashing: Throttle
   /** Whether all members have loopback URLs, as of a slot of the metadata. */
   #members = { slot: -1, areLocal: false }
@@ -99,7 +99,7 @@ export class AccessService implements Access {
     })
   }
 
-  /** This broker has applied every change from before its start. */
+  /** Call this once the broker has applied every change from before its start. */
   caughtUp(): void {
     this.#gate.caughtUp()
   }
@@ -109,7 +109,7 @@ export class AccessService implements Access {
     this.use.stop()
   }
 
-  /** The keys, issuers, members or cluster secrets have changed, and with them possibly the rights of callers. */
+  /** Call this when the keys, issuers, members or cluster secrets have changed, and with them possibly the rights of callers. */
   changed({ hasNewSecrets = false } = {}): void {
     this.#jwts.followIssuers()
     this.use.retain((id) => this.key(id) !== undefined)

@@ -33,7 +33,7 @@ export class StartupGate {
     this.#hadMetadata = options.group.metadata.clusterId !== ''
   }
 
-  /** This broker has applied every change from before its start. */
+  /** Call this once the broker has applied every change from before its start. */
   caughtUp(): void {
     this.#isCurrent = true
     this.#catchingUp.wake(0)

@@ -14,7 +14,7 @@ export interface TicketOptions {
   readonly clock: Timers
 }
 
-/** Makes a ticket work at any broker, and only once, without a write: the broker that created it hands it out. */
+/** Makes a ticket work at any broker, and only once, without a write: the broker that created it redeems it. */
 export class TicketService {
   readonly #options: TicketOptions
   readonly store: TicketStore

@@ -29,7 +29,7 @@ export type DiskState =
 interface Purge {
   readonly name: string
   state: DiskState
-  /** When it is started, or started again after a failure. */
+  /** The time at which the purge starts, or is retried after a failure. */
   dueMs: number
 }
 

@@ -11,7 +11,7 @@ import type { DiskChecks, DiskState, LogBound } from './disk-checks.ts'
 
 /** Each of these partitions is rewritten, so an erasure works on only a few at a time. */
 const PARTITIONS_AT_ONCE = 8
-/** An obstacle is reported after this long, because most pass by themselves. */
+/** An obstacle is reported after this long, because most resolve themselves. */
 const PATIENCE_MS = 2_000
 const WHOLE_LOG = Number.MAX_SAFE_INTEGER
 
@@ -20,7 +20,7 @@ export interface ErasureHost extends ReconcilerHost {
   readonly disks: Pick<DiskChecks, 'of'>
 }
 
-/** `partitions` is how many more the controller may poll in this round, for all erasures together. */
+/** `partitions` is how many more partitions the controller may poll in this round, for all erasures together. */
 export interface PollBudget {
   partitions: number
 }
@@ -39,7 +39,7 @@ export class ErasureRun {
   readonly #host: ErasureHost
   readonly #id: string
   readonly #erasure: ErasureScope
-  /** The slot of each finished round. It counts only in that configuration, because an unsafe recovery may undo the round. */
+  /** The slot of each finished compaction round. It counts only in that configuration, because an unsafe recovery may undo the round. */
   readonly #rounds = new Map<GroupId, { readonly slot: number; readonly configuration: number }>()
   /** The highest count of erased records that a leader of each partition has given. */
   readonly #recordCounts = new Map<GroupId, number>()
@@ -130,8 +130,8 @@ export class ErasureRun {
   }
 
   /**
-   * Asks every member, because any of them may once have had a replica. A broker that still has the entries could pass them
-   * to a new replica, so only a purge counts that began after all had dropped them. While a broker is down, the others purge anyway.
+   * Asks every member, because any of them may once have had a replica. A broker that still has the entries could pass them to a new
+   * replica, so a purge counts only if it began after all had dropped them. While a broker is down, the others purge anyway.
    */
   async #checkDisks(): Promise<Progress> {
     const { metadata, disks, newId } = this.#host

@@ -21,8 +21,8 @@ interface Parts {
 }
 
 /**
- * Starts an erasure, at any broker. The keys go no further than this. The offsets are fixed here, so that the erasure covers
- * all that was acknowledged before the request, and spares all that is produced after the response.
+ * Starts an erasure, at any broker. Only hashes of the keys are passed on. The offsets are fixed here, so that the erasure covers all that
+ * was acknowledged before the request, and spares all that is produced after the response.
  */
 export async function requestErasure(
   { metadata, controller, operations, log }: Parts,

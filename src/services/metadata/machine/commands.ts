@@ -35,10 +35,10 @@ export const COMMANDS = [
   ...WEBHOOK_COMMANDS,
 ]
 
-/** What the metadata's log stores. */
+/** A command, as stored in the metadata log. */
 export type MetadataCommand = Parameters<(typeof COMMANDS)[number]['apply']>[0]
 export type CommandOf<Kind extends MetadataCommand['kind']> = Extract<MetadataCommand, { kind: Kind }>
-/** What a broker sends to the controller, as JSON, to have a command proposed. */
+/** The request that a broker sends to the controller, as JSON, to have a command proposed. */
 export type CommandRequest = Parameters<(typeof COMMANDS)[number]['prepare']>[0]
 
 type Definition = CommandDefinition<MetadataCommand, CommandRequest>
@@ -97,7 +97,7 @@ export function applyCommand(body: Uint8Array, tables: Tables): MetadataApplied 
   return problem === undefined ? definitionOf(command.kind)!.apply(command, tables) : rejectWith(problem)
 }
 
-/** Why a command would be rejected now. Errors: those of `encodeProposal`. */
+/** Why a command would be rejected now. */
 export function commandProblem(
   command: MetadataCommand,
   tables: Tables,
@@ -154,7 +154,7 @@ function isAllowed(
   return permits(access.key(by.keyId)?.grants ?? [], requirement, { topic })
 }
 
-/** A string names the part that this version cannot read. */
+/** Parses a stored command. A string result names the part that this version cannot read. */
 function readCommand(body: Uint8Array): MetadataCommand | string | undefined {
   const parsed = parseJson(body)
   if (typeof parsed?.kind !== 'string') return undefined

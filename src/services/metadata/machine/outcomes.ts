@@ -14,7 +14,7 @@ export interface CommandProblem {
   readonly facts?: ErrorFacts
 }
 
-/** What the sender of a command learns. It travels between brokers of different versions: never rename a field. */
+/** The result returned to the sender of a command. It travels between brokers of different versions: never rename a field. */
 export interface CommandResult {
   /** The topic, issuer or webhook is new. */
   readonly created?: boolean
@@ -56,7 +56,7 @@ export type MetadataEvent =
   /** A partition has a new, empty group in place of `former`. A 'topic-altered' follows. */
   | { readonly kind: 'partition-reset'; readonly topic: Topic; readonly former: GroupId }
   | { readonly kind: 'topic-altered'; readonly topic: Topic }
-  /** The offsets of these partitions may get other records, so whatever remembers their ends must forget them. */
+  /** Offsets of these partitions may be reused for other records, so any cached end offsets must be discarded. */
   | { readonly kind: 'term-opened'; readonly topic: Topic; readonly groups: readonly GroupId[] }
   | { readonly kind: 'topic-deleted'; readonly topic: Topic; readonly groups: readonly GroupId[] }
 
@@ -73,7 +73,7 @@ export function rejectWith(problem: CommandProblem): MetadataApplied {
   return { outcome: { kind: 'rejected', problem }, events: [] }
 }
 
-/** The event for the terms that a topic has got between these two states, if any. */
+/** The event for the terms that a topic has gained between these two states, if any. */
 export function termEvents(before: Topic, topic: Topic): MetadataEvent[] {
   if (latestTerm(before) === latestTerm(topic) && before.terms?.length === topic.terms?.length) return []
   const cut = topic.partitions.filter(({ partition }) => hasNewTerm(before, topic, partition))

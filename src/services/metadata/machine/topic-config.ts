@@ -30,7 +30,7 @@ export function changeProblem(
   after: TopicConfig,
   replicationFactor: number,
 ): ConfigProblem | undefined {
-  // Copies must not meet producers, whose brokers learn of a change only a moment later.
+  // A restore must not overlap with producers, whose brokers would learn of the new origin a moment too late.
   if (before.origin === null && after.origin !== null)
     return {
       field: 'origin',

@@ -40,7 +40,7 @@ export async function renewMove(
   }
 }
 
-/** The learners have caught up. A move that is cancelled leaves its reservation to run out. */
+/** Releases the reserved disk space once the learners have caught up. The reservation of a cancelled move simply expires. */
 export function releaseMove({ diskRoom }: MoveRoomParts, placement: PartitionPlacement): Promise<void> {
   return diskRoom.reserve(placement.learners, { name: nameOf(placement), bytes: 0, stage: 'begun' })
 }

@@ -178,7 +178,7 @@ export function controllerVoters(now: {
 }): readonly BrokerId[] | undefined {
   const { voters, staying, self, isVoting } = now
   invariant(staying.length > 0, 'A cluster keeps a broker.')
-  // With fewer machines, no choice survives the loss of each, but more voters survive that of a process.
+  // With fewer than three machines, no choice survives every machine failure, but more voters still survive a process failure.
   const placeOf = new Set(staying.map(now.machineOf)).size >= 3 ? now.machineOf : String
   // The controller is dropped last, because it makes the change. Brokers that are down go first.
   const kept = voters

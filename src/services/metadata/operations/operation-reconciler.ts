@@ -34,7 +34,7 @@ const IDLE_MS = 1_000
 export const CHANGES_MAX = 8
 /** If the target of such a move is down for this long, the move restarts with another broker. */
 const ABANDON_AFTER_MS = 10_000
-/** An operator who cancels the restoration of replicas gets this long without one. */
+/** After an operator cancels the restoration of replicas, no new one starts for this long. */
 export const RESTORE_PAUSE_MS = 600_000
 
 /**
@@ -168,7 +168,7 @@ export class OperationReconciler {
     if (subject.kind === 'erase') return this.#host.eraser?.wake()
     if (subject.kind === 'restore-replicas') return this.#followPlan(operation, planGrowth)
     if (subject.kind === 'rebalance') {
-      // Without a broker that is only restarting, the rebalance would end early.
+      // Wait for all brokers: a plan that omits one that is only restarting would end the rebalance early.
       if (metadata.loads().every((broker) => this.#host.peers.isVoting(broker.id)))
         await this.#followPlan(operation, planRebalance)
       return
@@ -213,7 +213,7 @@ export class OperationReconciler {
     logger.info({ operation: id, kind: subject.kind }, 'Finished an operation.')
   }
 
-  /** Begins the moves that fit on their new brokers. The operation shows why another one waits. */
+  /** Begins the moves that fit on their target disks. If a move does not fit, the operation reports why it waits. */
   async #begin(operation: string, planned: readonly PlannedChange[]): Promise<void> {
     const { metadata, metadataGroup } = this.#host
     const obstacles = planned.map(async (change) => {
@@ -224,7 +224,7 @@ export class OperationReconciler {
         if (!hasCode(error, 'not-enough-brokers')) throw error
         return `The operation is waiting. ${error.message} ${error.hint}`
       }
-      // The plan is only good for the replicas that it has seen.
+      // The plan is valid only for the configuration that it was computed from.
       if (metadata.partition(change.group)?.placement.configuration === placement.configuration)
         await metadataGroup.submit({ kind: 'changeReplicas', operation, ...change })
       return undefined

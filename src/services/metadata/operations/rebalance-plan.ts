@@ -19,12 +19,12 @@ export function planRebalance(snapshot: PlanningSnapshot, countMax: number): Pla
   for (const { partitions } of snapshot.topics())
     for (const placement of partitions)
       drafts.push({ placement, replicas: placement.change?.target ?? placement.replicas })
-  // In the order of their names, the first topics would move entirely and the others not at all.
+  // Shuffle the partitions. In name order, the first topics would move entirely and the others not at all.
   drafts.sort((a, b) => scatter(a.placement.group) - scatter(b.placement.group))
   const settled = drafts.filter(({ placement }) => placement.change === undefined)
   const movable = settled.filter(({ placement }) => snapshot.hasMajority(placement))
   const changed = new ReplicaSpread(snapshot, drafts).even(movable, countMax)
-  // Replicas that still move would undo the order.
+  // Balance preferred leaders only when no replicas are moving, because a move would undo the new order.
   if (changed.size < countMax && settled.length === drafts.length)
     for (const draft of evenLeaders(drafts)) changed.add(draft)
   return [...changed]
@@ -43,7 +43,7 @@ function scatter(group: number): number {
 /** Moves replicas from brokers with many to brokers with few. */
 class ReplicaSpread {
   readonly #snapshot: PlanningSnapshot
-  /** Covers the brokers that may hold replicas. Those on other brokers are left to their drain. */
+  /** Replica counts of the brokers that may hold replicas. Replicas on other brokers are left to their drain. */
   readonly #counts: Map<BrokerId, number>
   readonly #takers: readonly BrokerId[]
   readonly #machines: ReadonlyMap<BrokerId, string>
@@ -70,7 +70,7 @@ class ReplicaSpread {
       }
       return hasMoved
     }
-    // Moves across the mean go first, because no later move has to make up for them.
+    // Moves from a broker above the mean to one below it go first, because no later move has to correct them.
     while (pass((from, to) => from > mean && to < mean && from - to > 1));
     while (pass((from, to) => from - to > 1));
     return changed
@@ -103,7 +103,7 @@ class ReplicaSpread {
     return true
   }
 
-  /** The failure domains plus the machines. A machine is in one domain, so no move trades one for the other. */
+  /** The number of failure domains plus machines used. A machine is in one domain, so no move trades one for the other. */
   #spread(replicas: readonly BrokerId[]): number {
     const domains = new Set(replicas.map((broker) => this.#snapshot.failureDomainOf(broker)))
     return domains.size + new Set(replicas.map((broker) => this.#machines.get(broker) ?? broker)).size

@@ -57,7 +57,7 @@ export function startAutomatic({ metadataGroup, newId, wallMs }: ReconcilerHost,
   })
 }
 
-/** The operation is done, or has failed because of `problem`. */
+/** Ends the operation as done, or as failed if `problem` is given. */
 export function endOperation({ metadataGroup, wallMs }: ReconcilerHost, operation: string, problem?: string) {
   const state = problem === undefined ? 'done' : 'failed'
   return metadataGroup.submit({ kind: 'endOperation', operation, state, problem, atMs: wallMs() })

@@ -1,6 +1,6 @@
 import type { BrokerId, GroupId } from '../../../base/ids.ts'
 
-/** Moves in one round; rounds are at least a second apart. */
+/** The most leader transfers in one round; rounds are at least a second apart. */
 export const MOVES_MAX = 10
 /** After a start or a disk problem, a broker gets no leaderships for this long, in case it fails again. */
 export const SETTLED_AFTER_MS = 60_000
@@ -18,9 +18,9 @@ export interface LeadershipReport {
   readonly upMs: number
   /** The broker is shutting down, or its disk is full. */
   readonly isUnfit: boolean
-  /** The number of partitions that it leads. */
+  /** The number of partitions that the broker leads. */
   readonly ledCount: number
-  /** A bounded sample of those whose preferred leader is another broker that is alive and in sync. */
+  /** A bounded sample of the led partitions whose preferred leader is another broker that is alive and in sync. */
   readonly transferable: readonly NonPreferredLeader[]
 }
 

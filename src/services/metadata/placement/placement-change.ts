@@ -26,12 +26,12 @@ export function storeOnRecord({ voters }: PartitionPlacement, broker: BrokerId):
   return voters?.find((voter) => voter.broker === broker)?.store
 }
 
-/** Call it before a partition gives up replicas that it should get back. */
+/** Remembers the replication factor. Call it before a partition gives up replicas that it should get back. */
 export function rememberFactor(placement: PartitionPlacement): PartitionPlacement {
   return { ...placement, replicationFactor: replicationFactorOf(placement) }
 }
 
-/** An operator has chosen the replicas, and so their number. */
+/** Drops the remembered replication factor, because an operator has chosen the replicas and thus their number. */
 export function forgetFactor(placement: PartitionPlacement): PartitionPlacement {
   const { replicationFactor: _, ...rest } = placement
   return rest
@@ -52,7 +52,7 @@ export function beginChange(
   }
 }
 
-/** From now on the leader may change the configuration at any time. */
+/** Enters the switching phase. From now on the leader may change the configuration at any time. */
 export function switchOver(placement: PartitionPlacement): PartitionPlacement {
   const { change } = placement
   invariant(change?.phase === 'learning', 'Only a change whose learners have caught up switches.')

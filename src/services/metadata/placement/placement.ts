@@ -7,10 +7,10 @@ import { balanceLeaders } from './preferred-leaders.ts'
 export interface BrokerLoad {
   readonly id: BrokerId
   readonly failureDomain: string
-  /** Equal for the processes of one machine. Absent: a machine of its own. */
+  /** Identifies the machine that the broker runs on. If absent, the broker has a machine of its own. */
   readonly machine?: string
   readonly replicaCount: number
-  /** Partitions that prefer it as their leader. */
+  /** The number of partitions whose preferred leader is this broker. */
   readonly leaderCount: number
 }
 
@@ -50,7 +50,7 @@ class Domain {
     return this.replicaCount / this.candidates.length
   }
 
-  /** How many of its machines would have to take a second replica of the partition, if it got another. */
+  /** How many of the domain's machines would have to take a second replica of the partition, if the domain got another. */
   get crowding(): number {
     return Math.max(0, this.chosenCount + 1 - this.machines.size)
   }

@@ -14,19 +14,19 @@ export interface OperationsPort {
   list(limit?: number): readonly Operation[]
   /** Asks the controller if the id is unknown here. */
   find(id: string): Promise<Operation | undefined>
-  /** 'reassignment-in-progress', 'not-enough-brokers', 'invalid-config', 'topic-not-found'. */
+  /** Errors: 'reassignment-in-progress', 'not-enough-brokers', 'invalid-config', 'topic-not-found'. */
   moveReplicas(topic: Topic, partition: number, target: readonly BrokerId[], by: Author): Promise<Operation>
-  /** 'not-found', 'reassignment-in-progress', 'would-lose-quorum', 'not-enough-brokers'. */
+  /** Errors: 'not-found', 'reassignment-in-progress', 'would-lose-quorum', 'not-enough-brokers'. */
   drain(broker: BrokerId, by: Author): Promise<Operation>
-  /** The same, and 'invalid-parameter' for a broker that is alive and needs no force. */
+  /** Fails like `drain`, and with 'invalid-parameter' for a broker that is alive and needs no force. */
   remove(broker: BrokerId, isForced: boolean, by: Author): Promise<Operation>
-  /** A dry run of `rebalance`. 'not-enough-brokers'. */
+  /** A dry run of `rebalance`. Error: 'not-enough-brokers'. */
   planRebalance(): Promise<readonly PlannedMove[]>
-  /** The same, and 'reassignment-in-progress', 'upgrade-unfinished'. */
+  /** Errors: 'not-enough-brokers', 'reassignment-in-progress', 'upgrade-unfinished'. */
   rebalance(by: Author): Promise<Operation>
   /**
-   * Erases from all disks the records of these keys, and what was trimmed or deleted. Without keys, the topic need not exist.
-   * It also compacts the `internal` partitions. 'topic-not-found', 'overloaded', 'upgrade-unfinished'.
+   * Erases from all disks the records of these keys, and what was trimmed or deleted. Without keys, the topic need not exist. It also
+   * compacts the `internal` partitions. Errors: 'topic-not-found', 'overloaded', 'upgrade-unfinished'.
    */
   erase(
     topic: string,
@@ -34,15 +34,15 @@ export interface OperationsPort {
     by: Author,
     internal?: readonly { readonly group: GroupId; readonly beforeOffset: number }[],
   ): Promise<Operation>
-  /** Resolves only when it has ended. 'would-lose-quorum', 'replica-damaged', 'overloaded'. */
+  /** Resolves only when the recovery has ended. Errors: 'would-lose-quorum', 'replica-damaged', 'overloaded'. */
   recover(request: RecoveryRequest): Promise<Recovery>
-  /** Returns a drained broker to service. 'not-found', 'reassignment-in-progress'. */
+  /** Returns a drained broker to service. Errors: 'not-found', 'reassignment-in-progress'. */
   activate(broker: BrokerId, by: Author): Promise<void>
-  /** 'not-found', 'operation-ended'. */
+  /** Errors: 'not-found', 'operation-ended'. */
   cancel(id: string, by: Author): Promise<Operation>
-  /** 'upgrade-unfinished'. */
+  /** Error: 'upgrade-unfinished'. */
   finishUpgrade(by: Author): Promise<void>
-  /** Resolves when this broker knows the name. 'upgrade-unfinished'. */
+  /** Resolves when this broker knows the name. Error: 'upgrade-unfinished'. */
   renameCluster(name: string, by: Author): Promise<void>
 }
 
@@ -77,7 +77,7 @@ export type OperationSubject =
       readonly kind: 'erase'
       readonly topic: string
       readonly keyCount: number
-      /** A lower bound of the erased records: a leader that fails takes its count with it. */
+      /** A lower bound on the number of erased records, because a leader's count is lost if it fails. */
       readonly recordCount?: number
     }
 
@@ -100,7 +100,10 @@ export interface Operation {
   readonly stepsTotal: number
   readonly startedAtMs: number
   readonly endedAtMs: number | undefined
-  /** Why it failed, was cancelled or is waiting. For an unsafe recovery: the operator, and what may be lost. For an erasure: what it could not reach. */
+  /**
+   * Why the operation failed, was cancelled or is waiting. For an unsafe recovery: the operator, and what may be lost. For an erasure: what
+   * it could not reach.
+   */
   readonly problem: string | undefined
 }
 
@@ -115,7 +118,7 @@ export interface RecoveryRequest {
 /** A group without a majority, and the copy with which it continues. */
 export interface RecoveredCopy {
   readonly voters: readonly BrokerId[]
-  /** The broker that continues. */
+  /** The broker whose copy the group continues from. */
   readonly broker: BrokerId
   /** 'none': no copy survives, so the partition starts empty. 'damaged': no copy can continue. */
   readonly copy: 'kept' | 'none' | 'damaged'

@@ -17,10 +17,10 @@ export interface Topics {
   known(name: string): Topic | undefined
   /** Like `known`, for the topic that has this partition. */
   ofGroup(group: GroupId): Topic | undefined
-  /** Calls the listener with the topic now, and after each change of its settings, terms or partition count. The result ends that. */
+  /** Calls the listener now, and after each change of the topic's settings, terms or partition count. Returns an unsubscribe function. */
   watch(name: string, listener: (topic: Topic) => void): () => void
   list(query: TopicQuery): readonly Topic[]
-  /** It grows whenever a list may have gained or lost a topic. */
+  /** A counter that grows whenever a topic may have been created or deleted. */
   changeCount(): number
   /** An existing topic with a similar name. */
   suggest(name: string, isVisible: (name: string) => boolean): string | undefined
@@ -71,8 +71,8 @@ export interface Topics {
   /** The Paxos state at the leader, or at the local replica if the leader is unreachable. */
   paxos(topic: Topic, partition: number): Promise<PaxosState & RecentPast>
   /**
-   * What the replicas have traced: first the kept history, then the news twice a second, which may be none. With `slot`,
-   * it includes the path of that slot if it was kept. Errors: 'topic-not-found' once the topic is deleted.
+   * Yields the replicas' traces: first the kept history, then any new episodes twice a second. With `slot`, it includes the path of that
+   * slot if it was kept. Errors: 'topic-not-found' once the topic is deleted.
    */
   trace(topic: Topic, partition: number, slot: number | undefined): AsyncIterable<readonly Episode[]>
 }

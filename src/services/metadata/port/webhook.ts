@@ -17,14 +17,14 @@ export interface Webhook {
   /** The values may be credentials, so they never leave the cluster except towards `url`. */
   readonly headers: Readonly<Record<string, string>>
   readonly secret: string
-  /** Newest first. Each also signs until `untilMs`, in epoch milliseconds. */
+  /** Earlier secrets, newest first. Requests are also signed with each until its `untilMs`, in epoch milliseconds. */
   readonly formerSecrets: readonly { readonly secret: string; readonly untilMs: number }[]
-  /** The caller that has last put it, or the key that has taken it over. */
+  /** The caller that last created or replaced the webhook, or the key that has taken it over. */
   readonly owner: Owner
   readonly createdAtMs: number
 }
 
-/** Unique in the cluster. Lists are sorted by it. */
+/** A key that identifies a webhook in the cluster. Lists are sorted by it. */
 export function webhookKey({ topic, name }: Pick<Webhook, 'topic' | 'name'>): string {
   return `${topic}/${name}`
 }

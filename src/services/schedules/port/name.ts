@@ -1,5 +1,5 @@
-// The console imports this, so it needs nothing of Node.
+// The console imports this, so it must not depend on Node.
 export const SCHEDULE_NAME = /^\w[\w.:@-]{0,199}$/
 
-/** Begins a name that the caller has not chosen. It continues with 24 hexadecimal digits, so other callers cannot guess it. */
+/** The prefix of generated names. 24 hexadecimal digits follow, so other callers cannot guess the name. */
 export const GENERATED_NAME_PREFIX = 'auto-'

@@ -18,7 +18,7 @@ import {
 } from '../../../base/codec/layout.ts'
 import type { RecordDraft, RecordForm, RecordHeader, TextOrBytes } from '../../log/port/record.ts'
 
-/** A record that waits. Without `partition`, that is chosen when the record is due. */
+/** The record of a schedule. If `partition` is omitted, one is chosen when the record is due. */
 export interface ScheduledRecord extends Omit<RecordDraft, 'inheritedCount'> {
   readonly form: RecordForm
   readonly partition: number | undefined
@@ -36,7 +36,7 @@ const HEADER = mapped(
   ({ name, value }): RecordHeader => [name, value ?? null],
 )
 
-/** The log and backups store it: add fields only with a new first byte. */
+/** The binary layout that the log and backups store. Add fields only with a new first byte. */
 export const SCHEDULED_RECORD = struct<ScheduledRecord>({
   form: oneOf(['json', 'text', 'bytes', 'tombstone']),
   partition: optional(u32),
@@ -53,7 +53,7 @@ export const SCHEDULED_RECORD = struct<ScheduledRecord>({
   value: remainingBytes,
 })
 
-/** In base64, so that it fits into JSON. */
+/** Encodes the record as base64, so that it fits into JSON. */
 export function encodeScheduled(record: ScheduledRecord): string {
   return toBytes(SCHEDULED_RECORD, record).toString('base64')
 }

@@ -10,7 +10,7 @@ export const SCHEDULE_YEARS_MAX = 10
 /** Tests lower these. */
 export const SCHEDULE_LIMITS = {
   perTopic: 1_000_000,
-  /** What the topics of one shard share. */
+  /** The capacity of one shard, which all its topics share. */
   roomBytes: 1.5 * 2 ** 30,
   /** How long the end of a schedule is remembered, for retries and late cancellations. */
   endedMs: 10 * 60_000,
@@ -39,7 +39,7 @@ export interface Schedules {
   get(topic: Topic, name: string, holder: Holder): Promise<Schedule>
   /** By due time, and then in the order of their last changes. */
   list(topic: Topic, query: ScheduleQuery, holder: Holder): Promise<SchedulePage>
-  /** `group` is that of an `Owner`. Sorted by topic. */
+  /** Counts the schedules of the owners whose `Owner.group` is `group`. Sorted by topic. */
   ownedBy(group: string, holder: Holder): Promise<OwnedSchedules[]>
   /** Gives all schedules of the owners in `group` to another owner, and changes nothing else. Errors: 'too-many-schedules'. */
   transfer(group: string, to: Owner, holder: Holder): Promise<void>
@@ -67,7 +67,7 @@ export interface DueTime {
   readonly delayMs?: number | undefined
 }
 
-/** It has `atMs` or `delayMs`, a `recurrence`, or both. The time then is that of the first turn. */
+/** A timing has a due time (`atMs` or `delayMs`), a `recurrence`, or both. With both, the due time is that of the first turn. */
 export interface ScheduleTiming extends DueTime {
   readonly recurrence?: Recurrence | undefined
 }
@@ -75,22 +75,22 @@ export interface ScheduleTiming extends DueTime {
 export interface PutSchedule extends ScheduleTiming {
   readonly name: string
   readonly owner: Owner
-  /** From `encodeScheduled`. */
+  /** The record, encoded by `encodeScheduled`. */
   readonly record: string
   /**
-   * Empty, or a short digest of the caller and its idempotency key. A put of this name with the same one changes nothing, until the
-   * schedule has ended or been replaced for `endedMs`.
+   * Empty, or a short digest of the caller and its idempotency key. A put of this name with the same id changes nothing, until the schedule
+   * has ended or been replaced for `endedMs`.
    */
   readonly requestId: string
-  /** A short digest of the request. A repeated `requestId` with another one gets 'idempotency-key-reused'. */
+  /** A short digest of the request. A repeated `requestId` with a different fingerprint gets 'idempotency-key-reused'. */
   readonly fingerprint: string
-  /** It stores nothing. Unless it repeats an earlier put, it fails with 'schedule-not-found'. */
+  /** If true, the put stores nothing. Unless it repeats an earlier put, it fails with 'schedule-not-found'. */
   readonly isRetryOnly?: boolean
 }
 
 export interface ScheduleTarget {
   readonly name: string
-  /** A schedule whose record has another key counts as missing. Undefined allows any record. */
+  /** The record keys that the caller may access. A schedule with any other key counts as missing. Undefined allows all. */
   readonly keys: readonly KeyPattern[] | undefined
 }
 
@@ -111,19 +111,19 @@ export interface Schedule {
   readonly owner: string
   /** Set while its owner lacks the right to append the record. */
   readonly problem?: string | undefined
-  /** For `decodeScheduled`. */
+  /** The encoded record. `decodeScheduled` reads it. */
   readonly record: string
 }
 
-/** The place of a schedule in the list of its topic. Each change gives it a new offset. */
+/** The position of a schedule in the list of its topic. Each change gives it a new offset. */
 export type SchedulePlace = readonly [dueMs: number, offset: number]
 
 /** A complete list also remembers where the log ended at its first page. */
 export type ListPlace = readonly [...SchedulePlace, since?: number]
 
-/** The changes at the end of a complete list have this time in their places, and so come after all other schedules. */
+/** The changes at the end of a complete list have this due time in their positions, and so come after all other schedules. */
 export const CHANGES_DUE_MS = 10 ** 15 - 1
-/** How many records of the log such a page examines. */
+/** How many records of the log one page of those changes examines. */
 export const CHANGES_PER_PAGE = 2_000
 
 export interface ScheduleQuery {
@@ -134,7 +134,7 @@ export interface ScheduleQuery {
 }
 
 export interface SchedulePage {
-  /** Fewer than the limit if they are large. */
+  /** A page has fewer schedules than the limit if they are large. */
   readonly items: readonly Schedule[]
   readonly next?: ListPlace | undefined
   readonly total: number

@@ -18,7 +18,7 @@ export interface InitCommand extends WithFreshId {
   readonly kind: 'init'
   readonly account: Account
   readonly owner: Owner
-  /** The `ownerKey` of another owner from whom it may take the id, or `ANY_OWNER`. */
+  /** The `ownerKey` of another owner from whom the caller may take the id, or `ANY_OWNER`. */
   readonly takesFrom?: string | undefined
   readonly timeoutMs: number
   readonly previous?: ProducerEpoch | undefined
@@ -52,7 +52,7 @@ export interface EnlistCommand extends FromProducer {
 export interface EndCommand extends FromProducer, WithFreshId {
   readonly kind: 'end'
   readonly isCommit: boolean
-  /** Without it, the end raises the epoch. */
+  /** The transaction to end. If it is omitted, the command raises the epoch. */
   readonly serial?: number | undefined
   readonly receipts?: string | undefined
 }
@@ -122,7 +122,7 @@ export type RefusalCause =
   /** The markers of the previous transaction are on their way. */
   | 'busy'
   | 'not-open'
-  /** The command means an earlier transaction. */
+  /** The command refers to an earlier transaction. */
   | 'stale'
   | 'key-reused'
   | 'no-room'

@@ -20,14 +20,14 @@ export interface Unfinished {
   readonly startedAtMs: number
   /** In shard time. */
   readonly deadline: number
-  /** Undefined while it is open. */
+  /** Undefined while the transaction is open. */
   readonly isCommit?: boolean | undefined
 }
 
 /** What a shard knows about one id. It is immutable, and stored as JSON. */
 export interface IdState extends ProducerEpoch {
   readonly id: string
-  /** Whose room it takes. */
+  /** The account that is charged for this id's memory. */
   readonly account: Account
   /** Undefined for a transaction of the brokers themselves. */
   readonly owner?: Owner | undefined
@@ -35,7 +35,7 @@ export interface IdState extends ProducerEpoch {
   readonly request: number
   readonly timeoutMs: number
   readonly usedAtMs: number
-  /** Of the latest transaction, or 0. */
+  /** The serial of the latest transaction, or 0. */
   readonly serial: number
   readonly unfinished?: Unfinished | undefined
   /** The latest outcome since `init`, and the producer that asked for it. A timeout has none. */
@@ -67,7 +67,7 @@ export function isEnding(state: IdState): boolean {
 }
 
 const STATE_BYTES = 400
-/** Far above its memory. It keeps the open transactions of all shards below `OPEN_TRANSACTIONS_MAX`, which is not shared fairly. */
+/** Far more than the real memory, to keep all shards' open transactions below `OPEN_TRANSACTIONS_MAX`, which is not shared fairly. */
 const UNFINISHED_BYTES = 48 * 1024
 const PARTICIPANT_BYTES = 32
 
@@ -75,7 +75,7 @@ export function groupsBytes(groups: readonly string[] = []): number {
   return groups.reduce((sum, key) => sum + PARTICIPANT_BYTES + Buffer.byteLength(key), 0)
 }
 
-/** What it takes of its account's room. */
+/** The bytes that an id's state is charged against its account's capacity. */
 export function stateBytes({ id, account, owner, unfinished, receipts = '' }: IdState): number {
   const openBytes =
     unfinished === undefined
@@ -96,11 +96,11 @@ export class IdTable extends Table<string, IdState> {
   readonly room = new Room()
   /** By serial. */
   readonly unfinished = new Map<number, IdState>()
-  /** The open transactions, in shard time. */
+  /** The open transactions, by deadline in shard time. */
   readonly timeouts = byTime()
-  /** The ids without a transaction, in epoch milliseconds. */
+  /** The ids without a transaction, by expiry time in epoch milliseconds. */
   readonly expiries = byTime()
-  /** Those of them that are Kafka's, by account and by their last use. */
+  /** The Kafka ids without a transaction, by account and by their last use. */
   readonly #idle = new Map<string, DeadlineHeap<string>>()
 
   constructor(stored: StoredState, tag: number) {
@@ -115,7 +115,7 @@ export class IdTable extends Table<string, IdState> {
     })
   }
 
-  /** Of the account's transactional ids. */
+  /** The account's transactional id that has been idle longest. */
   longestIdle(account: Account): IdState | undefined {
     const id = this.#idle.get(accountName(account))?.first
     return id === undefined ? undefined : this.get(id)

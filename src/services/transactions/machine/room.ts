@@ -3,9 +3,9 @@ import { addToSum } from '../../../base/collections.ts'
 /** The `group` and the `caller` of a `Holder`. */
 export type Account = readonly [group: string, caller: string]
 
-/** For each shard. Replicas must agree on it, so a change needs a feature level. */
+/** The capacity of each shard. Replicas must agree on it, so a change needs a feature level. */
 const ROOM_BYTES = 32 * 1024 * 1024
-/** The part that one account may take of what the others have left. So a greedy one always leaves room for the next. */
+/** The fraction that an account may take of the capacity that the others have left, so that some always remains for the next. */
 const SHARE = 7 / 8
 
 /** Counts the memory of a shard's rows by account. Like a pool, it compares groups first, and then their callers. */

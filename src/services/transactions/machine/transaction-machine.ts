@@ -22,7 +22,7 @@ import { groupsBytes, IdTable, isEnding, isOpen, isSingle, stateBytes, type IdSt
 
 /** Kafka's epochs have 16 bits with a sign. The last one is kept for a timeout, which cannot draw a new producer id. */
 export const EPOCH_MAX = 32_766
-/** An account without room loses its ids that have been idle for this long. Flink, for one, leaves many behind. */
+/** An account that is out of capacity loses its ids that have been idle for this long. Flink, for one, leaves many behind. */
 const EVICTABLE_MS = 10 * 60_000
 const EXPIRIES_PER_ENTRY = 1_000
 
@@ -178,7 +178,7 @@ export class TransactionMachine extends RowMachine<AppliedCommands> {
       // The epoch was raised for this producer already. Raising it again would let a late request fence that producer.
       if (isOwn && state.epoch <= EPOCH_MAX) return granted(state)
     }
-    // The id is charged to its latest user. One without room may still take it over.
+    // The id is charged to its latest user. A user that is out of capacity may still take it over.
     const keeper = this.#ids.room.fits(account, stateBytes(state)) ? account : state.account
     const aborted = isOpen(state) ? this.#decide(state, 'aborted') : state
     return this.#save({ ...aborted, ...fields, account: keeper, ...nextEpoch(state, freshId) })

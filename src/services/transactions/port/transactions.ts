@@ -5,7 +5,7 @@ import type { Owner, OwnerRights } from '../../access/owner.ts'
 import { mayUseTransactionalId, permits } from '../../access/requirements.ts'
 import type { TransactionRef } from '../../log/port/transaction.ts'
 
-/** It decides where an id is stored, so it can never change. A producer id modulo this number is its shard. */
+/** The count decides where an id is stored, so it can never change. A producer id modulo this number is its shard. */
 export const TRANSACTION_SHARDS = 6
 
 export const TRANSACTION_LIMITS = {
@@ -13,11 +13,11 @@ export const TRANSACTION_LIMITS = {
   idBytes: 2_048,
   timeoutMs: 15 * 60_000,
   participants: 5_000,
-  /** For the names of the groups that a transaction sends offsets for. A name counts once for each topic. */
+  /** The total size of the group names that a transaction sends offsets for. A name counts once for each topic. */
   groupsBytes: 64 * 1024,
   /** A transactional id that is not used for this long is forgotten. */
   idleIdMs: 7 * 24 * 3_600_000,
-  /** For a transaction of one call. */
+  /** The timeout of a single-call transaction. */
   singleTimeoutMs: 5_000,
   singleParticipants: 100,
   receiptsBytes: 16 * 1024,
@@ -34,7 +34,7 @@ export const TRANSACTION_LIMITS = {
  * and with 'transaction-busy' while markers are on their way.
  */
 export interface Transactions {
-  /** For a producer without transactions. It needs no state. */
+  /** Returns an id for a producer without transactions. Nothing is stored. */
   newProducerId(): number
   /** Creates the shards on first use. */
   coordinatorOf(id: string): Promise<ShardPlace>
@@ -84,7 +84,7 @@ export interface Transactions {
   abortAll(holder: Holder): Promise<void>
 }
 
-/** As far as this broker knows. It is only a hint. */
+/** Where a shard is, as far as this broker knows. It is only a hint. */
 export interface ShardPlace {
   readonly leader: BrokerId | undefined
   readonly replicas: readonly BrokerId[]
@@ -140,7 +140,7 @@ export interface BeginRequest {
   readonly holder: Holder
 }
 
-/** It is aborted after `singleTimeoutMs`. Its markers take no offsets. Its appends need no idempotency. */
+/** A single-call transaction. It is aborted after `singleTimeoutMs`. Its markers take no offsets. Its appends need no idempotency. */
 export interface SingleTransaction {
   readonly transaction: TransactionRef
   /**
@@ -163,7 +163,7 @@ export interface TransactionSummary extends ProducerEpoch {
 
 export interface TransactionStatus extends TransactionSummary {
   readonly timeoutMs: number
-  /** Of the latest transaction, or 0. */
+  /** The serial of the latest transaction, or 0. */
   readonly serial: number
   /** The participants that are partitions of existing topics. */
   readonly partitions: readonly TopicPartition[]
@@ -202,9 +202,9 @@ export function isForbiddenTransaction(
 }
 
 export interface UnfinishedQuery {
-  /** Only those that write to this topic, or have sent offsets for one of its groups. */
+  /** Only the transactions that write to this topic, or have sent offsets for one of its groups. */
   readonly topic?: string | undefined
-  /** The last one of the previous page. */
+  /** The last transaction of the previous page. */
   readonly after?: TransactionRef | undefined
 }
 
@@ -213,7 +213,7 @@ export interface UnfinishedTransaction
   /** The transactional id. A transaction of one call has none. */
   readonly id?: string | undefined
   readonly owner?: Owner | undefined
-  /** Those that it has sent offsets for, of existing topics. */
+  /** The groups that the transaction has sent offsets for, omitting those of deleted topics. */
   readonly groups: readonly TopicGroup[]
   readonly state: 'open' | 'committing' | 'aborting'
   /** In epoch milliseconds. */

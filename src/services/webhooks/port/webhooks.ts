@@ -12,7 +12,7 @@ export const WEBHOOK_GROUP_CONFIG = {
   leaseMs: 10_000,
 } as const
 
-/** How long a replaced secret also signs, unless the caller chooses another time. */
+/** How long requests are still signed with a replaced secret, unless the caller chooses another time. */
 export const SECRET_GRACE_MS = 86_400_000
 
 /** A webhook that may not exist. */
@@ -29,9 +29,9 @@ export type WebhookSpec = Pick<Webhook, 'url' | 'headers' | 'owner'> & {
 /** A webhook without its secrets. */
 export interface WebhookInfo extends Pick<Webhook, 'topic' | 'name' | 'url' | 'owner' | 'createdAtMs'> {
   readonly headerNames: readonly string[]
-  /** Set while it sends nothing, because its owner has lost a right. */
+  /** Set while the webhook sends nothing, because its owner has lost a right. */
   readonly whyStopped: string | undefined
-  /** Set while former secrets also sign. Epoch milliseconds. */
+  /** Until when requests are also signed with former secrets, in epoch milliseconds. Undefined if there are none. */
   readonly formerSecretsUntilMs: number | undefined
 }
 
@@ -50,15 +50,15 @@ export interface WebhookOutcome {
  * 'forbidden', 'unauthenticated', 'upgrade-unfinished', 'no-leader', 'no-quorum' or 'outcome-unknown'.
  */
 export interface Webhooks {
-  /** As this broker knows them, sorted by `webhookKey`. */
+  /** The webhooks that this broker knows, sorted by `webhookKey`. */
   list(): readonly WebhookInfo[]
   /** Error: 'not-found'. */
   get(ref: WebhookRef): WebhookInfo
-  /** A dry run of `put`, which also checks where the URL leads. Errors: 'invalid-field', and those of `put`. */
+  /** A dry run of `put`, which also checks where the URL leads. It can also fail with 'invalid-field'. */
   check(ref: WebhookRef, spec: WebhookSpec, by: Author): Promise<void>
   /** Resolves with the secret if the webhook is new. Errors: 'invalid-config' at a limit, 'topic-not-found'. */
   put(ref: WebhookRef, spec: WebhookSpec, by: Author): Promise<string | undefined>
-  /** Resolves with the new secret. Errors: 'not-found', 'invalid-field' for the secret that it has. */
+  /** Resolves with the new secret. Errors: 'not-found', 'invalid-field' if the new secret equals the current one. */
   rotate(
     ref: WebhookRef,
     rotation: { readonly secret?: string | undefined; readonly graceMs?: number | undefined },

@@ -106,7 +106,7 @@ const cookieHeaders = z.object({
     ),
 })
 
-/** What callers do with their own credentials. */
+/** The endpoints with which callers manage their own credentials. */
 export const CREDENTIAL_ENDPOINTS: readonly Endpoint[] = [
   endpoint({
     route: {

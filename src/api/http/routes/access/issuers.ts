@@ -37,7 +37,7 @@ const ruleGrants = (description: string) =>
 
 const TEXT_LENGTH_MAX = 512
 const PARAMETERS_LENGTH_MAX = 1_024
-/** The console sets these itself. A secret would be published with the page. */
+/** The console sets these login parameters itself. A secret would be published with the page. */
 const OWN_PARAMETER =
   /^(?:client_(?:id|secret)|code_challenge(?:_method)?|redirect_uri|response_(?:type|mode)|scope|state)$/
 
@@ -296,7 +296,7 @@ function changedIssuerJson({ value, brokersBehind }: Propagated<Issuer>) {
 
 type IssuerJson = z.output<typeof issuerSpecSchema>
 
-/** Checks what depends on several fields. Errors: 'invalid-field'. */
+/** Checks the rules that involve several fields. Errors: 'invalid-field'. */
 function specOf(given: IssuerJson): IssuerSpec {
   const spec = uncheckedSpecOf(given)
   for (const [index, rule] of spec.rules.entries()) {

@@ -48,7 +48,7 @@ const PAGE_LIMIT = { min: 1, max: 100, default: 100 }
 const PAGE_KEY = /^[\w.-]+\/[\w.-]+$/
 const URL_CHARS_MAX = 1_024
 const HEADERS_MAX = { count: 16, chars: 2_048 }
-/** These frame the request or prove its origin, so only the broker sets them. */
+/** These headers frame the request or prove its origin, so only the broker sets them. */
 const OWN_HEADER =
   /^(?:host|connection|keep-alive|upgrade|expect|te|trailer|transfer-encoding|content-length|__proto__|webhook-.*|record-.*)$/i
 

@@ -31,7 +31,7 @@ interface GroupRecordsHead extends Pick<RecordsHead, 'topicName' | 'sid'> {
 export interface SessionCodec {
   /** Parses a client message. Errors: 'malformed-json', 'unknown-field', 'invalid-field', 'unsupported-media-type'. */
   read(data: Buffer, isBinary: boolean): ClientFrame
-  /** The records of a frame that `read` parsed from `data`. They may be views into it. Errors: as `parseBatch`. */
+  /** The records of a frame that `read` parsed from `data`. They may be views into it. */
   recordsOf(data: Buffer, frame: ClientFrameOf<'produce'>): PlacedDraft[]
   frame(frame: ServerFrame): Buffer
   /** `results`: receipts as JSON. */
@@ -49,7 +49,7 @@ export interface SessionCodec {
 const FRAMES_HINT = 'GET /asyncapi.json describes the fields of each frame.'
 const LINES_OF = { elements: batchLines, heads: batchHeads } as const
 
-/** The faults of a frame up to this size are too few to be costly, so it is validated as it is first. */
+/** A frame up to this size has too few faults to be costly, so it is first validated without preprocessing. */
 const SHORT_FRAME_BYTES = 512
 /** The bounds fit an `ack` whose lists are all full. */
 const FRAME: Envelope = {

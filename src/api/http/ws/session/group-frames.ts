@@ -37,7 +37,7 @@ const claims = z.array(
 const groupLeaseMs = count('Groups only: the lease. Reconnect if no frame arrives for half of it.').optional()
 const timeoutMs = count('Groups only: how long one attempt may take, if there is a limit.').optional()
 
-/** What groups add to the frames that all subscriptions use. */
+/** The fields that groups add to the frames that all subscriptions use. */
 export const GROUP_FIELDS = {
   subscribe: {
     group: z

@@ -18,7 +18,7 @@ export class SessionAccess {
   readonly #session: SessionControl
   readonly #origin: PresentedCredentials
   #isEnded = false
-  /** Its place among the sessions that have not authenticated yet. */
+  /** This session's slot in the pool of unauthenticated sessions. */
   #waiting: Claim | undefined
   #deadline: Timer | undefined
   #unwatch: (() => void) | undefined
@@ -68,7 +68,7 @@ export class SessionAccess {
     this.#deadline?.cancel()
     const wasAnonymous = caller.principal.id === ANONYMOUS
     const accept = (principal: Principal): void => this.#accept(principal, id)
-    // After a failed renewal, the old credentials still count. Wrong ones never leave a session anonymous.
+    // After a failed renewal, the old credentials remain in force. Wrong ones never leave a session anonymous.
     const reject = (error: unknown): void => {
       if (wasAnonymous) return this.#lose(error, id)
       this.#link.auditError(error, 'frame:auth')

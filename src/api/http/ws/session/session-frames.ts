@@ -225,7 +225,7 @@ const error = z
   })
 const pong = z.strictObject({ type: z.literal('pong'), id: id.optional() }).openapi('PongFrame')
 
-/** All that a session may send before it has authenticated. The longest JWT must fit. */
+/** The total bytes that a session may send before it has authenticated. The longest JWT must fit. */
 export const AUTH_BYTES_MAX = 32 * 1024
 
 const auth = z

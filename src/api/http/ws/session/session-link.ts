@@ -44,7 +44,7 @@ export class SessionLink {
   }
 }
 
-/** What the parts of a session may do to the whole. */
+/** The operations on a session that are available to its components. */
 export interface SessionControl {
   /** The caller has been identified, so the session may begin. */
   welcome(): void

@@ -23,8 +23,8 @@ const HEARTBEAT_MS = 15_000
 interface FrameTerms<Frame> {
   readonly cost: FrameCost
   /**
-   * What the frame needs besides an authenticated session. With 'subscription', it needs the right of the subscription that it
-   * addresses. That takes no check of its own, because a subscription is removed as soon as it loses its right.
+   * The right that the frame needs besides an authenticated session. With 'subscription', it needs the right of the subscription
+   * that it addresses. That takes no check of its own, because a subscription is removed as soon as it loses its right.
    */
   readonly needs: 'nothing' | 'subscription' | ((frame: Frame) => Need)
 }
@@ -42,7 +42,7 @@ const FRAME_TERMS: { readonly [Type in ClientFrame['type']]: FrameTerms<ClientFr
   ack: { cost: 'small', needs: 'subscription' },
   release: { cost: 'small', needs: 'subscription' },
   drain: { cost: 'small', needs: 'subscription' },
-  // It restarts the reading of all partitions, like a seek.
+  // A pause restarts the reading of all partitions, like a seek.
   pause: { cost: 'request', needs: 'subscription' },
 }
 
@@ -184,7 +184,7 @@ export class Session implements ServedSocket, SessionControl {
     if (frame === undefined) return 'small'
     const { cost, needs } = FRAME_TERMS[frame.type] as FrameTerms<ClientFrame>
     if (!this.#access.isAdmitted && frame.type !== 'auth') this.#access.rejectFirstFrame(frameIdOf(frame))
-    // An ack that crosses the broker's close frame still saves its work from being repeated.
+    // An ack that was in flight when the broker sent its close frame is still applied, so that the work is not repeated.
     else if (this.#connection.isOpen || frame.type === 'ack') {
       const need = typeof needs === 'function' ? needs(frame) : undefined
       if (need === undefined || this.#isAllowed(frame, need)) this.#handle(frame, data, need)
@@ -205,7 +205,7 @@ export class Session implements ServedSocket, SessionControl {
     return undefined
   }
 
-  /** The service checks again. This check comes before the frame takes a place, and writes the audit log. */
+  /** Authorizes a frame before it takes any capacity, and writes to the audit log. The service checks again later. */
   #isAllowed(frame: ClientFrame, need: Need): boolean {
     const { caller } = this.#link
     try {

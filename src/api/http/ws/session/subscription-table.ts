@@ -15,7 +15,7 @@ import {
 
 /** Concurrent subscriptions per session. */
 export const SUBSCRIPTIONS_MAX = 64
-/** Pending start lookups, including those of subscriptions that have since ended, and groups that are being left. */
+/** The limit on pending start lookups, including those of subscriptions that have since ended, and groups that are being left. */
 const STARTS_MAX = SUBSCRIPTIONS_MAX
 
 type StartFrame = ClientFrameOf<'subscribe' | 'watch'>
@@ -124,7 +124,7 @@ export class SubscriptionTable {
     if (entry === undefined || entry.isEnding) return this.#link.sendError(unknownSid(sid), { id })
     const ending = this.#end(entry, rest === 'released' ? 'release' : 'leave')
     if (ending !== undefined) await ending
-    // A pending ack has failed, so `end` would promise too much.
+    // A pending ack has failed, so `end` would wrongly imply that all acks are stored.
     if (!this.#isCurrent(entry)) return this.#link.sendError(unknownSid(sid), { id })
     this.#entries.delete(sid)
     this.#link.send({ type: 'end', id, sid })

@@ -23,7 +23,7 @@ import { GroupSocket, type Pings } from '../socket/group-socket.ts'
 import type { ClientFrameOf, ServerFrame, SubscriptionState } from './session-frames.ts'
 import type { SessionLink } from './session-link.ts'
 
-/** Small, since a subscription without credit holds one. */
+/** Small, since a subscription without credit keeps one chunk in memory. */
 const CHUNK_BYTES_MAX = 64 * 1024
 const RECORDS_PER_PING = 100
 /** The memory of a pending ack, besides its frame. */
@@ -32,17 +32,17 @@ const ACK_OVERHEAD_BYTES = 1_024
 export type GroupFrame = ClientFrameOf<'ack' | 'release' | 'drain' | 'pause'>
 type SubscribeFrame = ClientFrameOf<'subscribe'>
 type Seek = (frame: ClientFrameOf<'seek'>) => Promise<void>
-/** The subscription has failed after its start, and sends nothing more. */
+/** Called when the subscription has failed after its start, and sends nothing more. */
 type Fail = (error: unknown) => void
 
-/** What a session needs from a subscription to a topic, a group or a feed. */
+/** A session's interface to a subscription to a topic, a group or a feed. */
 export interface SessionSubscription {
   /** Resolves when the response to its first frame is sent. */
   start(): Promise<void>
-  /** For `heartbeat`. Undefined if there is nothing to report. */
+  /** The state to report in a `heartbeat` frame. Undefined if there is nothing to report. */
   state(): Omit<SubscriptionState, 'sid'> | undefined
   grant(grant: Credit): void
-  /** The function that moves it, or the reason why it cannot be moved. Undefined until it has started. */
+  /** The function that moves the subscription, or the reason why it cannot be moved. Undefined until it has started. */
   seeker(): Seek | SynodError | undefined
   toGroup?(frame: GroupFrame, frameBytes: number): Promise<void>
   /** The broker is shutting down. */

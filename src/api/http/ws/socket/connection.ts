@@ -18,7 +18,7 @@ const SILENCE_MS_MAX = 40_000
 const PING_BYTES = 2
 /** Above this backlog, heartbeats are skipped and only the latest ping gets a (delayed) pong. */
 const CONTROL_BACKLOG_BYTES_MAX = 64 * 1024
-/** A normal close, a page that is closed, and a close frame without a code. */
+/** The close codes for a normal close, a page that is closed, and a close frame without a code. */
 const LEAVING_CODES = [1000, 1001, 1005]
 
 /** Handles a client's message, and says what it is charged as. */
@@ -54,7 +54,7 @@ export class WebSocketConnection {
   #take: Take | undefined
   /** The latest message is still being handled. */
   #isHandling = false
-  /** The client waits for its limit, or for its turn. */
+  /** Reading from the client is paused for its rate limit, or until its turn. */
   #isPaced = false
   /** The client has exceeded `limitInput`, and is never read again. */
   #isCutOff = false
@@ -255,7 +255,7 @@ export class WebSocketConnection {
   }
 
   #deliver(data: Buffer, isBinary: boolean): void {
-    // Only the last frames of a socket that has ended arrive meanwhile. They may depend on the outcome.
+    // Only the last frames of an ended socket can arrive while a message is handled. Drop them, as they may depend on its outcome.
     if (this.#isHandling) return
     this.pace.charge(this.#take?.(data, isBinary) ?? 'small', data.length)
     const room = this.room()

@@ -2,10 +2,10 @@ import { FairScheduler } from '../../../../base/pools/fair-scheduler.ts'
 import { SMALL_COST, type Meter } from '../../../../services/access/limits/meter.ts'
 import type { ConnectionAccount } from '../../../service/resources/connection-account.ts'
 
-/** What a client frame is charged as. A `small` one only steers work that a request has started. */
+/** The cost class of a client frame. A `small` frame only controls work that a request has started. */
 export type FrameCost = 'small' | 'request' | 'produce'
 
-/** A longer small frame counts as several. */
+/** A `small` frame with more bytes than this is charged as several frames. */
 const SMALL_FRAME_BYTES = 4 * 1024
 /** Enough for an ack and a credit frame for each record that a worker can hold. */
 const PREPAID_MAX = 20_000
@@ -17,7 +17,7 @@ const FRAMES_PER_REQUEST = 64
 const FRAME_SCHEDULER = new FairScheduler(512)
 
 /**
- * Decides when the broker reads on from one WebSocket. It charges every frame to the caller's limits, and makes a client
+ * Decides when the broker continues reading from a WebSocket. It charges every frame to the caller's limits, and makes a client
  * that floods take turns with all other work, even if it has no limits.
  */
 export class FramePace {
@@ -26,7 +26,7 @@ export class FramePace {
   readonly #isOpen: () => boolean
   #prepaidCount = 0
   #frameCount = 0
-  /** What the frames since the last wait have been charged as. */
+  /** The cost class of the frames since the last wait. */
   #owed: FrameCost | undefined
 
   constructor(account: ConnectionAccount, meter: Meter | undefined, isOpen: () => boolean) {

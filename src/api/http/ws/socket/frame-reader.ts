@@ -5,7 +5,7 @@ import { takeDataListener } from '../../../../base/listener/node-internals.ts'
 const CLOSE_OPCODE = 0x8
 const FIN = 0x80
 const MASK_BYTES = 4
-/** When a socket ends while frames wait, this many still count, such as a worker's last acks and its close frame. */
+/** When a socket ends while frames wait, this many are still handled, such as a worker's last acks and its close frame. */
 const LAST_FRAMES_MAX = 64
 
 export interface FrameReaderOptions {
@@ -22,7 +22,7 @@ export interface FrameReaderOptions {
 export class FrameReader {
   readonly #options: FrameReaderOptions
   readonly #parse: (bytes: Buffer) => void
-  /** What has arrived, and has not been passed on. The socket is paused meanwhile, so this is one read. */
+  /** Bytes that have arrived and have not been passed on. The socket is paused meanwhile, so this is one read. */
   #unread: Buffer | undefined
   /** The current frame's header so far, without its mask. */
   readonly #header: number[] = []

@@ -39,7 +39,6 @@ export function pingFrame(text: string): Buffer {
   return bytes
 }
 
-/** One text frame. */
 export function textFrame(text: string): Buffer {
   const length = Buffer.byteLength(text)
   const bytes = Buffer.allocUnsafeSlow(headerLength(length) + length)

@@ -6,9 +6,9 @@ import type { FrameReader } from './frame-reader.ts'
 
 /** The memory of a buffered socket read besides its content. */
 const CHUNK_OVERHEAD_BYTES = 200
-/** The count includes some fragment headers of earlier messages, so a small one means nothing. */
+/** This many bytes are not charged, because the count can include fragment headers of earlier messages. */
 const FREE_BYTES = 1_024
-/** One socket read. A message that holds less has no time limit. */
+/** The size of one socket read. A message that holds less has no time limit. */
 const SMALL_BYTES = 64 * 1024
 /** The header of a client frame: two bytes and a four-byte mask. Long payloads add a length field. */
 const HEADER_BYTES = 6
@@ -61,7 +61,7 @@ export class UnfinishedMessage {
   #end(payloadBytes: number): void {
     const left = this.#heldBytes - frameBytes(payloadBytes)
     this.#heldBytes = Math.max(0, Math.min(left, this.#lastChunkBytes))
-    // A message that has waited for its turn ends without another read.
+    // Release the bytes here: a message that has waited for its turn ends without another socket read.
     this.#claim.give(this.#claim.amount - this.#heldBytes)
     this.#chunkCount = 1
     this.#sinceMs = undefined

@@ -19,7 +19,7 @@ export type Pending<Result> = Result | KafkaRejection | null
 
 const REBALANCING: KafkaRejection = { rejected: 'REBALANCE_IN_PROGRESS' }
 
-/** Answers the members of the classic protocol from the machine's state. Each question is also a heartbeat. */
+/** Answers the members of the classic protocol from the machine's state. Each request is also a heartbeat. */
 export class ClassicRequests {
   readonly sessions: KafkaSessions
   readonly #leadership: ShardLeadership
@@ -36,7 +36,7 @@ export class ClassicRequests {
     return member.group.phase === 'joining' ? REBALANCING : {}
   }
 
-  /** What the member's last join has led to. */
+  /** The outcome of the member's last join. */
   async generation(name: string, id: KafkaMemberId): Promise<Pending<ClassicGeneration>> {
     await this.#leadership.confirm()
     const member = this.#hear(findClassicMember(this.#group(name), id))

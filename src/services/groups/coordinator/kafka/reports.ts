@@ -1,4 +1,4 @@
-// What Kafka's clients and tools read about groups. Each read is linearizable.
+// The queries that Kafka's clients and tools make about groups. Each read is linearizable.
 import { SynodError } from '../../../../base/errors.ts'
 import type {
   KafkaGroupDescription,
@@ -62,7 +62,7 @@ async function summarize(leadership: ShardLeadership, name: string): Promise<Kaf
   )
 }
 
-/** With the names of their topics. It omits the groups of deleted topics. */
+/** The groups with this name, and the names of their topics. It omits the groups of deleted topics. */
 export async function groupsNamed({ machine, host }: ShardLeadership, name: string) {
   const groups = machine.named(name)
   // This brings the metadata up to date if it lacks one of the topics.

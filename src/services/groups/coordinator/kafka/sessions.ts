@@ -12,9 +12,9 @@ type Member = ClassicMember | KafkaConsumer
 interface Session {
   readonly alarm: Alarm
   member: Member
-  /** In the coordinator's `ranMs`. */
+  /** When the member was last heard from, on the coordinator's `ranMs` clock. */
   heardAtMs: number
-  /** Final, because a proposal that timed out can still be chosen. */
+  /** The member's removal was proposed. This is never reset, because a proposal that timed out can still be chosen. */
   isExpiring: boolean
 }
 
@@ -36,7 +36,7 @@ export class KafkaSessions {
     })
   }
 
-  /** Returns false if it is too late. */
+  /** Renews the member's session. Returns false if it is too late for that. */
   hear({ id }: Member): boolean {
     const session = this.#sessions.get(id)
     if (session === undefined || session.isExpiring) return false

@@ -10,7 +10,7 @@ import type { ShardLeadership } from '../leadership.ts'
 const COMMIT_DELAY_MS = 35_000
 
 export interface KafkaUse {
-  /** By this much, the position may be behind the consumers' work. */
+  /** How far the committed position may lag behind the consumers' work. */
   readonly commitDelayMs: number
   /** Consumers that assign their partitions themselves have committed lately. They are not members. */
   readonly hasUnseenWorkers: boolean

@@ -29,7 +29,7 @@ interface History {
 export class LagSamples {
   readonly #leadership: ShardLeadership
   readonly #lookahead: Lookahead
-  /** The group that callers have not asked about for the longest time comes first. */
+  /** Ordered by when a caller last asked about the group, least recent first. */
   readonly #histories = new Map<ConsumerGroup, History>()
   readonly #ticker: Ticker
 
@@ -60,7 +60,7 @@ export class LagSamples {
     if (first === undefined || last === undefined || last.atMs <= first.atMs) return undefined
     const perSecond = (total: 'appended' | 'done' | 'skipped') =>
       Math.max(0, Math.round(((last[total] - first[total]) * 100_000) / (last.atMs - first.atMs)) / 100)
-    // Gaps arrive like records, so they must leave like them too.
+    // Gaps count as appended, so skipped offsets must count as done.
     const done = Math.round((perSecond('done') + perSecond('skipped')) * 100) / 100
     return { appended: perSecond('appended'), done }
   }
@@ -123,7 +123,7 @@ export class LagSamples {
   }
 }
 
-/** An expiry is left out, because it is no sign of a worker. */
+/** Expiries are not counted, because they do not show that a worker exists. */
 function attemptsOf({ counters: { done, failed } }: ConsumerGroup) {
   return { done, failed }
 }

@@ -36,7 +36,7 @@ const ID = /\d|.@.|^[a-f]{8,}$|^[a-z]{2,5}_(?=.*[a-z])(?=.*[A-Z])[A-Za-z]{8,}$/
 
 const patterns = new WeakMap<OpenRecord, string>()
 
-/** Replaces ids and numbers with `*`, so that like errors are equal. A status code stays, because it names the error. */
+/** Replaces ids and numbers with `*`, so that similar errors are equal. A status code stays, because it names the error. */
 export function errorPattern(reason = ''): string {
   const pattern = reason
     .replaceAll(STATUS_OR_WORD, (word, status?: string) =>
@@ -107,7 +107,7 @@ export interface ActRequest extends Pick<ActCommand, 'request' | 'action'> {
   readonly records: readonly RecordId[] | RecordSelection
 }
 
-/** The command names each record, so that what counts as the same error is no rule that all replicas must share. */
+/** The command names each record, so replicas need not agree on which errors count as the same. */
 export async function act(coordinator: Coordinator, { key, request, action, records: chosen }: ActRequest) {
   const { leadership } = coordinator
   const group = await currentGroup(coordinator, key, 'change')

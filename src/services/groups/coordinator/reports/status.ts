@@ -16,9 +16,9 @@ import { CALL_SCAN_BYTES } from '../lookahead.ts'
 import { momentOf } from './record-list.ts'
 import { verdictOf } from './verdict.ts'
 
-/** Heartbeats get through after this many groups. */
+/** A report yields to the event loop after this many groups, so that heartbeats get through. */
 const GROUPS_PER_TURN = 200
-/** What a report on many groups reads ahead for each. */
+/** The bytes that a report on many groups reads ahead for each group. */
 const GLANCE_BYTES = 256 * 1024
 /** A record holds up its ordered partition for more than a moment after this many failures, or with such a delay. */
 const STUCK_FAILURES = 3
@@ -146,7 +146,7 @@ function lookAhead({ lookahead }: Coordinator, group: ConsumerGroup, bytesMax: n
   return lookahead.isNeeded(group) ? lookahead.look(group, bytesMax) : undefined
 }
 
-/** The verdict chooses its state without these records, because no worker could take them. Everywhere else they count as lag. */
+/** Adds the records that a transaction holds back to the lag. The verdict's state ignores them, because no worker could take them. */
 function withHeldBack(
   summary: GroupSummary,
   partitions: GroupPartitionStatus[],

@@ -26,7 +26,7 @@ const FRESH_MS = 5_000
 /** Longer than the window of the rates, so that a new worker has had time to finish a record. */
 const STALLED_MS = 60_000
 const LONG_RUNNING_MS = 600_000
-/** A few failures in a row are bad luck. */
+/** Fewer consecutive failures than this may be chance. */
 const FAILURES_MIN = 10
 /** Rates that differ by less than this share count as equal, so that noise does not flip the state. */
 const RATE_NOISE = 0.05
@@ -97,7 +97,7 @@ const RULES: readonly Rule[] = [
   ],
   [
     'blocked',
-    // Workers that hold all the records that they may are merely busy.
+    // Workers that have leased as many records as the group allows are busy, not blocked.
     ({ blockedBy = 'leased' }) => blockedBy !== 'leased',
     (facts) => `${behind(facts)} ${BLOCKS[facts.blockedBy as keyof typeof BLOCKS]}`,
   ],
@@ -123,7 +123,7 @@ const RULES: readonly Rule[] = [
   ],
   [
     'no-workers',
-    // Recent attempts excuse an absence only while records are fresh, or while the pace of a backlog says more.
+    // Recent attempts count as workers only while the records are fresh, or while there is a backlog for later rules to judge.
     (facts) => isUnattended(facts) && (!hasWorkers(facts) || (facts.lagMs >= FRESH_MS && !isBehind(facts))),
     (facts) => `${behind(facts)} ${absence(facts)}`,
   ],
@@ -195,7 +195,7 @@ export function verdictOf(facts: Facts): GroupVerdict {
   return { state, level: GROUP_STATES[state].level, message }
 }
 
-/** What is worth knowing in every state. */
+/** Remarks that are added to the verdict in any state. */
 function* notes(facts: Facts, state: GroupState): Generator<string> {
   const { parked, retrying, stuck, nextDueInMs, lost, paused, config } = facts
   if (parked > 0 && state !== 'parked') yield `${plural(parked, 'record is', 'records are')} parked.`

@@ -1,4 +1,4 @@
-// What a group knows beyond its positions, in the form in which it goes into a backup and comes back.
+// Encodes a group's state beyond its positions for a backup, and restores it.
 import { isUtf8 } from 'node:buffer'
 import { asBuffer, MalformedBytesError } from '../../../../base/codec/bytes.ts'
 import {
@@ -26,7 +26,7 @@ import { UNTRIED, type OpenRecord } from '../open-records.ts'
 import type { ShardState } from '../shard-state.ts'
 import type { Backlog, ConsumerGroup, GroupPartition } from '../state.ts'
 
-/** Further records lose the reason of their failure, which bounds the size. */
+/** Limits the size of a backup. Beyond this many failure reasons, records are copied without theirs. */
 const REASONS_MAX = 4_096
 const DELAY_MS_MAX = 2 ** 40
 /** Lists and dead letters show this time in RFC 3339. */
@@ -143,7 +143,7 @@ export function encodeProgress({ partitions }: ConsumerGroup, at: number): strin
   return toBytes(PROGRESS, progress).toString('base64')
 }
 
-/** Also refuses what the shard has no room for, because a record that is left out would count as finished. */
+/** Also refuses progress that exceeds the shard's capacity, because a record that is left out would count as finished. */
 export function decodeProgress(state: ShardState, encoded: string): Progress | ShardRefusal {
   const { totals, kafka } = state
   try {

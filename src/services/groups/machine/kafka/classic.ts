@@ -20,7 +20,7 @@ const GATHER_MS = 300
 const PHASE_MS_MIN = 2_000
 /** How often a round looks whether other workers have released their partitions. */
 const HANDOVER_POLL_MS = 250
-/** A round that static members keep open by their absence looks again after this time. */
+/** A round that waits for absent static members checks again after this time. */
 const ABSENT_POLL_MS = 5_000
 
 const INCONSISTENT: KafkaRejection = { rejected: 'INCONSISTENT_GROUP_PROTOCOL' }
@@ -64,7 +64,7 @@ export class ClassicGroups {
     return {}
   }
 
-  /** Only the first one from the leader of a generation has an effect. */
+  /** Only the first sync from the leader of a generation has an effect. */
   sync(name: string, sync: ClassicSync): KafkaResults['classicSync'] {
     const { kafka } = this.#state
     const sender = findInGeneration(kafka.groups.get(name), sync)
@@ -111,7 +111,7 @@ export class ClassicGroups {
     const others = [...(group?.members.values() ?? [])].filter((member) => member !== former)
     if (others.length > 0 && group!.protocolType !== join.protocolType) return INCONSISTENT
     if (commonProtocols([join, ...others]).length === 0) return INCONSISTENT
-    // The offsets of these groups mean something else than those of a Kafka consumer.
+    // The positions of a queue, or of a group with a selection, cannot serve as a Kafka consumer's offsets.
     const groups = join.topicIds.flatMap((topicId) => this.#state.find(topicId, name) ?? [])
     if (groups.some(({ mode, selection }) => mode === 'queue' || selection !== undefined)) return INCONSISTENT
 
@@ -132,7 +132,7 @@ export class ClassicGroups {
     const { now } = this.#state
     const isOverdue = now >= group.phaseEndsAt
     const absent = [...group.members.values()].filter(({ isJoining }) => !isJoining)
-    // A static member keeps its place until its session ends.
+    // A static member stays in the group until its session ends.
     const dropped = isOverdue ? absent.filter(({ instance }) => instance === undefined) : []
     this.#replace(group, dropped, [])
     const members = sortedById(group.members)
@@ -182,7 +182,7 @@ export class ClassicGroups {
     return false
   }
 
-  /** Exchanges members. A topic whose first subscriber comes, or whose last one goes, changes hands with the other workers. */
+  /** Swaps members. A topic's first subscriber takes it from the non-Kafka workers, and the last one to leave hands it back. */
   #replace(group: KafkaGroup, removed: readonly ClassicMember[], added: readonly ClassicMember[]): void {
     const state = this.#state
     const topicIds = new Set([...removed, ...added].flatMap((member) => member.topicIds))
@@ -199,7 +199,7 @@ export class ClassicGroups {
   }
 }
 
-/** The member whose place the join takes. Undefined if it is an additional one. */
+/** The member that this join replaces. Undefined if the join adds a member. */
 function formerSelf(group: KafkaGroup | undefined, join: ClassicJoin) {
   if (!join.isNew) return findClassicMember(group, join)
   return join.instance === undefined ? undefined : staticMember(group, join.instance)

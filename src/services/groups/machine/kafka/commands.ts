@@ -18,7 +18,7 @@ interface ToName<Kind> {
 
 export interface StoredTopic {
   readonly topicId: string
-  /** How many the topic has. */
+  /** The topic's partition count. */
   readonly partitions: number
   readonly offsets: readonly KafkaOffset[]
 }
@@ -27,7 +27,7 @@ export interface StoredTopic {
 export interface StoreCommand extends ToName<'store'>, KafkaClaim {
   readonly topics: readonly StoredTopic[]
   readonly mayCreate: boolean
-  /** The offsets wait for its marker. */
+  /** If set, the offsets are staged until this transaction's marker. */
   readonly transaction?: TransactionRef | undefined
 }
 
@@ -36,12 +36,12 @@ export interface UnstoreCommand extends ToName<'unstore'> {
 }
 
 export interface BeatCommand extends ToName<'consumerBeat'>, ConsumerBeat {
-  /** Those whose ordered groups the member joins. */
+  /** The topics whose ordered groups the member joins. */
   readonly topics: readonly Omit<StoredTopic, 'offsets'>[]
 }
 
 export interface ConsumerLeaveCommand extends ToName<'consumerLeave'>, KafkaMemberId {
-  /** If given, a member that has joined again since stays. */
+  /** The member's serial number. If given, a member that has rejoined since is not removed. */
   readonly id?: number | undefined
   readonly mayReturn?: boolean | undefined
 }

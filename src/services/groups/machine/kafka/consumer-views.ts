@@ -4,7 +4,7 @@ import type { KafkaMemberId, KafkaRejection } from '../../port/kafka.ts'
 import { sortedPartitions, type ConsumerGroup, type GroupPartition, type StoredMember } from '../state.ts'
 import type { Holding, KafkaConsumer, KafkaGroup } from './state.ts'
 
-/** Its name in the ordered groups. No other worker can have a name with a colon. */
+/** A Kafka member's name in the ordered groups. No other worker can have a name with a colon. */
 export function nameInGroups({ member, instance }: KafkaMemberId): string {
   return instance === undefined ? `kafka:${member}` : `kafka-static:${instance}`
 }

@@ -24,9 +24,9 @@ import { offsetsObstacle, type KafkaOffsets } from './offsets.ts'
 import type { KafkaRegistry } from './registry.ts'
 import { consumerBytes, hasKafkaMembers, type KafkaConsumer } from './state.ts'
 
-/** The instance of every Kafka member in an ordered group. Its epoch does that job. */
+/** The instance id of every Kafka member in an ordered group. It is constant, because the member's epoch fences stale requests. */
 export const KAFKA_INSTANCE = 'kafka'
-/** A member that may soon get a partition asks this often. */
+/** A member that may soon get a partition sends heartbeats this often. */
 const HANDOVER_HEARTBEAT_MS = 500
 
 const FULL: KafkaRejection = { rejected: 'GROUP_MAX_SIZE_REACHED' }
@@ -144,7 +144,7 @@ export class KafkaConsumerRules {
     return {}
   }
 
-  /** Call it before the partition is taken away. A member that has received it, and has not given it up in time, loses its place. */
+  /** Call it before the partition is taken away. A member that has received it, and has not given it up in time, is removed. */
   deadlinePassed(partition: GroupPartition): void {
     const { state } = this.#parts
     const { group, index, owner = '', releaseBy = Infinity } = partition
@@ -155,7 +155,7 @@ export class KafkaConsumerRules {
     if (consumer.held.some(([id, held]) => id === group.id && held === index)) this.#remove(consumer)
   }
 
-  /** The member that sends the heartbeat, or whose place a join takes. */
+  /** The member that sends the heartbeat, or that a join replaces. */
   #sender({
     name,
     protocol,

@@ -74,7 +74,7 @@ export class KafkaMachine {
     else this.#state.kafka.removeIfUnused(group.name, this.#state.named)
   }
 
-  /** Members of the classic protocol keep their own positions. They ask for the stored ones only when they have lost their place. */
+  /** Handles a seek. Classic members keep their own positions, and read the stored ones only after being removed from the group. */
   sought(group: ConsumerGroup): void {
     if (!this.#state.kafka.holds(group)) return
     const kafkaGroup = this.#state.kafka.groups.get(group.name)!

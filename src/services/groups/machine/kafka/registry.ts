@@ -7,7 +7,7 @@ import { newKafkaGroup, type KafkaGroup } from './state.ts'
 /** Tools can still see a group for this long after its last member has left, even if it has no offsets. */
 const EMPTY_MS = 60_000
 
-/** Begins and ends the rows of Kafka's groups, for all protocols. A group that only stores offsets needs none. */
+/** Creates and deletes the rows of Kafka's groups, for all protocols. A group that only stores offsets needs none. */
 export class KafkaRegistry {
   readonly #state: ShardState
 
@@ -37,7 +37,7 @@ export class KafkaRegistry {
     return {}
   }
 
-  /** For a group whose last member has left. */
+  /** Call it when the group's last member has left. */
   retire(group: KafkaGroup): void {
     group.dueAt = this.#state.now + EMPTY_MS
     this.#state.kafka.save(group)

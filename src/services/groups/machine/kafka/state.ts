@@ -19,7 +19,7 @@ export interface KafkaGroup {
   readonly kind: 'kafkaGroup'
   readonly id: number
   readonly name: string
-  /** It changes only while the group has no members. */
+  /** The protocol changes only while the group has no members. */
   protocol: KafkaProtocol
   generation: number
   /** When `KafkaMachine.deadlinePassed` must look at the group. */
@@ -27,7 +27,7 @@ export interface KafkaGroup {
   protocolType: string
   /** Classic: `joining` waits for the members, and `syncing` for the leader's assignments. An empty group is `stable`. */
   phase: 'joining' | 'syncing' | 'stable'
-  /** Classic: the phase stops waiting then. */
+  /** Classic: when the current phase times out. */
   phaseEndsAt: number
   /** Classic: the first round waits for further members until then. */
   gatherUntil: number
@@ -37,11 +37,11 @@ export interface KafkaGroup {
   settings: KafkaGroupSettings
 
   // The remaining fields are not part of the group's row.
-  /** Those of the classic protocol, by member id. */
+  /** The members of the classic protocol, by member id. */
   readonly members: Map<string, ClassicMember>
   /** How many of them subscribe to a topic, by its id. */
   readonly subscribers: Map<string, number>
-  /** Those of the other two protocols, by member id. */
+  /** The KIP-848 and share group members, by member id. */
   readonly consumers: Map<string, KafkaConsumer>
   bytes: number
 }
@@ -51,7 +51,7 @@ export interface ClassicMember extends ClassicProfile {
   readonly group: KafkaGroup
   /** A serial number, so it also orders members by age. */
   readonly id: number
-  /** It has joined the current round. */
+  /** The member has joined the current round. */
   isJoining: boolean
   /** In base64. Undefined until the leader has assigned the generation. */
   readonly assignment: string | undefined
@@ -69,11 +69,11 @@ export interface KafkaConsumer extends KafkaMemberId {
   readonly profile: ConsumerProfile
   readonly sessionMs: number
   readonly epoch: number
-  /** The newest epoch that it is known to have received. */
+  /** The newest epoch that the member is known to have received. */
   readonly previousEpoch: number
-  /** What it was assigned, and has not given up yet. */
+  /** The partitions that the member was assigned, and has not given up yet. */
   readonly held: readonly Holding[]
-  /** A static member has stopped, and keeps its place for the next process. */
+  /** A static member has stopped, and keeps its membership for the next process. */
   readonly isAway: true | undefined
 }
 
@@ -112,7 +112,7 @@ export function newKafkaGroup(id: number, name: string): KafkaGroup {
   }
 }
 
-/** In any protocol. */
+/** Whether the group has members of any Kafka protocol. */
 export function hasKafkaMembers(group: KafkaGroup | undefined): boolean {
   return group !== undefined && group.members.size + group.consumers.size > 0
 }
@@ -143,7 +143,7 @@ export class KafkaState {
   readonly totals = { members: 0, bytes: 0 }
   /** Rows to write (true) or to delete (false). */
   readonly dirty = new Map<KafkaEntity, boolean>()
-  /** Of the current entry: see `AppliedEntry`. */
+  /** The entities that the current entry has changed. See `AppliedEntry`. */
   changed: Set<KafkaEntity> | undefined
 
   /** Must follow every change of a stored field. */
@@ -160,7 +160,7 @@ export class KafkaState {
     this.save(group)
   }
 
-  /** It must have no members. */
+  /** The group must have no members. */
   removeGroup(group: KafkaGroup): void {
     this.groups.delete(group.name)
     this.byId.delete(group.id)

@@ -6,7 +6,7 @@ import { hasKafkaMembers, type ClassicMember, type KafkaGroup } from './state.ts
 
 const CLASSIC_STATES = { joining: 'PreparingRebalance', syncing: 'CompletingRebalance', stable: 'Stable' }
 
-/** For the protocol of the generation. */
+/** The member's metadata for the protocol that the current generation uses. */
 export function metadataOf({ protocols, group }: ClassicMember): string {
   return protocols.find(([name]) => name === group.classicProtocol)?.[1] ?? ''
 }

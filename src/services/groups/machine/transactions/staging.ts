@@ -45,7 +45,7 @@ interface StagedOffset extends KafkaOffset {
 }
 
 export interface HoldingTransaction extends TransactionRef {
-  /** Undefined if it holds only acks. Those belong to a transaction of one call, which ends within seconds. */
+  /** When the transaction staged its first offset. Undefined if it has only acks, and so is a single call that ends within seconds. */
   readonly sinceMs: number | undefined
 }
 
@@ -316,7 +316,7 @@ export class Staging {
       })
   }
 
-  /** The partition may have lost its holder since. Only a seek comes after the transaction, and wins. */
+  /** The partition may have lost its holder since. Only a seek overrides the commit, as if it had come later. */
   #finishOrdered(partition: GroupPartition, { holder, nextOffset }: StagedAck, isCommit: boolean): void {
     const partitions = this.#partitions
     if (isCommit && holder >= partition.seekFence) partitions.commit(partition, nextOffset!)
@@ -340,13 +340,13 @@ function bytesOf(items: readonly (StagedAck | KafkaOffset)[]): number {
   )
 }
 
-/** A delivery can be split into a thousand runs, so this searches none. */
+/** Builds a fast test for records outside the runs. A delivery can have a thousand runs, too many to search each time. */
 function isNotIn(lists: readonly (readonly RecordRun[])[]): (id: RecordId) => boolean {
   const ids = new Set(lists.flatMap(recordsInRuns).map(({ partition, offset }) => `${partition}@${offset}`))
   return ({ partition, offset }) => !ids.has(`${partition}@${offset}`)
 }
 
-/** For a record of its token that the delivery does not hold. Otherwise its own worker has settled the record. */
+/** Whether a record that the delivery no longer holds was taken from it, rather than settled by its own worker. */
 function wasTakenFrom({ runs, taken = [] }: Delivery, id: RecordId): boolean {
   return !isInRuns(runs, id) || isInRuns(taken, id)
 }

@@ -57,7 +57,7 @@ export const OPERATION_SPEC = z.discriminatedUnion('kind', [
 ])
 export type OperationSpec = Readonly<z.output<typeof OPERATION_SPEC>>
 
-/** What the controller knows and decides before it proposes a command. None of it is available on apply. */
+/** The state and decisions that the controller uses to prepare a command. None of it is available on apply. */
 export interface ControllerView {
   readonly metadata: {
     readonly level: number
@@ -68,7 +68,7 @@ export interface ControllerView {
   /** The voters of the metadata group. */
   readonly voters: readonly BrokerId[]
   wallMs(): number
-  /** Chooses brokers for `count` partitions of a topic that has `already`. A factor of null means the default. */
+  /** Chooses brokers for `count` partitions of a topic that has `already` partitions. A factor of null means the default. */
   place(count: number, replicationFactor: number | null, already?: number): readonly (readonly BrokerId[])[]
   /** Throws if the operation could not finish with the brokers that are alive. */
   admit(spec: OperationSpec): void
@@ -111,7 +111,7 @@ export function defineCommand<
   readonly effect?: Effect
   /** Lets brokers request the command for a client, who must have this right when the command is applied. */
   readonly needs?: Requirement
-  /** The default is `kind`. */
+  /** The `kind` of the request. Defaults to that of the command. */
   readonly requestKind?: RequestKind
   readonly fields: Shape
   /**
@@ -123,7 +123,7 @@ export function defineCommand<
   readonly atLevel?: (command: Body<Shape>, level: number) => NoInfer<Partial<Body<Shape>>>
   /** For a dry run: why `apply` would reject the command. */
   readonly problem?: (command: Authored<Body<Shape>>, tables: Tables) => CommandProblem | undefined
-  /** On every broker. It must be deterministic, and must change nothing if it rejects the command. */
+  /** Runs on every broker. It must be deterministic, and must change nothing if it rejects the command. */
   readonly apply: (command: Authored<Body<Shape>>, tables: Tables) => MetadataApplied
 }): NoInfer<
   CommandDefinition<

@@ -6,7 +6,7 @@ import { doneWith, IGNORED, rejectWith, type CommandProblem } from '../outcomes.
 import type { ErasureScope } from '../tables/operation-table.ts'
 import { defineCommand, FIELD } from './definition.ts'
 
-/** Erasures wait for every broker. They must leave room for the operations that replace a lost one. */
+/** The most running erasures. They wait for every broker, so they must leave capacity for the operations that replace a lost one. */
 const ERASURES_MAX = 200
 export const ERASURES_PER_CALLER_MAX = 50
 
@@ -16,12 +16,12 @@ const ERASURE = {
   keyHashes: z.array(z.string().length(32)).max(ERASED_KEYS_MAX).readonly(),
   partitions: z
     .array(z.strictObject({ group: FIELD.group, beforeOffset: FIELD.whole }))
-    // Those of the topic, and those of `_synod.schedules`.
+    // The partitions of the topic, and those of `_synod.schedules`.
     .max(2 * PARTITIONS_PER_TOPIC_MAX)
     .readonly(),
 }
 
-/** It names groups, so it cannot affect a newer topic of the same name. */
+/** The command names groups, so it cannot affect a newer topic of the same name. */
 const startErasure = defineCommand({
   kind: 'startErasure',
   effect: 'idempotent',
@@ -45,7 +45,7 @@ const startErasure = defineCommand({
   },
 })
 
-/** Only the controller knows how far an erasure is, and what it or a planned move waits for. This lets every broker show that. */
+/** Replicates an erasure's progress, or what it or a planned move waits for, so that all brokers can show it, not just the controller. */
 const reportProgress = defineCommand({
   kind: 'reportProgress',
   fields: {

@@ -5,7 +5,7 @@ import { ANONYMOUS, KEY_NAME, type Limits } from '../../../access/principal.ts'
 import { doneWith, rejectWith, type CommandProblem, type MetadataApplied } from '../outcomes.ts'
 import { defineCommand, FIELD } from './definition.ts'
 
-/** What the commands for keys and issuers have in common. A repeated request could undo a revocation. */
+/** Options shared by the commands for keys and issuers. They are never retried, because a repeated request could undo a revocation. */
 export const ACCESS_CHANGE = { effect: 'not-idempotent', needs: 'admin' } as const
 
 const { whole } = FIELD

@@ -75,14 +75,14 @@ const switchReplicas = defineCommand({
   },
 })
 
-/** A leader was elected in configuration `number`. */
+/** Records that a leader was elected in configuration `number`. */
 const recordElected = defineCommand({
   kind: 'recordConfiguration',
   fields: {
     group,
     number: whole,
     replicas,
-    // In the order of `replicas`. Without it, the voters have their registered stores.
+    // The voters' stores, in the order of `replicas`. If omitted, the voters have their registered stores.
     stores: z.array(FIELD.store).max(REPLICATION_FACTOR_MAX).readonly().optional(),
     atMs: whole,
   },
@@ -96,7 +96,7 @@ const recordElected = defineCommand({
       stores?.length === command.replicas.length
         ? command.replicas.map((broker, index) => ({ broker, store: stores[index]! }))
         : undefined
-    // The controller may see the result of an unsafe recovery before that records it.
+    // The controller may see the result of an unsafe recovery before the recovery itself has recorded it.
     const isShrunk = command.replicas.length < placement.replicas.length
     const after = recordConfiguration(
       isShrunk ? rememberFactor(placement) : placement,
@@ -121,7 +121,7 @@ const recordElected = defineCommand({
 
 export const MOVE_COMMANDS = [changeReplicas, abandonChange, switchReplicas, recordElected]
 
-/** A partition has reached its target. Operations on a broker count that broker's replicas instead. */
+/** Counts a step when a partition has reached its target. Operations on a broker count that broker's replicas instead. */
 function countStep(id: string, { operations }: Tables): void {
   const operation = operations.find(id)
   if (operation?.subject.kind === 'restore-replicas' || operation?.subject.kind === 'rebalance')

@@ -74,8 +74,8 @@ const recoverUnsafely = defineCommand({
 })
 
 /**
- * The first command of recovered metadata. Schedules and transactions in other logs may still name the groups that its lost end has
- * created. Those groups now count as deleted, and no new topic gets their ids.
+ * The first command of recovered metadata. Schedules and transactions in other logs may still name the groups created by lost metadata
+ * entries. Those groups now count as deleted, and no new topic gets their ids.
  */
 const skipGroupIds = defineCommand({
   kind: 'skipGroupIds',

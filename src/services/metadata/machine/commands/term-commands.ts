@@ -17,7 +17,7 @@ const about = { name: z.string().max(249), topicId: FIELD.topicId }
 const starts = z.array(FIELD.whole.nullable()).max(PARTITIONS_PER_TOPIC_MAX).readonly()
 const term = z.strictObject({ id: z.string().regex(TERM_ID), starts })
 
-/** From the term's starts on, offsets may get other records than they had. */
+/** Opens a new term. From its start offsets on, an offset may hold a different record than before. */
 const openTerm = defineCommand({
   kind: 'openTerm',
   effect: 'idempotent',

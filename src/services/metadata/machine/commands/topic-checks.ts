@@ -86,7 +86,7 @@ export function alterationProblem(
   return newPartitionsProblem({ before, added: addPartitions.replicas, replicationFactor, by }, tables)
 }
 
-/** Validates the partitions that `by` adds to a topic that has `before`. */
+/** Validates the partitions that `by` adds to a topic that has `before` partitions. */
 function newPartitionsProblem(
   {
     before,
@@ -182,7 +182,7 @@ export function topicDifferences(topic: Topic, asked: AskedTopic): Difference[] 
   return [...differing, ...topicSettings.differences(asked.config, topic.config)]
 }
 
-/** The limit `partitions`. It is checked on apply, so that requests at several brokers cannot exceed it together. */
+/** Checks the author's `partitions` limit. This runs on apply, so that requests at several brokers cannot exceed it together. */
 function partitionLimitProblem(
   by: Author | undefined,
   added: number,

@@ -50,9 +50,9 @@ interface TopicRequest {
   readonly name: string
   readonly requestId: string
   readonly config: Partial<TopicConfig>
-  /** The total number. In any field of a request, null means that the client did not specify a value. */
+  /** The total number of partitions. In any field of a request, null means that the client did not specify a value. */
   readonly partitions: number | null
-  /** Of the new partitions, if the client has chosen them. */
+  /** The replicas of the new partitions, if the client has chosen them. */
   readonly replicas?: Replicas | undefined
 }
 
@@ -66,7 +66,7 @@ const createTopic = defineCommand({
     requestId,
     createdAtMs: whole,
     partitions: replicasByPartition,
-    // Complete, except for settings above the feature level at which the command was proposed.
+    // All settings, except those above the feature level at which the command was proposed.
     config: configChange.transform((given) => topicSettings.merge(DEFAULT_TOPIC_CONFIG, given)),
     // If the topic exists, only the values that the client specified are compared.
     asked: z.strictObject({
@@ -265,7 +265,7 @@ function existingTopic(name: string, { metadata }: ControllerView): Topic {
   throw new SynodError('topic-not-found', `There is no topic '${name}'.`)
 }
 
-/** Apply checks that the partitions have equally many, different brokers. */
+/** Apply checks that all partitions have the same number of replicas, each on distinct brokers. */
 function chosenReplicas(
   { replicas }: TopicRequest,
   count: number,

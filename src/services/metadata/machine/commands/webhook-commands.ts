@@ -7,7 +7,7 @@ import { topicGone } from './topic-checks.ts'
 
 /** A repetition could undo a later change, so brokers send each request once. */
 const CHANGE = { effect: 'not-idempotent' } as const
-/** `name` is the topic, because the check of the author looks there. */
+/** `name` holds the topic's name, because the check of the author's rights reads that field. */
 const target = { name: z.string(), topicId: FIELD.topicId, webhook: z.string() }
 const rotation = { secret: z.string(), atMs: FIELD.whole, graceMs: FIELD.whole }
 

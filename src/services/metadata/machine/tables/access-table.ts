@@ -17,7 +17,7 @@ const DEFAULT_ANONYMOUS: Key = {
 }
 
 class KeyTable extends JsonTable<string, Key> {
-  /** Without the anonymous entry. */
+  /** The keys by their hash, without the anonymous entry. */
   readonly byHash = new Map<string, Key>()
 
   /** Sorted by id. */

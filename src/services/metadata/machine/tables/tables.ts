@@ -49,7 +49,7 @@ export class Tables {
   readonly access: AccessTable
   readonly webhooks: JsonTable<string, Webhook>
 
-  /** A restore calls `checkLevel` before it reads rows that only a newer version may understand. */
+  /** Restoring the state calls `checkLevel` before it reads rows that only a newer version may understand. */
   constructor(checkLevel: () => void = () => {}) {
     const { stored } = this
     stored.onRestore(checkLevel)

@@ -23,7 +23,7 @@ export const SUGGESTION_LETTERS_MAX = 20_000
 /** A broker's load according to the placement, regardless of the current leaders. */
 export interface AssignedLoad {
   readonly replicaCount: number
-  /** Partitions that prefer it as their leader. */
+  /** The number of partitions whose preferred leader is this broker. */
   readonly leaderCount: number
 }
 
