@@ -6,9 +6,10 @@ import { restoreTopics } from '../../src/cli/backup/restore.ts'
 import type { BackupStore } from '../../src/cli/backup/stores/store.ts'
 import { verifyBackups } from '../../src/cli/backup/verify.ts'
 import { ClusterClient } from '../../src/cli/client/cluster-client.ts'
+import { isProblemWith } from '../../src/cli/client/errors.ts'
 import { CommandError, EXIT } from '../../src/cli/process/errors.ts'
 import { Violation } from '../sim/harness/judge.ts'
-import type { Run } from './stage.ts'
+import { sleep, type Run } from './stage.ts'
 
 /** The code of `synod backup`, with a target in memory. */
 export class Backups {
@@ -55,7 +56,11 @@ export class Backups {
     const restoring = { ...job, reporter: { ...job.reporter, leaveOut }, keepsOwners: true }
     const plan = await planRestore(job, backup, { retention: 'keep', replicationFactor })
     const [failed] = (await restoreTopics(restoring, plan)).failed
-    if (failed !== undefined) throw failed.error
+    if (failed === undefined) return
+    // An operator may be draining a broker.
+    if (!isProblemWith(failed.error, 'not-enough-brokers')) throw failed.error
+    await sleep(500)
+    await this.restore()
   }
 }
 
