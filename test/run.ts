@@ -5,7 +5,7 @@ import { resolve } from 'node:path'
 import { run } from 'node:test'
 import { pathToFileURL } from 'node:url'
 import { parseArgs } from 'node:util'
-import { Report } from './report.ts'
+import { Report } from './support/runner/report.ts'
 
 /** Tests that start brokers as processes belong to the long tier, except for the smoke tests and the tables of rights. */
 const LONG_FILES = /^system\/(?!smoke\/|access\/(?:matrix|key-grants)\/)/
@@ -17,13 +17,14 @@ const PLANTED_BUGS = /^sim\/.*mutants\.test\.ts$/
  */
 const SHARED_PROCESSES: readonly (readonly [name: string, files: RegExp])[] = [
   ['system/browser', /^system\/browser\//],
-  ['api/http/ws', /^api\/http\/ws\//],
   ['api/http', /^api\/http\//],
-  ['api/kafka, api/service', /^api\//],
+  ['api/kafka', /^api\/kafka\/(?!hostile\/)/],
+  ['api/service, api/conformance', /^api\//],
   ['broker, cli', /^(?:broker|cli)\//],
   ['services/groups, services/log', /^services\/(?:groups|log)\//],
   ['other services', /^services\//],
   ['base, consensus, replication', /^(?:base|consensus|replication)\//],
+  ['sim', /^sim\/(?!workload\/)/],
   ['console, clients, documents', /^(?!sim\/|system\/)/],
 ]
 /** The files with a process of their own start in this order, for the same reason. */
@@ -63,7 +64,9 @@ if (unmatched !== undefined) throw new Error(`No test file starts with test/${un
 
 const filesByProcess = new Map<string, string[]>(SHARED_PROCESSES.map(([name]) => [name, []]))
 for (const name of names) {
-  const shared = name.includes('.solo.') ? undefined : SHARED_PROCESSES.find(([, files]) => files.test(name))
+  // With all their seeds, the simulators run long enough to gain from several cores.
+  const isAlone = name.includes('.solo.') || (name.startsWith('sim/') && tier === undefined)
+  const shared = isAlone ? undefined : SHARED_PROCESSES.find(([, files]) => files.test(name))
   if (shared === undefined) filesByProcess.set(name.replace(/(?:\.solo)?\.test\.ts$/, ''), [name])
   else filesByProcess.get(shared[0])!.push(name)
 }
@@ -73,11 +76,13 @@ const compiled = (name: string): string => resolve('dist/test', name.replace(/ts
 /** The path of a module that defines the tests of all these files. */
 function entryOf(name: string, files: readonly string[]): string {
   if (files.length === 1) return compiled(files[0]!)
-  const url = (file: string) => JSON.stringify(pathToFileURL(compiled(file)).href)
+  const url = (file: string) => pathToFileURL(compiled(file)).href
+  // Once no test is left to run, Node runs the `after` hooks of all files. So the first test lasts until all files have loaded.
   const lines = [
-    `import { pauseAsyncHooks } from ${url('support/async-hooks.ts')}`,
-    ...files.map((file) => `import ${url(file)}`),
-    name.startsWith('system/') ? '' : 'pauseAsyncHooks()',
+    "import { test } from 'node:test'",
+    `import { pauseAsyncHooks } from ${JSON.stringify(url('support/runner/async-hooks.ts'))}`,
+    `const loading = (async () => { for (const url of ${JSON.stringify(files.map(url))}) await import(url) })()`,
+    `test('all files load', () => loading.then(${name.startsWith('system/') ? '' : 'pauseAsyncHooks'}))`,
   ]
   const entry = compiled(`${name.replaceAll(/\W+/g, '-')}.${tier ?? 'named'}.ts`)
   writeFileSync(entry, lines.join('\n'))
@@ -93,9 +98,11 @@ async function runWaiting(): Promise<void> {
     await report.follow(next[0], run({ files: [entryOf(...next)], timeout: 1_800_000 }))
 }
 
+// The test processes inherit this. A larger young generation saves them about a tenth of their CPU time.
+if (tier === 'quick') process.execArgv.push('--min-semi-space-size=32', '--max-semi-space-size=32')
 // Each `run` listens to this process.
 process.setMaxListeners(0)
 // Many tests wait for timers, so two cores can run more than two processes. A long test starts several more.
-const concurrency = Number(options.concurrency ?? (tier === 'quick' ? 5 : 3))
+const concurrency = Number(options.concurrency ?? (tier === 'quick' ? 6 : 3))
 await Promise.all(Array.from({ length: concurrency }, runWaiting))
 process.exitCode = report.end() ? 0 : 1

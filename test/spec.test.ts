@@ -9,7 +9,7 @@ import { Rules } from '../src/consensus/paxos/rules.ts'
 import { MUTANTS } from './sim/core/mutants/mutants.ts'
 import { runSeed } from './sim/core/world.ts'
 import { tempDir } from './support/temp-dir.ts'
-import { test } from './support/tiers.ts'
+import { test } from './support/runner/tiers.ts'
 
 // These tests need no TLC. They keep spec/ in step with the code; `npm run spec` checks the specification itself.
 

@@ -4,7 +4,7 @@ import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, 
 import { dirname, join, resolve } from 'node:path'
 import { describe } from 'node:test'
 import { tempDir } from './support/temp-dir.ts'
-import { test } from './support/tiers.ts'
+import { test } from './support/runner/tiers.ts'
 
 const DESIGN_LINES_MAX = 150
 const DESIGNED = [

@@ -9,7 +9,7 @@ import { Composition } from '../../src/broker/composition.ts'
 import { freePorts } from '../../src/cli/dev/ports.ts'
 import { loadConfig } from '../../src/broker/config/config.ts'
 import { eventually } from '../support/eventually.ts'
-import { test } from '../support/tiers.ts'
+import { test } from '../support/runner/tiers.ts'
 
 /** A broker's settings as its command line would give them. */
 function configOf(folder: string, flags: Record<string, string | boolean> = {}) {

@@ -4,7 +4,7 @@ import type { Operation } from '../../src/services/metadata/port/operation.ts'
 import type { Topic } from '../../src/base/topic.ts'
 import { withTopic } from '../replication/with-topic.ts'
 import { TestCluster } from '../support/cluster.ts'
-import { test } from '../support/tiers.ts'
+import { test } from '../support/runner/tiers.ts'
 
 const ids = (...numbers: number[]) => numbers.map(brokerId)
 

@@ -3,7 +3,7 @@ import type { TestContext } from 'node:test'
 import type { Operation } from '../../src/services/metadata/port/operation.ts'
 import type { Topic } from '../../src/base/topic.ts'
 import { TestCluster } from '../support/cluster.ts'
-import { test } from '../support/tiers.ts'
+import { test } from '../support/runner/tiers.ts'
 
 const PARTITIONS = 5
 

@@ -3,7 +3,7 @@ import type { TestContext } from 'node:test'
 import { brokerId } from '../../src/base/ids.ts'
 import { TestCluster } from '../support/cluster.ts'
 import { ended, hasReplicas, ids, metadataOf, topicOn } from './recovery/scene.ts'
-import { test } from '../support/tiers.ts'
+import { test } from '../support/runner/tiers.ts'
 
 /** Three brokers, of which one was lost and removed by force. */
 async function shrunk(t: TestContext): Promise<TestCluster> {

@@ -14,7 +14,7 @@ import { openGateway } from '../api/http/support/open-gateway.ts'
 import { eventually } from '../support/eventually.ts'
 import { tempDir } from '../support/temp-dir.ts'
 import { LOCALHOST, replaceFile, TestCertificates } from '../support/tls/certificates.ts'
-import { test } from '../support/tiers.ts'
+import { test } from '../support/runner/tiers.ts'
 
 function watch(t: TestContext, flags: Record<string, string | boolean>) {
   const { config } = loadConfig({ file: undefined, env: {}, flags: { brokerId: '1', ...flags } })

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import type { Topic } from '../../src/base/topic.ts'
 import { withTopic } from '../replication/with-topic.ts'
 import { readAll, type TestCluster } from '../support/cluster.ts'
-import { test } from '../support/tiers.ts'
+import { test } from '../support/runner/tiers.ts'
 
 const MINUTE_MS = 60_000
 const HOUR_MS = 60 * MINUTE_MS

@@ -5,7 +5,7 @@ import { createSynodClient, type SynodRecord } from '../../clients/typescript/sr
 import { openGateway } from '../api/http/support/open-gateway.ts'
 import { eventually } from '../support/eventually.ts'
 import { BY_OPERATOR } from '../support/operator.ts'
-import { test } from '../support/tiers.ts'
+import { test } from '../support/runner/tiers.ts'
 
 const valuesOf = (records: Iterable<SynodRecord>) => Array.from(records, ({ value }) => value)
 const isChanged = { code: 'key-changed' }

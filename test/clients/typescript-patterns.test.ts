@@ -11,7 +11,7 @@ import {
 import { openGateway } from '../api/http/support/open-gateway.ts'
 import { eventually } from '../support/eventually.ts'
 import { BY_OPERATOR } from '../support/operator.ts'
-import { test } from '../support/tiers.ts'
+import { test } from '../support/runner/tiers.ts'
 
 async function put(client: SynodClient, topic: string, text: string): Promise<void> {
   await client.createTopic(topic, { partitions: 1 })

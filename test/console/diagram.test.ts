@@ -8,7 +8,7 @@ import { run, sceneOfRun } from '../../console/learn/lab/run.ts'
 import { runLesson } from '../../console/learn/lesson.ts'
 import { LESSONS } from '../../console/learn/lessons.ts'
 import { randomSituation } from './random-situation.ts'
-import { test } from '../support/tiers.ts'
+import { test } from '../support/runner/tiers.ts'
 
 const span = (fromMs: number, toMs: number) => ({ fromMs, toMs })
 const arrowsOf = ({ items }: Scene) => items.filter((item) => item.kind === 'arrow')

@@ -12,7 +12,7 @@ import { run, snapshotAt, type Run } from '../../console/learn/lab/run.ts'
 import { chosenIn, holdersOf } from '../../console/learn/lab/snapshot.ts'
 import { Random } from '../support/random.ts'
 import { randomSituation } from './random-situation.ts'
-import { test } from '../support/tiers.ts'
+import { test } from '../support/runner/tiers.ts'
 
 const USUAL: Situation = { size: 3, quorum: 'majority', actions: parseActions('propose:a@100', 3) }
 const parse = (fragment: string): Situation => parseSituation(fragment, USUAL, ['size', 'quorum'])

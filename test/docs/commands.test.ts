@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import type { Command } from 'commander'
 import { buildProgram } from '../../src/cli/commands/program.ts'
 import { collectOutput } from '../cli/run-command.ts'
-import { test } from '../support/tiers.ts'
+import { test } from '../support/runner/tiers.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')
 const FOLDERS = ['src', 'console', 'docs', 'packaging']

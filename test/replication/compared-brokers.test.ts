@@ -7,7 +7,7 @@ import {
 } from '../../src/replication/hosting/consistency-checks.ts'
 import type { TestCluster } from '../support/cluster.ts'
 import { withTopic } from './with-topic.ts'
-import { test } from '../support/tiers.ts'
+import { test } from '../support/runner/tiers.ts'
 
 /** Waits until all checks of an idle group are complete, or a difference is resolved. */
 const PERIOD_MS = EXCHANGE_MS * FULL_EXCHANGE_EVERY + RECHECK_MS * (RECHECKS_MAX + 2)

@@ -3,7 +3,7 @@ import type { TestContext } from 'node:test'
 import { groupRange, INDEX_TAG } from '../../src/replication/storage/keys.ts'
 import { flipText, putFlipped } from '../support/flip.ts'
 import { highWatermark, withTopic } from './with-topic.ts'
-import { test } from '../support/tiers.ts'
+import { test } from '../support/runner/tiers.ts'
 
 /** Applied state has reached the index, so that a start reads no entry of it. */
 const SETTLED_MS = 1_000

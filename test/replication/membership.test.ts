@@ -3,7 +3,7 @@ import { brokerId, storeId, type ReplicaId } from '../../src/base/ids.ts'
 import type { PartitionPlacement, Topic } from '../../src/base/topic.ts'
 import { TestCluster } from '../support/cluster.ts'
 import { withTopic } from './with-topic.ts'
-import { test } from '../support/tiers.ts'
+import { test } from '../support/runner/tiers.ts'
 
 /** Delivers a placement to every running broker, as the control plane would. */
 function record(cluster: TestCluster, topic: Topic, change: Partial<PartitionPlacement>): Topic {

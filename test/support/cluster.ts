@@ -10,11 +10,11 @@ import type { AppendRequest, ReadRequest } from '../../src/services/log/port/log
 import type { RecordDraft } from '../../src/services/log/port/record.ts'
 import type { TopicConfig } from '../../src/base/topic-settings.ts'
 import type { Topic } from '../../src/base/topic.ts'
-import { pauseAsyncHooks } from './async-hooks.ts'
+import { pauseAsyncHooks } from './runner/async-hooks.ts'
 import { MemoryNetwork } from './memory/network.ts'
 import { emptyDisk, TestBroker, testConfig, type TestDisk } from './test-broker.ts'
 import { turns, VirtualClock } from './virtual-clock.ts'
-import { cleanUpAfter } from './scope.ts'
+import { cleanUpAfter } from './runner/scope.ts'
 
 /** Each polling step advances virtual time by `STEP_MS` and runs `STEP_TURNS` turns of the event loop. */
 const STEP_MS = 5

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { startBroker, type RunningBroker } from '../../src/broker/broker.ts'
 import { loadConfig } from '../../src/broker/config/config.ts'
 import { freePorts } from '../../src/cli/dev/ports.ts'
-import { cleanUpAfter, type Scope } from './scope.ts'
+import { cleanUpAfter, type Scope } from './runner/scope.ts'
 
 /** Settings by their dotted names, as on the command line. */
 export type BrokerFlags = Readonly<Record<string, string | boolean>>

@@ -12,7 +12,7 @@ import {
   SERVER_FRAMES,
 } from '../../../src/api/http/ws/session/session-frames.ts'
 import { openGateway } from '../http/support/open-gateway.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 interface Operation {
   readonly operationId: string

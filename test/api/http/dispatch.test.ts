@@ -7,7 +7,7 @@ import { answerTo, openGateway, openWithTopic, problem } from './support/open-ga
 import { endpoint, type Endpoint } from '../../../src/api/http/api/endpoint.ts'
 import { createApp } from '../../../src/api/http/app.ts'
 import { ENDPOINTS } from '../../../src/api/http/routes/index.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 test('an unknown path returns 404, and an unknown method 405 with Allow', async (t) => {
   const { api } = await openGateway(t)

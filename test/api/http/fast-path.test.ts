@@ -13,7 +13,7 @@ import { TestCertificates } from '../../support/tls/certificates.ts'
 import { tlsCall } from '../../support/tls/tls-call.ts'
 import { openWithTopic, rawConnection } from './support/open-gateway.ts'
 import { gate } from './support/test-ports.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const headOf = (length: number, path = 'records'): string =>
   `POST /v1/topics/t/${path} HTTP/1.1\r\nHost: localhost\r\nContent-Length: ${length}\r\n\r\n`

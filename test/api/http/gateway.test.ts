@@ -7,7 +7,7 @@ import { eventually } from '../../support/eventually.ts'
 import { openPorts, gate } from './support/test-ports.ts'
 import { answerTo, openGateway, openWithTopic, rawConnection } from './support/open-gateway.ts'
 import { SessionClient } from './ws/session-client.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 /** Limits small enough to be reached within a test. */
 const QUICK = {

@@ -9,7 +9,7 @@ import { valueOfBody } from '../../../src/api/http/records/record-draft.ts'
 import { readFrame } from '../../../src/api/http/ws/session/codecs.ts'
 import { upTo } from '../../support/lists.ts'
 import { openWithTopic } from './support/open-gateway.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const list = (count: number, item: (index: number) => string) => upTo(count).map(item).join(',')
 const FIELDS = list(100_000, (index) => `"k${index}":0`)

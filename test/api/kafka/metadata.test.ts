@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict'
-import { after, test } from 'node:test'
+import { after } from 'node:test'
 import { KAFKA_ERROR } from '../../../src/api/kafka/wire/errors.ts'
 import { eventually } from '../../support/eventually.ts'
 import { startKafkaCluster } from './support/kafka-cluster.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const cluster = await startKafkaCluster({ after }, 3, { autoCreateTopics: true, 'kafka.partitions': '4' })
 const startedAtMs = performance.now()
@@ -91,7 +92,7 @@ test('with kafka.onlyAddress, a broker names itself as the leader of everything'
   assert.deepEqual([controllerId, ...topics[0]!.partitions.map(({ leaderId }) => leaderId)], [2, 2, 2, 2])
 })
 
-test('other brokers take the partitions of a stopped one at once, but it stays listed for a moment', async () => {
+test('other brokers take the partitions of a stopped one at once, but it stays listed for a moment @long', async () => {
   const ask = async () => {
     const { brokers, topics } = await client.call('Metadata', { topics: [{ name: 'orders' }] })
     return { listed: brokers.map(({ nodeId }) => nodeId), partitions: topics[0]!.partitions }

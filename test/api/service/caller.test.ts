@@ -17,7 +17,7 @@ import { textRecord } from '../../support/cluster.ts'
 import { BY_OPERATOR } from '../../support/operator.ts'
 import { callerOf, contextOf } from '../http/support/context.ts'
 import { openPorts } from '../http/support/test-ports.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 test('every operation works without a protocol, and authorizes by itself @long', async (t) => {
   const ports = await openPorts(t)

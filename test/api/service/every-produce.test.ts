@@ -6,7 +6,7 @@ import { pluck } from '../../support/lists.ts'
 import { failWith, gate } from '../http/support/test-ports.ts'
 import { PRODUCE_WAYS, type ProduceWay, type Sent } from './ways.ts'
 import { openScenes, type Scene } from './scene.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 type Produce = (record: Sent['record'], options?: Omit<Sent, 'record'>) => ReturnType<ProduceWay>
 

@@ -10,7 +10,7 @@ import { pluck } from '../../support/lists.ts'
 import { gate } from '../http/support/test-ports.ts'
 import { openScenes, type Scene } from './scene.ts'
 import { READ_WAYS, type ReadWay, type Wanted } from './ways.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 interface Case {
   /** The ways that cannot express this case. */

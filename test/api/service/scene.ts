@@ -6,7 +6,7 @@ import type { TopicConfig } from '../../../src/base/topic-settings.ts'
 import { BY_OPERATOR } from '../../support/operator.ts'
 import { openGateway } from '../http/support/open-gateway.ts'
 import { openPorts, WatchedLog } from '../http/support/test-ports.ts'
-import { cleanUpAfter } from '../../support/scope.ts'
+import { cleanUpAfter } from '../../support/runner/scope.ts'
 
 export type Scene = Awaited<ReturnType<Awaited<ReturnType<typeof openScenes>>>>
 

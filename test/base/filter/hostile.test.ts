@@ -6,7 +6,7 @@ import { parseFilter } from '../../../src/base/filter/parse.ts'
 import { Pattern } from '../../../src/base/filter/pattern.ts'
 import { Searchable } from '../../../src/base/filter/searchable.ts'
 import { RECORD_STEPS_MAX, FilterSteps } from '../../../src/base/filter/steps.ts'
-import { scaled, test } from '../../support/tiers.ts'
+import { scaled, test } from '../../support/runner/tiers.ts'
 
 function run(filter: string, value: string) {
   const parsed = parseFilter(filter)

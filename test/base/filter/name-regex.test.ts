@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { compileNameRegex, RegexMistake } from '../../../src/base/filter/name-regex.ts'
 import { FilterSteps, TooManySteps } from '../../../src/base/filter/steps.ts'
-import { scaled, test } from '../../support/tiers.ts'
+import { scaled, test } from '../../support/runner/tiers.ts'
 
 const covers = (regex: string, name: string) => compileNameRegex(regex)(name, new FilterSteps(50_000))
 

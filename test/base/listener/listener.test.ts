@@ -21,7 +21,7 @@ import { eventually } from '../../support/eventually.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { TestCertificates } from '../../support/tls/certificates.ts'
 import { tlsCall } from '../../support/tls/tls-call.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 /** Responds with how it sees the connection. */
 async function openListener(

@@ -14,7 +14,7 @@ import { eventually } from '../../support/eventually.ts'
 import { upTo } from '../../support/lists.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { TestCertificates } from '../../support/tls/certificates.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const CLIENTS = 12
 const CHUNKS = 10_000

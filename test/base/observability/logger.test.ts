@@ -5,7 +5,7 @@ import { describe } from 'node:test'
 import { createLogger, type LogLevel, type Logger } from '../../../src/base/observability/logger.ts'
 import { eventually } from '../../support/eventually.ts'
 import { upTo } from '../../support/lists.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 function collect(level: LogLevel): { log: Logger; lines: () => Record<string, unknown>[] } {
   const texts: string[] = []

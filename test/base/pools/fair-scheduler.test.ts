@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { FairScheduler, noteAccepted } from '../../../src/base/pools/fair-scheduler.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const nextTurn = () => new Promise((resolve) => setImmediate(resolve))
 

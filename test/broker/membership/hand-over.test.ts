@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { TestCluster } from '../../support/cluster.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 function led(cluster: TestCluster, id: number): number {
   return cluster.broker(id).node.registry.led().length

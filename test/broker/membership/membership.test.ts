@@ -6,7 +6,7 @@ import { withTopic } from '../../replication/with-topic.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import { copyOf } from '../../support/test-broker.ts'
 import { MemoryIdentityFile } from '../../support/memory/log-store.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 test('empty brokers form a cluster when all of them are there, whatever the order of their starts', async (t) => {
   const cluster = new TestCluster(t)

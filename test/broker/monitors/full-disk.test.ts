@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { withTopic } from '../../replication/with-topic.ts'
 import { TestCluster } from '../../support/cluster.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const FULL = { freeBytes: 10, full: true }
 const ROOM = { freeBytes: 2 ** 40, full: false }

@@ -3,7 +3,7 @@ import { takeCensus } from '../../../src/broker/monitors/health-monitor.ts'
 import { brokerId } from '../../../src/base/ids.ts'
 import { withTopic } from '../../replication/with-topic.ts'
 import { TestCluster } from '../../support/cluster.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 /** Waits for these log lines of a broker, and checks that no further one follows. */
 async function expectLog(cluster: TestCluster, id: number, about: RegExp, ...lines: string[]) {

@@ -3,7 +3,7 @@ import { PeerLost } from '../../../src/replication/transport/transport.ts'
 import { brokerId } from '../../../src/base/ids.ts'
 import { withTopic } from '../../replication/with-topic.ts'
 import { TestCluster } from '../../support/cluster.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 /** For each broker, as broker 1 gathers it: the brokers that it does not hear, and its failed probes. */
 async function gather(cluster: TestCluster) {

@@ -3,7 +3,7 @@ import { brokerId } from '../../../src/base/ids.ts'
 import type { Topic } from '../../../src/base/topic.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import { hasReplicas, ids, metadataOf, topicOn } from './scene.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 function recover(cluster: TestCluster, at: number, lost: number[], isDryRun = false) {
   return cluster.services(at).recovery.run({ isDryRun, lost: ids(...lost), by: 'test' })

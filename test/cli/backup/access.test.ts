@@ -3,7 +3,7 @@ import { generateKeyPairSync } from 'node:crypto'
 import { pluck } from '../../support/lists.ts'
 import { runHere } from '../run-command.ts'
 import { startBackupScene, startSite, type Site } from './backup-scene.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const ISSUER = {
   kind: 'jwt',

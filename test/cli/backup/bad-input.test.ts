@@ -16,7 +16,7 @@ import { pluck } from '../../support/lists.ts'
 import { NO_QUORUM } from '../faulty-proxy.ts'
 import { runHere } from '../run-command.ts'
 import { startBackupScene } from './backup-scene.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const OTHER_ID = '2026-01-31-020000-abcdef'
 

@@ -7,7 +7,7 @@ import { pluck } from '../../support/lists.ts'
 import { NO_QUORUM, type SeenRequest } from '../faulty-proxy.ts'
 import { commandsAt, runHere } from '../run-command.ts'
 import { startBackupScene } from './backup-scene.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const isRecordRead = ({ path }: SeenRequest): boolean => path.includes('/copy?')
 const isBoundsRead = ({ path }: SeenRequest): boolean => path.includes('/copy/bounds')

@@ -18,7 +18,7 @@ import {
   textsOf,
   WITH_KAFKA,
 } from './work-chain.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const SCHEDULE = '/v1/topics/{topic}/schedules/{schedule}'
 

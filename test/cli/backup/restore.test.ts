@@ -7,7 +7,7 @@ import { eventually } from '../../support/eventually.ts'
 import { pluck } from '../../support/lists.ts'
 import { NO_QUORUM } from '../faulty-proxy.ts'
 import { startBackupScene, timeBetween, type Site } from './backup-scene.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const GROUP = '/v1/topics/{topic}/groups/{group}'
 const DAY_MS = 86_400_000

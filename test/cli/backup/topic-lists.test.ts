@@ -7,7 +7,7 @@ import { startHttpServer } from '../../support/http-server.ts'
 import { pluck, upTo } from '../../support/lists.ts'
 import { NO_QUORUM } from '../faulty-proxy.ts'
 import { startBackupScene, startSite, type Site } from './backup-scene.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const SCHEDULES = '/v1/topics/{topic}/schedules'
 

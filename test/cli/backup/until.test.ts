@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { eventually } from '../../support/eventually.ts'
 import { startBackupScene, timeBetween } from './backup-scene.ts'
 import { createQueue, finishJob, kafkaProducer, take, textsOf, WITH_KAFKA } from './work-chain.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 test('jobs and schedules whose outputs are cut off wait again, and a group without an earlier backup is named @long', async (t) => {
   const { source, fresh, backUp, restore } = await startBackupScene(t)

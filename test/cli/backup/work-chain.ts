@@ -7,7 +7,7 @@ import { Partition } from '../../../src/services/log/replica/partition.ts'
 import { kafkaJs } from '../../api/kafka/support/kafka-cluster.ts'
 import { eventually } from '../../support/eventually.ts'
 import type { Site } from './backup-scene.ts'
-import { cleanUpAfter } from '../../support/scope.ts'
+import { cleanUpAfter } from '../../support/runner/scope.ts'
 
 export const WITH_KAFKA = { flags: { 'kafka.port': '0' } }
 const CHAIN_TOPICS = ['dead', 'done', 'jobs', 'ledger', 'middle']

@@ -8,7 +8,7 @@ import { pluck } from '../../support/lists.ts'
 import { NO_QUORUM, OUTCOME_UNKNOWN, rateLimited, type Fault } from '../faulty-proxy.ts'
 import { clusterAt, collectOutput, commandsAt, DEAD_URL } from '../run-command.ts'
 import { startTopicBroker } from '../topic-scene.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 test('a call of a command', async (t) => {
   const scene = await startTopicBroker(t)

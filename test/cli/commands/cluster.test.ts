@@ -6,7 +6,7 @@ import { pluck } from '../../support/lists.ts'
 import { startLocalCluster } from '../../support/local-broker.ts'
 import { startFaultyProxy } from '../faulty-proxy.ts'
 import { commandsAt, runCommand, startCommand } from '../run-command.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const operationIn = (text: string): string => /op\d+/.exec(text)?.[0] ?? assert.fail(text)
 

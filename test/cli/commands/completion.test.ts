@@ -4,7 +4,7 @@ import { describe } from 'node:test'
 import { SHELLS } from '../../../src/cli/commands/completion.ts'
 import { EXIT } from '../../../src/cli/process/errors.ts'
 import { runHere } from '../run-command.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 /** The words in the first column of a section of the help, which commander itself writes. */
 async function namesInHelp(

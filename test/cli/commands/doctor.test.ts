@@ -9,7 +9,7 @@ import { startLocalBroker } from '../../support/local-broker.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { runHere } from '../run-command.ts'
 import type { Run } from '../run-synod.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 function findingsOf({ out }: Run): readonly Finding[] {
   return JSON.parse(out) as readonly Finding[]

@@ -5,7 +5,7 @@ import { eventually } from '../../support/eventually.ts'
 import { pluck } from '../../support/lists.ts'
 import { NO_QUORUM, startFaultyProxy } from '../faulty-proxy.ts'
 import { clusterAt, commandsAt } from '../run-command.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 test('synod group, on single records @long', async (t) => {
   const { api, scene, url } = await startGroupBroker(t)

@@ -3,7 +3,7 @@ import { WebSocket } from 'ws'
 import { PARKING_QUEUE, startGroupBroker } from '../../api/http/groups/group-broker.ts'
 import { eventually } from '../../support/eventually.ts'
 import { commandsAt } from '../run-command.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 test('synod group @long', async (t) => {
   const { api, scene, url } = await startGroupBroker(t)

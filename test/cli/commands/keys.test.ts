@@ -11,7 +11,7 @@ import { tail as runTail } from '../../../src/cli/commands/tail.ts'
 import { eventually } from '../../support/eventually.ts'
 import { startLocalBroker } from '../../support/local-broker.ts'
 import { clusterAt, collectOutput, commandsAt, startCommand } from '../run-command.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const LONG = '{"id":12345678901234567890}'
 const offsetsIn = (lines: string) =>

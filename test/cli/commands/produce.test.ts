@@ -9,7 +9,7 @@ import { NO_QUORUM, OUTCOME_UNKNOWN, type Fault } from '../faulty-proxy.ts'
 import { clusterAt, collectOutput, DEAD_URL, runCommand } from '../run-command.ts'
 import { runSynod } from '../run-synod.ts'
 import { startTopicBroker } from '../topic-scene.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 test('synod produce @long', async (t) => {
   const openTopic = await startTopicBroker(t)

@@ -4,7 +4,7 @@ import { DEFAULT_TOPIC_CONFIG } from '../../../src/base/topic-settings.ts'
 import { ProblemError } from '../../../src/cli/client/errors.ts'
 import { runCommand } from '../run-command.ts'
 import { startTopicBroker } from '../topic-scene.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 test('synod topic @long', async (t) => {
   const scene = await startTopicBroker(t)

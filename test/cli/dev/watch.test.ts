@@ -9,7 +9,7 @@ import { startLocalBroker } from '../../support/local-broker.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { startFaultyProxy } from '../faulty-proxy.ts'
 import { commandsAt, DEAD_URL } from '../run-command.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 function look(controller: string | undefined, ...brokers: (readonly [state: string, leaderCount: number])[]) {
   const items = brokers.map(([state, leaderCount], index) => ({ id: String(index + 1), state, leaderCount }))

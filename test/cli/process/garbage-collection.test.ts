@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { growthPercent, maySemiSpaceDouble } from '../../../src/cli/process/garbage-collection.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const MIB = 2 ** 20
 const MODULE = new URL('../../../src/cli/process/garbage-collection.js', import.meta.url)

@@ -7,7 +7,7 @@ import { UnreachableError } from '../../../src/cli/client/errors.ts'
 import { EXIT } from '../../../src/cli/process/errors.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { startTopicBroker } from '../topic-scene.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const placesIn = (text: string): string[] =>
   [...text.matchAll(/^\{.*"partition":(\d+),"offset":(\d+),.*\}$/gm)].map(

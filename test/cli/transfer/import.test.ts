@@ -5,7 +5,7 @@ import { upTo } from '../../support/lists.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { NO_QUORUM, type Fault } from '../faulty-proxy.ts'
 import { startTopicBroker } from '../topic-scene.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const LINES = [
   '{"topic":"a","partition":0,"offset":5,"value":1.0}',

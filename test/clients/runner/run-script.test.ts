@@ -3,7 +3,7 @@ import { pluck } from '../../support/lists.ts'
 import { CASES } from './cases.ts'
 import type { Deeds } from './deeds.ts'
 import { runScript, type ScriptRun } from './run-script.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 /** More than any script here needs, and never waited for. */
 const LONG_MS = 60_000

@@ -10,7 +10,7 @@ import { pluck } from '../../support/lists.ts'
 import { acceptAfter, chunkFrom, kinds, only, promiseOf, pullFrom, syncAfter, viewOf } from './fixtures.ts'
 import { ballot, damagedIn, LoneReplica, logOf } from './lone-replica.ts'
 import { configurationOf } from './virtual-cluster.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const A = ballot(1, 1)
 const B = ballot(2, 3)

@@ -5,7 +5,7 @@ import type { MessageTrace, TraceEvent } from '../../../src/consensus/trace/even
 import { pack, unpack } from '../../../src/consensus/trace/packed.ts'
 import { Random } from '../../support/random.ts'
 import { arrowsOf, assertCausal } from './support.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 function merge(events: readonly TraceEvent[], toleranceMs: number): TraceEvent[] {
   return complete([...align(events, toleranceMs).values()])

@@ -6,7 +6,7 @@ import { brokerId } from '../../../src/base/ids.ts'
 import type { Topic } from '../../../src/base/topic.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import { arrowsOf, assertCausal, assertInOrder } from './support.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 function traceAt(cluster: TestCluster, at: number, topic: Topic, slot?: number) {
   return cluster.ports(at).topics.trace(topic, 0, slot) as AsyncGenerator<readonly Episode[], never>

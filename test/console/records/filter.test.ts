@@ -10,7 +10,7 @@ import { jsonTokens } from '../../../console/records/values/json.ts'
 import { marked } from '../../../console/records/values/marks.ts'
 import { matchesFilter } from '../../../src/base/filter/match.ts'
 import { recordOf } from './record-of.ts'
-import { scaled, test } from '../../support/tiers.ts'
+import { scaled, test } from '../../support/runner/tiers.ts'
 
 const TEXT = `{"date":"2001/01/12 21:52","delay":75,"origin":"ORD","gate":null,"id":12345678901234567890,"key":"inner",
     "crew":[{"name":"Ada Lovelace","id":1},{"name":"J\\u00fcrgen"}],"a b":1.50}`

@@ -14,7 +14,7 @@ import { get } from '../../../console/worker/get.ts'
 import { ask } from '../../system/browser/support/sample-data.ts'
 import { startLocalBroker } from '../../support/local-broker.ts'
 import { within } from '../../support/eventually.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const VIEW: TailView = {
   first: 0,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { assertStored, cutPower, openFixture } from './fixture.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 /*
  * nats-server #7564: writes were acknowledged before they were synced, and a power cut on all nodes lost 14 % of them.

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { DamagedStoreError } from '../../../src/replication/storage/storage-errors.ts'
 import { flipText, putFlipped, recordsOf } from '../../support/flip.ts'
 import { assertStored, cutPower, electedAmong, openFixture, paxosOf } from './fixture.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 /*
  * nats-server #7549 and #7556: bit flips on a minority destroyed the majority's data. A damaged node could become the

@@ -5,7 +5,7 @@ import { ballot, LoneReplica } from '../../consensus/paxos/lone-replica.ts'
 import { configurationOf } from '../../consensus/paxos/virtual-cluster.ts'
 import { copyOf } from '../../support/test-broker.ts'
 import { assertStored, cutPower, openFixture, paxosOf } from './fixture.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 /*
  * nats-server #2792 and dragonboat #256: a node with a wiped disk voted as if it still had its data. Together with a

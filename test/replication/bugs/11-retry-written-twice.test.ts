@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { producer } from '../entries.ts'
 import { assertStored, cutPower, openFixture, paxosOf } from './fixture.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 /*
  * redpanda #3039, #3038, #5355: an idempotent producer retried after a timeout, and its records were stored twice. This

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { DetectedCluster } from '../../consensus/paxos/detected-cluster.ts'
 import { seeded } from '../../support/random.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const GROUP_COUNT = 1_000
 const STEP_MS = 20

@@ -3,7 +3,7 @@ import type { Effect } from '../../../src/consensus/paxos/effects.ts'
 import { brokerId } from '../../../src/base/ids.ts'
 import { VirtualCluster, type Letter, type VirtualReplica } from '../../consensus/paxos/virtual-cluster.ts'
 import { seeded } from '../../support/random.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const STEP_MS = 5
 const TRANSFER_EVERY_MS = 1_500

@@ -11,7 +11,7 @@ import { brokerId, slot } from '../../../src/base/ids.ts'
 import { producer, record } from '../entries.ts'
 import { crashingFiles, type CrashingFiles } from '../storage/crashing-disk.ts'
 import { BROKER, GROUP, STORE, TestHost } from '../storage/samples.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const WINDOW = { dedupWindowMs: 600_000, dedupWindowCount: 1_000 }
 /** Small, so that index batches settle within the script. */

@@ -7,7 +7,7 @@ import { brokerId } from '../../../src/base/ids.ts'
 import { TestCluster, type ClusterOptions } from '../../support/cluster.ts'
 import { PausableKeyValue } from '../../support/memory/pausable-key-value.ts'
 import { COUNTER_TOPIC, CounterGroup, counterService, type CounterPort } from './counter.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 // This is the one line that a real service adds to the list.
 ;(SERVICES as unknown[]).push(counterService)

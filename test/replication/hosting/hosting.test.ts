@@ -3,7 +3,7 @@ import { initialState } from '../../../src/consensus/paxos/state.ts'
 import { groupId } from '../../../src/base/ids.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import { withTopic } from '../with-topic.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 /** Long enough that no applied state reaches the index before a kill. */
 const LAZY = { indexDelayMs: 60_000 }

@@ -8,7 +8,7 @@ import { Metadata } from '../../../src/services/metadata/machine/metadata.ts'
 import { TestCluster, type ClusterOptions } from '../../support/cluster.ts'
 import { PausableKeyValue } from '../../support/memory/pausable-key-value.ts'
 import { BY_OPERATOR } from '../../support/operator.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 /** Makes machines throw after they have applied the record 'poison'. Returns the repair of that bug. */
 function poison(t: TestContext, machine: Pick<RecordMachine, 'apply'> = RecordMachine.prototype): () => void {

@@ -9,7 +9,7 @@ import { PausableKeyValue } from '../../support/memory/pausable-key-value.ts'
 import { slot } from '../../../src/base/ids.ts'
 import { key } from '../entries.ts'
 import { withTopic } from '../with-topic.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 /** Recovery keeps no unapplied entries in memory. */
 const TUNING = { unappliedBytesMax: 0 }

@@ -11,7 +11,7 @@ import { ballot } from '../../consensus/paxos/lone-replica.ts'
 import { PausableKeyValue } from '../../support/memory/pausable-key-value.ts'
 import { turns, VirtualClock } from '../../support/virtual-clock.ts'
 import { openReplica } from '../lone-replica.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 type SyncRequest = Extract<Message, { kind: 'syncRequest' }>
 

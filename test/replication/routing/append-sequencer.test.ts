@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import type { Idempotency } from '../../../src/services/log/port/record.ts'
 import { brokerId } from '../../../src/base/ids.ts'
 import { leadersAmong, withTopic } from '../with-topic.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 /** Leaderships move while records are sent without waiting for answers, through every kind of broker. */
 async function sendWhileItMoves(

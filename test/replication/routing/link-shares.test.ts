@@ -10,7 +10,7 @@ import { watchRequests } from '../../services/groups/service/scene.ts'
 import { readAll } from '../../support/cluster.ts'
 import { turns } from '../../support/virtual-clock.ts'
 import { withTopic } from '../with-topic.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const key = (name: string): Holder => ({ group: name, caller: name, isAdmin: false })
 

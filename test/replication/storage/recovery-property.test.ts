@@ -13,7 +13,7 @@ import type { Write } from '../../../src/consensus/paxos/effects.ts'
 import { groupId, slot, type GroupId } from '../../../src/base/ids.ts'
 import { crashingFiles, type CrashingFiles } from './crashing-disk.ts'
 import { bodiesOf, persist, rowsWithTag, SampleLog, TestHost } from './samples.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 type Loss = 'nothing' | 'end' | 'holes' | 'unsettled' | 'folder'
 type Command =

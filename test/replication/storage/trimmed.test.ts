@@ -11,7 +11,7 @@ import { folderBytes } from '../../support/folder-bytes.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { applied, bodiesOf, BROKER, GROUP, persist, rowsWithTag, startStore } from './samples.ts'
 import { persistAll, TrimmedLog } from './trimmed-log.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const MEBIBYTE = 1024 * 1024
 const TUNING = { indexSettleBytes: 300, sweepCountMin: 1, sweepBytesMin: 1, sweepShareMin: 0 }

@@ -12,7 +12,7 @@ import { OUTSTANDING_REQUESTS_MAX, QUEUE_BYTES_MAX } from '../../../src/replicat
 import { brokerId } from '../../../src/base/ids.ts'
 import { eventually } from '../../support/eventually.ts'
 import { LONE_CONTEXT, sendOnRawLane, startBroker } from '../../support/http-cluster.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 function requestFrame(id: number, deadlineMs = 60_000): EncodedFrame {
   return encodeFrame(1, FRAME.REQUEST, { id, deadlineMs, kind: 'wait', body: Buffer.from('x') })

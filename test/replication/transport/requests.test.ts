@@ -8,7 +8,7 @@ import { brokerId, groupId } from '../../../src/base/ids.ts'
 import { eventually, within } from '../../support/eventually.ts'
 import { LONE_CONTEXT, introduce, peersAt, startBroker, type TestBroker } from '../../support/http-cluster.ts'
 import { tcpProxy } from '../../support/tcp-proxy.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const TWO = brokerId(2)
 const ECHO: PeerRequest = { kind: 'echo', group: groupId(9), body: Buffer.from('hello') }

@@ -4,7 +4,7 @@ import type { TestContext } from 'node:test'
 import { LANES } from '../../../src/replication/transport/limits.ts'
 import { eventually } from '../../support/eventually.ts'
 import { startBroker } from '../../support/http-cluster.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 /** Opens idle connections. */
 function connectMany(t: TestContext, port: number, count: number): Socket[] {

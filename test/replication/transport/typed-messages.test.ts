@@ -8,7 +8,7 @@ import { slot } from '../../../src/base/ids.ts'
 import { arbitraryMessage, comparable, MESSAGE_KINDS } from '../../consensus/paxos/arbitrary-messages.ts'
 import { startBroker, TEST_SECRET } from '../../support/http-cluster.ts'
 import { SAMPLE_BALLOT } from '../../consensus/paxos/sample-messages.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const BEARER = { authorization: `Bearer ${TEST_SECRET.toString('hex')}` }
 

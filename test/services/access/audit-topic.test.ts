@@ -9,7 +9,7 @@ import { AUDIT_TOPIC } from '../../../src/base/topic.ts'
 import { continueAlone } from '../../broker/recovery/continue-alone.ts'
 import { readAll, TestCluster } from '../../support/cluster.ts'
 import { VirtualClock } from '../../support/virtual-clock.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const BY = { principal: CLUSTER_SECRET }
 const KEY = { name: 'ops', grants: ['admin'], limits: {} }

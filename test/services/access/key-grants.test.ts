@@ -10,7 +10,7 @@ import {
   REQUIREMENTS,
   type Requirement,
 } from '../../../src/services/access/requirements.ts'
-import { scaled, test } from '../../support/tiers.ts'
+import { scaled, test } from '../../support/runner/tiers.ts'
 
 const RIGHTS = ['read', 'produce'] as const
 const TOPICS = ['a', 'ab', '_synod.a']

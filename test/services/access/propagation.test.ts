@@ -5,7 +5,7 @@ import { sleep } from '../../../src/base/time/clock.ts'
 import { BY_OPERATOR } from '../../support/operator.ts'
 import { SUPPORTED_LEVELS } from '../../../src/base/feature-level.ts'
 import { TestCluster, type ClusterOptions } from '../../support/cluster.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const ADMIN = { name: 'ops', grants: ['admin'], limits: {} }
 const TOPIC = { partitions: 1, replicationFactor: undefined, config: {} }

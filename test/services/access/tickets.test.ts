@@ -3,7 +3,7 @@ import { UNKNOWN_CALLER, type Principal } from '../../../src/services/access/pri
 import { locateTicket, TICKET_LIFETIME_MS, TicketStore } from '../../../src/services/access/tickets.ts'
 import { brokerId } from '../../../src/base/ids.ts'
 import { upTo } from '../../support/lists.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const LARGE = { kind: 'token', keyId: 'k', grants: ['x'.repeat(100_000)], expiresAtMs: 1 } as const
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { brokerId, groupId } from '../../../src/base/ids.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import { withTopic } from '../../replication/with-topic.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 test('every broker reports the state that the partition leaders have', async (t) => {
   const cluster = await TestCluster.start(t, { size: 4 })

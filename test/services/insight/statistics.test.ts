@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import type { HistogramQuery, RatesQuery } from '../../../src/services/insight/port/statistics.ts'
 import type { Topic } from '../../../src/base/topic.ts'
 import { TestCluster } from '../../support/cluster.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const WHOLE: HistogramQuery = { partition: undefined, fromMs: undefined, toMs: undefined, bucketsMax: 100 }
 const sum = (numbers: readonly number[]) => numbers.reduce((a, b) => a + b, 0)

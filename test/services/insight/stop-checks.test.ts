@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { brokerId, CONTROLLER_GROUP } from '../../../src/base/ids.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import { turns } from '../../support/virtual-clock.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 /** Waits until broker 1 gives this result: safe, the metadata, the internal topics, and each impact on a partition. */
 async function expectCheck(cluster: TestCluster, broker: number, expected: string) {

@@ -5,7 +5,7 @@ import { bucketsOf, edgesOf } from '../../../src/services/insight/histogram.ts'
 import { offsetsAt } from '../../../src/services/insight/time-search.ts'
 import type { BatchLocation } from '../../../src/replication/storage/log-store.ts'
 import { slot } from '../../../src/base/ids.ts'
-import { scaled, test } from '../../support/tiers.ts'
+import { scaled, test } from '../../support/runner/tiers.ts'
 
 function logOf(batches: readonly (readonly [recordCount: number, pauseMs: number])[], trimmedCount = 0) {
   let [end, timeMs] = [0, 1_000]

@@ -6,7 +6,7 @@ import { keyHash } from '../../../src/services/log/port/key-hash.ts'
 import { partitionOn, withTopic } from '../../replication/with-topic.ts'
 import type { TestCluster } from '../../support/cluster.ts'
 import { keysAt, write } from './keyed-records.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const MIB = 1024 * 1024
 const CHUNK = 'x'.repeat(64 * 1024)

@@ -6,7 +6,7 @@ import { brokerId } from '../../../src/base/ids.ts'
 import { BY_OPERATOR } from '../../support/operator.ts'
 import type { TestCluster } from '../../support/cluster.ts'
 import { highWatermark, withTopic } from '../../replication/with-topic.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const COUNT = 200
 const LATEST = { kind: 'latest' } as const

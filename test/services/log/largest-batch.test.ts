@@ -5,7 +5,7 @@ import { readAll, textRecord } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
 import { startLocalCluster } from '../../support/local-broker.ts'
 import { BY_OPERATOR } from '../../support/operator.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 test('the largest batch passes the links and journals of real brokers with the least memory @long', async (t) => {
   const brokers = await startLocalCluster(t, 3, {

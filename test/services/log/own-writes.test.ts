@@ -3,7 +3,7 @@ import type { TestContext } from 'node:test'
 
 import { OwnWritesLog } from '../../../src/services/log/own-writes.ts'
 import { highWatermark, withTopic } from '../../replication/with-topic.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 /** A cut-off follower that has record 0, and has acknowledged record 1 without learning of its commit. */
 async function behindItsReceipt(t: TestContext) {

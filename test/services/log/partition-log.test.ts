@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { TestCluster } from '../../support/cluster.ts'
 import { key, producer } from '../../replication/entries.ts'
 import { highWatermark, partitionOn, withTopic } from '../../replication/with-topic.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 test('a record that is appended through any broker is read on every broker, under one offset', async (t) => {
   const { cluster, topic, leader } = await withTopic(t)

@@ -3,7 +3,7 @@ import { MEMORY_BYTES_MIN, memoryShares } from '../../../src/broker/config/memor
 import { READERS_MAX } from '../../../src/services/log/replica/waiting-readers.ts'
 import { readAll, TestCluster } from '../../support/cluster.ts'
 import { partitionOn, withTopic } from '../../replication/with-topic.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 function oneBroker(limits: { batchCacheBytes: number; appendQueueBytesMax?: number }) {
   const memory = { ...memoryShares(MEMORY_BYTES_MIN), appendQueueBytesMax: 1_000_000, ...limits }

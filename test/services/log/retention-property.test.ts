@@ -4,7 +4,7 @@ import { initialState, type Checkpoint } from '../../../src/consensus/paxos/stat
 import { CHECKPOINTS_MAX, withCheckpoint } from '../../../src/consensus/paxos/trim/trim.ts'
 import { nextRetentionStep, type RetainedExtent } from '../../../src/services/log/retention/retention.ts'
 import { slot } from '../../../src/base/ids.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const MEBIBYTE = 1024 * 1024
 const BOUND_BYTES = 30 * MEBIBYTE

@@ -18,7 +18,7 @@ import { ABORTED_COUNT } from '../../../src/services/log/records/partition-trans
 import { partitionOn, withTopic } from '../../replication/with-topic.ts'
 import { readAll, textRecord, type ClusterOptions } from '../../support/cluster.ts'
 import { ModelPartition } from './transaction-model.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const ONE = { producerId: 1, serial: 1 }
 const TWO = { producerId: 2, serial: 1 }

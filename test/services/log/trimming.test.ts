@@ -4,7 +4,7 @@ import type { Topic } from '../../../src/base/topic.ts'
 import { BY_OPERATOR } from '../../support/operator.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import { partitionOn, withTopic } from '../../replication/with-topic.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const MEBIBYTE = 1024 * 1024
 const CHUNK = 'x'.repeat(64 * 1024)

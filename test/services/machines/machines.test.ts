@@ -9,7 +9,7 @@ import { GROUPS } from './groups.ts'
 import { METADATA } from './metadata.ts'
 import { RECORDS } from './records.ts'
 import { TRANSACTIONS } from './transactions.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const FIRST_SEED = Number(process.env['FIRST_SEED'] ?? 1)
 const ENTRY_COUNT = 150

@@ -5,7 +5,7 @@ import { keyOwner } from '../../../src/services/access/owner.ts'
 import { encodeScheduled } from '../../../src/services/schedules/port/scheduled-record.ts'
 import { TestCluster, textRecord } from '../../support/cluster.ts'
 import { BY_OPERATOR } from '../../support/operator.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 async function scene(t: TestContext) {
   const cluster = await TestCluster.start(t)

@@ -13,7 +13,7 @@ import { continueAlone } from '../../broker/recovery/continue-alone.ts'
 import { TestCluster, textRecord } from '../../support/cluster.ts'
 import { upTo } from '../../support/lists.ts'
 import { BY_OPERATOR } from '../../support/operator.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const HOLDER = { group: 'test', caller: '', isAdmin: false }
 const MINUTE_MS = 60_000

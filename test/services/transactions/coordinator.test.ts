@@ -3,7 +3,7 @@ import { createMetrics } from '../../../src/base/observability/metrics.ts'
 import { notLeader } from '../../../src/replication/errors.ts'
 import type { TestBroker } from '../../support/test-broker.ts'
 import { HOLDER, transactionScene } from './scene.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 test('the topic of transactions is created by the first one, and not by a question', async (t) => {
   const { cluster, port, init } = await transactionScene(t)

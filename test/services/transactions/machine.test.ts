@@ -20,7 +20,7 @@ import {
   type ProducerEpoch,
   TRANSACTION_SHARDS,
 } from '../../../src/services/transactions/port/transactions.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const ACCOUNT: Account = ['key', 'ada']
 const [owner, sender] = [CLUSTER_OWNER, ownerKey(CLUSTER_OWNER)]

@@ -4,7 +4,7 @@ import { textRecord } from '../../support/cluster.ts'
 import { within } from '../../support/eventually.ts'
 import { isSignedBy, startReceiver } from './receiver.ts'
 import { startWebhookBroker } from './scene.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const TRACE = '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01'
 const numbered = (count: number) => Array.from({ length: count }, (_, value) => ({ value }))

@@ -3,7 +3,7 @@ import { createServer, type IncomingHttpHeaders, type ServerResponse } from 'nod
 import type { AddressInfo } from 'node:net'
 import { Webhook } from 'standardwebhooks'
 import { within } from '../../support/eventually.ts'
-import type { Scope } from '../../support/scope.ts'
+import type { Scope } from '../../support/runner/scope.ts'
 
 export interface Received {
   readonly path: string

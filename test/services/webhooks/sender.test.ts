@@ -8,7 +8,7 @@ import { Destinations, type DestinationOptions } from '../../../src/services/web
 import { WebhookSender } from '../../../src/services/webhooks/sender.ts'
 import { within } from '../../support/eventually.ts'
 import { startReceiver } from './receiver.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const NOW_MS = Date.parse('2030-01-01T00:00:00Z')
 const BEARER = 'Bearer 0123456/89abcdef'

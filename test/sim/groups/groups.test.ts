@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 import { NO_MUTANT } from '../harness/mutant.ts'
 import { testDeterminism, testRegressionSeeds, testSeeds } from '../harness/seed-tests.ts'
 import { GROUP_FAULTS } from './faults.ts'

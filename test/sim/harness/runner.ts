@@ -1,7 +1,7 @@
 // The workload's simulator replaces the global one.
 import { setImmediate } from 'node:timers'
 import { InvariantError } from '../../../src/base/invariant.ts'
-import { pauseAsyncHooks } from '../../support/async-hooks.ts'
+import { pauseAsyncHooks } from '../../support/runner/async-hooks.ts'
 import type { EventQueue } from '../../support/event-queue.ts'
 import type { SimulationContext } from './context.ts'
 import { Violation, type Rule } from './judge.ts'

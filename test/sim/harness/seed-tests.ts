@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
-import { IS_QUICK_TIER, test } from '../../support/tiers.ts'
+import { IS_QUICK_TIER, test } from '../../support/runner/tiers.ts'
 import type { SharedMutant } from './mutant.ts'
 import type { RunOptions, RunResult } from './runner.ts'
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 import { Meetings } from '../../workload/meetings.ts'
 import { testDeterminism, testSeeds } from '../harness/seed-tests.ts'
 import { simulate } from './simulate.ts'

@@ -6,7 +6,7 @@ import { checkHistoryFile, HistoryFile } from './history-file.ts'
 import { MUTATIONS } from './mutations.ts'
 import { randomHistory } from './random-history.ts'
 import { Random } from '../random.ts'
-import { test } from '../tiers.ts'
+import { test } from '../runner/tiers.ts'
 
 test('gives the same verdict for a history in a file and in memory', async (t) => {
   const history = MUTATIONS['lost-write']?.(randomHistory(1), new Random(1)) ?? []

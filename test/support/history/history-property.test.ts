@@ -5,7 +5,7 @@ import { checkHistory } from './check-history.ts'
 import { ANOMALIES, type AnomalyName } from './findings.ts'
 import { MUTATIONS } from './mutations.ts'
 import { randomHistory } from './random-history.ts'
-import { test } from '../tiers.ts'
+import { test } from '../runner/tiers.ts'
 
 const RUNS = 200
 

@@ -4,7 +4,7 @@ import { within } from '../../support/eventually.ts'
 import { busiestLeader, call, createTopic, json, topicOf } from '../api.ts'
 import { assertStored } from '../assert-stored.ts'
 import { acknowledgedBeyond, startProducers } from '../producers.ts'
-import { test } from '../../support/tiers.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const PARTITIONS = 3
 

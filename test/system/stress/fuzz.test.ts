@@ -1,5 +1,5 @@
 import { test } from 'node:test'
-import { pauseAsyncHooks } from '../../support/async-hooks.ts'
+import { pauseAsyncHooks } from '../../support/runner/async-hooks.ts'
 import { TARGETS } from '../../stress/fuzz/targets.ts'
 
 /** A fixed seed keeps unrelated changes from failing this test. `npm run stress -- fuzz` explores other seeds. */

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 
 import { eventually } from '../../../support/eventually.ts'
 import { fields, openCluster, openGateway, problem } from '../support/open-gateway.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 test('moving a partition returns an operation and its location @long', async (t) => {
   const { api, ports } = await openCluster(t)

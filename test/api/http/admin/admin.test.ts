@@ -5,7 +5,7 @@ import type { ErrorCode } from '../../../../src/base/errors.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { SUPPORTED_LEVELS } from '../../../../src/base/feature-level.ts'
 import { VERSION } from '../../../../src/base/version.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const { Request, Response } = globalThis
 

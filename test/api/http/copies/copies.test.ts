@@ -3,7 +3,7 @@ import { COPY_BYTES_MAX, COPY_OFFSET_MAX, COPY_TYPE } from '../../../../src/serv
 import { contentOf, EARLIER_MS, RESTORING, segment } from '../../../services/log/copies/copying.ts'
 import { Random } from '../../../support/random.ts'
 import { fields, openGateway, problem } from '../support/open-gateway.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const copyPath = (topic: string) => `/v1/topics/${topic}/partitions/0/copy`
 const sending = (...body: Buffer[]) => ({ headers: { 'content-type': COPY_TYPE }, body: Buffer.concat(body) })

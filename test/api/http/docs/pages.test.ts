@@ -5,7 +5,7 @@ import { describe } from 'node:test'
 
 import { ERROR_CODES } from '../../../../src/base/error-codes.ts'
 import { fields, openGateway, problem } from '../support/open-gateway.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const PAGES = [
   '/',

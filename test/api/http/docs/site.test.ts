@@ -6,7 +6,7 @@ import { ERROR_CODES } from '../../../../src/base/error-codes.ts'
 import { operationsOf, type ApiDocument } from '../../../../console/docs/openapi.ts'
 import { VERSION } from '../../../../src/base/version.ts'
 import { openGateway } from '../support/open-gateway.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const PAGE_BYTES_MAX = 150_000
 const WITH_PROGRAMS = /^(?:produce(?:Record|Batch)|ingest|subscribe|openSession|fetch)/

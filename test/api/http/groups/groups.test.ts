@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { pluck } from '../../../support/lists.ts'
 import { fields, problem } from '../support/open-gateway.ts'
 import { idsOf, PARKING_QUEUE, QUEUE, startGroupBroker } from './group-broker.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 test('administering groups @long', async (t) => {
   const { api, scene } = await startGroupBroker(t, { autoCreateGroups: false })

@@ -5,7 +5,7 @@ import { eventually } from '../../../support/eventually.ts'
 import { upTo } from '../../../support/lists.ts'
 import { fields, problem } from '../support/open-gateway.ts'
 import { idsOf, PARKING_QUEUE, QUEUE, startGroupBroker } from './group-broker.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const HOUR_MS = 3_600_000
 const valuesOf = (items: Record<string, unknown>[], name: string) => items.map((item) => item[name])

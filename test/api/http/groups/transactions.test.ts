@@ -10,7 +10,7 @@ import { pluck, upTo } from '../../../support/lists.ts'
 import { BY_OPERATOR } from '../../../support/operator.ts'
 import { fields, openGateway, problem } from '../support/open-gateway.ts'
 import { failWith, gate, openPorts, WatchedLog } from '../support/test-ports.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 test('POST /v1/transactions @long', async (suite) => {
   const shared = await openPorts(suite)

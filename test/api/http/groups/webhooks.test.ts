@@ -4,7 +4,7 @@ import { isSignedBy, startReceiver } from '../../../services/webhooks/receiver.t
 import { startWebhookBroker } from '../../../services/webhooks/scene.ts'
 import { within } from '../../../support/eventually.ts'
 import { fields, problem } from '../support/open-gateway.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const SECRET = `whsec_${Buffer.alloc(24, 7).toString('base64')}`
 

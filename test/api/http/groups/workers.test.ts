@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 
 import { fields, problem, rawConnection } from '../support/open-gateway.ts'
 import { QUEUE, startGroupBroker } from './group-broker.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 test('HTTP workers @long', async (t) => {
   const { api, scene, url, broker } = await startGroupBroker(t)

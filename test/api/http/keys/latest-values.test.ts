@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { openGateway, type OpenGateway } from '../support/open-gateway.ts'
 import { startWithSession } from '../ws/session-client.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 interface Table {
   readonly records: { key: string; text: string }[]

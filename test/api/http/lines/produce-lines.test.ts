@@ -4,7 +4,7 @@ import { gzipSync } from 'node:zlib'
 import { SynodError, type ErrorCode } from '../../../../src/base/errors.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { openWithTopic, rawConnection, type OpenGateway } from '../support/open-gateway.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const LINES = '/v1/topics/t/lines'
 const GZIP = { 'Content-Encoding': 'gzip' }

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 
 import { KeyPointer } from '../../../../src/api/http/lines/key-pointer.ts'
 import { splitBody, type LinesFormat } from '../../../../src/api/http/lines/split-body.ts'
-import { scaled, test } from '../../../support/tiers.ts'
+import { scaled, test } from '../../../support/runner/tiers.ts'
 
 const split = (body: string, format: LinesFormat) => Array.from(splitBody(Buffer.from(body), format), String)
 const keyOf = (pointer: string, line: string) => new KeyPointer(pointer).keyOf(Buffer.from(line))

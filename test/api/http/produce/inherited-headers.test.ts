@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 
 import { contextOf } from '../../../../src/api/http/records/inherited-headers.ts'
 import { openWithTopic, type OpenGateway } from '../support/open-gateway.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const TOPIC = '/v1/topics/t'
 const trace = (span: number) => `00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b${span}-01`

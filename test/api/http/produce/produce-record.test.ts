@@ -5,7 +5,7 @@ import { brokerId } from '../../../../src/base/ids.ts'
 import { pluck } from '../../../support/lists.ts'
 import { failWith } from '../support/test-ports.ts'
 import { fields, openGateway, openWithTopic } from '../support/open-gateway.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const RECORDS = '/v1/topics/t/records'
 const FORM_TYPE = { 'Content-Type': 'application/x-www-form-urlencoded' }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { pluck } from '../../../support/lists.ts'
 import { openWithTopic, problem } from '../support/open-gateway.ts'
 import { openSession, startWithSession } from '../ws/session-client.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const OUTPUT = { 'Producer-Id': 'p', 'Producer-Epoch': '3', 'Producer-Seq': '0', 'Producer-Gaps': 'true' }
 const SENT = { kind: 'producer', id: 'p', epoch: 3, seq: 0, gaps: true }

@@ -6,7 +6,7 @@ import type { TopicConfig } from '../../../../src/base/topic-settings.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { openGateway, type ProblemBody } from '../support/open-gateway.ts'
 import { openIngest } from '../support/open-ingest.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const TEXT = 'x'.repeat(2_000)
 const JSON_TYPE = { 'content-type': 'application/json' }

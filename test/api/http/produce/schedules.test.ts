@@ -11,7 +11,7 @@ import { eventually } from '../../../support/eventually.ts'
 import { pluck, upTo } from '../../../support/lists.ts'
 import { fields, openGateway, problem } from '../support/open-gateway.ts'
 import { openPorts, type TestPorts } from '../support/test-ports.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const PAST = '2020-01-01T00:00:00.000Z'
 const TRACEPARENT = '00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01'

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 
 import { SynodError } from '../../../../src/base/errors.ts'
 import { openWithTopic } from '../support/open-gateway.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const READS = [
   '/v1/topics/t/partitions/0/records',

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 
 import { eventually } from '../../../support/eventually.ts'
 import { openGateway, openWithTopic, type OpenGateway } from '../support/open-gateway.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 interface Page {
   readonly records: { readonly partition: number; readonly offset: number; readonly text?: string }[]

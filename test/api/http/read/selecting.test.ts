@@ -11,7 +11,7 @@ import { BY_OPERATOR } from '../../../support/operator.ts'
 import { openGateway, problem } from '../support/open-gateway.ts'
 import { gate } from '../support/test-ports.ts'
 import { PLENTY, SessionClient, subscribe } from '../ws/session-client.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 interface Page {
   readonly records: { readonly offset: number; readonly text: string }[]

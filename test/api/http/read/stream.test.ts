@@ -9,7 +9,7 @@ import { openGateway } from '../support/open-gateway.ts'
 import { failWith } from '../support/test-ports.ts'
 import { countedBatch, storedRecord } from '../support/batches.ts'
 import { VirtualTimers } from '../support/virtual-timers.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const text = (value: string) => [{ value: Buffer.from(value) }]
 

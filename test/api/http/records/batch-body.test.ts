@@ -5,7 +5,7 @@ import { SynodError } from '../../../../src/base/errors.ts'
 import { BATCH_RECORDS_MAX } from '../../../../src/api/service/produce/record-limits.ts'
 import { parseBatch, parseRecord } from '../../../../src/api/http/records/batch-body.ts'
 import { JSON_DEPTH_MAX } from '../../../../src/base/codec/json-syntax.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 function parse(text: string) {
   return parseBatch(Buffer.from(text))

@@ -3,7 +3,7 @@ import { eventually } from '../../../support/eventually.ts'
 import { openGateway, openWithTopic, rawConnection } from '../support/open-gateway.ts'
 import { openSession, PLENTY } from '../ws/session-client.ts'
 import { startSubscribeServer } from '../ws/subscribe-server.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const RECORD = {
   keyBase64: '+/8=',

@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import { parseBatch } from '../../../../src/api/http/records/batch-body.ts'
 import { JSON_DEPTH_MAX } from '../../../../src/base/codec/json-syntax.ts'
 import { isJson, parseJson } from '../../../../src/api/http/records/json-slices.ts'
-import { scaled, test } from '../../../support/tiers.ts'
+import { scaled, test } from '../../../support/runner/tiers.ts'
 
 /** JSON text with blanks anywhere between its tokens. */
 const spaced = fc

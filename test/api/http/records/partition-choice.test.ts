@@ -4,7 +4,7 @@ import { partitionOfKey } from '../../../../src/api/service/produce/plan.ts'
 import { StickyPartitioner } from '../../../../src/api/service/resources/sticky-partitioner.ts'
 import { openPorts } from '../support/test-ports.ts'
 import { findPartition } from '../../../../src/api/service/topics.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 test('the default partitioner is zlib’s crc32 of the key’s UTF-8 @long', async (t) => {
   const topic = await (await openPorts(t)).topics.add('t', 7)

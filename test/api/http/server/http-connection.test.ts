@@ -4,7 +4,7 @@ import { getEventListeners } from 'node:events'
 import { PENDING_RESPONSES_MAX } from '../../../../src/api/http/server/http-connection.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { answerTo, openGateway, openWithTopic, rawConnection } from '../support/open-gateway.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const WAIT = 'GET /v1/topics/t/partitions/0/records?from=latest&wait=60s HTTP/1.1\r\nHost: x\r\n\r\n'
 const PRODUCE = 'POST /v1/topics/t/records HTTP/1.1\r\nHost: x\r\nContent-Length: 5\r\n\r\nhello'

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 
 import { parseQuery } from '../../../../src/api/http/server/request.ts'
 import { durationParameter, integerParameter } from '../../../../src/api/http/api/parameters.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 test('any value survives encoding @long', () => {
   fc.assert(

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { within } from '../../../support/eventually.ts'
 import { openPorts, gate } from '../support/test-ports.ts'
 import { openGateway } from '../support/open-gateway.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const RUNNING_MAX = 16
 

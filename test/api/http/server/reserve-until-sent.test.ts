@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 
 import { eventually, within } from '../../../support/eventually.ts'
 import { openWithTopic, problem, rawConnection } from '../support/open-gateway.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const PAGE = '/v1/topics/t/partitions/0/records'
 const MIB = 1024 * 1024

@@ -10,7 +10,7 @@ import { eventually } from '../../../support/eventually.ts'
 import { checkAgainstDocument } from './document-check.ts'
 import type { ErrorCode } from '../../../../src/base/errors.ts'
 import { HTTP_STATUS } from '../../../../src/api/http/problem.ts'
-import { cleanUpAfter } from '../../../support/scope.ts'
+import { cleanUpAfter } from '../../../support/runner/scope.ts'
 
 export interface Answer {
   readonly status: number

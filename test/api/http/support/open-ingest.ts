@@ -1,7 +1,7 @@
 import { request, type ClientRequest, type IncomingMessage } from 'node:http'
 import type { TestContext } from 'node:test'
 import type { Readable } from 'node:stream'
-import { cleanUpAfter } from '../../../support/scope.ts'
+import { cleanUpAfter } from '../../../support/runner/scope.ts'
 
 /** A line of the answer, as far as tests look at it. */
 export interface IngestLine {

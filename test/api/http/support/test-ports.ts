@@ -8,7 +8,7 @@ import type { RecordDraft } from '../../../../src/services/log/port/record.ts'
 import { textRecord } from '../../../support/cluster.ts'
 import { startLocalCluster } from '../../../support/local-broker.ts'
 import { BY_OPERATOR } from '../../../support/operator.ts'
-import type { Scope } from '../../../support/scope.ts'
+import type { Scope } from '../../../support/runner/scope.ts'
 
 export type TestPorts = Awaited<ReturnType<typeof openPorts>>
 

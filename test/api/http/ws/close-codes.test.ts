@@ -18,7 +18,7 @@ import {
   UNFINISHED_BYTES,
   type SubscribeServer,
 } from './subscribe-server.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 /** Makes all further reads of these partitions fail. */
 function losePartitions(

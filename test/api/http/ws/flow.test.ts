@@ -5,7 +5,7 @@ import type { WebSocketConnection } from '../../../../src/api/http/ws/socket/con
 import { Flow } from '../../../../src/api/http/ws/socket/flow.ts'
 import { turns } from '../../../support/virtual-clock.ts'
 import { countedBatch, storedRecord } from '../support/batches.ts'
-import { scaled, test } from '../../../support/tiers.ts'
+import { scaled, test } from '../../../support/runner/tiers.ts'
 
 /** A log's end that grows when the test says so. */
 class FakeFollower {

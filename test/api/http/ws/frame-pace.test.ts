@@ -12,7 +12,7 @@ import { VirtualTimers } from '../support/virtual-timers.ts'
 import { openWithTopic } from '../support/open-gateway.ts'
 import { startWithSession } from './session-client.ts'
 import { startWithTopic } from './subscribe-server.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 /** Makes the frames that `send` writes arrive together. */
 function inOneWrite(webSocket: WebSocket, send: () => void): void {

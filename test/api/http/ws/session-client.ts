@@ -7,7 +7,7 @@ import { SERVER_FRAMES } from '../../../../src/api/http/ws/session/session-frame
 import { eventually } from '../../../support/eventually.ts'
 import { asTextFrame, decodeBinary, encodeBinary } from './binary-frames.ts'
 import { startWithTopic, type SubscribeServer, type TopicSetup } from './subscribe-server.ts'
-import { cleanUpAfter } from '../../../support/scope.ts'
+import { cleanUpAfter } from '../../../support/runner/scope.ts'
 
 type Shapes = { [Name in keyof typeof SERVER_FRAMES]: z.infer<(typeof SERVER_FRAMES)[Name]> }
 export type AnyServerFrame = Shapes[keyof Shapes]

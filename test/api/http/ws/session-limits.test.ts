@@ -8,7 +8,7 @@ import { gate } from '../support/test-ports.ts'
 import { VirtualTimers } from '../support/virtual-timers.ts'
 import { openSession, startWithSession, subscribe } from './session-client.ts'
 import { startSubscribeServer, startWithTopic } from './subscribe-server.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const MIB = 1024 * 1024
 

@@ -9,7 +9,7 @@ import { UpgradeHandler } from '../../../../src/api/http/ws/subscribe.ts'
 import { contextOf } from '../support/context.ts'
 import { openPorts } from '../support/test-ports.ts'
 import { accountOf } from '../support/accounts.ts'
-import { cleanUpAfter } from '../../../support/scope.ts'
+import { cleanUpAfter } from '../../../support/runner/scope.ts'
 
 export const SESSION_FRAME_BYTES = 256 * 1024
 export const SESSION_BUDGET_BYTES = 512 * 1024

@@ -11,7 +11,7 @@ import { announceBroker2, failWith } from '../support/test-ports.ts'
 import { countedBatch, storedRecord } from '../support/batches.ts'
 import { VirtualTimers } from '../support/virtual-timers.ts'
 import { refusal, startSubscribeServer, startWithTopic, type Received } from './subscribe-server.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const text = (value: string) => [{ value: Buffer.from(value) }]
 

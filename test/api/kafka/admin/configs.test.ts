@@ -4,7 +4,7 @@ import { KAFKA_ERROR } from '../../../../src/api/kafka/wire/errors.ts'
 import type { TopicConfig } from '../../../../src/base/topic-settings.ts'
 import { BY_OPERATOR } from '../../../support/operator.ts'
 import { client, cluster, other } from './cluster.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const [TOPIC, BROKER] = [2, 4]
 const [SET, DELETE, APPEND, SUBTRACT] = [0, 1, 2, 3]

@@ -4,7 +4,7 @@ import type { Request, Sparse } from '../../../../src/api/kafka/wire/messages.ts
 import { eventually } from '../../../support/eventually.ts'
 import { startKafkaCluster } from '../support/kafka-cluster.ts'
 import { client, cluster } from './cluster.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 type Asked = Sparse<Request<'CreateTopics'>['topics'][number]>
 

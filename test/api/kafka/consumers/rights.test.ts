@@ -4,7 +4,7 @@ import { startKafkaCluster } from '../support/kafka-cluster.ts'
 import { connectWith, newKey } from '../support/logins.ts'
 import { configure } from './cluster.ts'
 import { WireConsumer, WireSharer } from './wire-consumers.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const { GROUP_AUTHORIZATION_FAILED, TOPIC_AUTHORIZATION_FAILED } = KAFKA_ERROR
 

@@ -4,7 +4,7 @@ import { eventually } from '../../../support/eventually.ts'
 import { produceTo, recordBatch } from '../support/record-batches.ts'
 import { client, cluster, configure } from './cluster.ts'
 import { ACK, acksOf, WireSharer, type WireTopic } from './wire-consumers.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const LONG = { maxWaitMs: 20_000 }
 

@@ -3,7 +3,7 @@ import { LAYOUTS } from '../../../../src/api/kafka/wire/generated/layouts.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { client, cluster, orders } from './cluster.ts'
 import { errorName, subscription, WireMember } from './wire-member.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 let connectionCount = 0
 /** Members take turns at the brokers, so most of them are not at their coordinator. */

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
 import { eventually } from '../../../support/eventually.ts'
 import { cluster } from './cluster.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 async function produce(topic: string, partition: number, values: readonly string[]): Promise<void> {
   for (const value of values) {

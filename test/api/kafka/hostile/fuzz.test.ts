@@ -7,7 +7,7 @@ import { eventually } from '../../../support/eventually.ts'
 import { Random } from '../../../support/random.ts'
 import { WireClient } from '../support/wire-client.ts'
 import { fuzz, type FuzzTarget } from './fuzzer.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const SEED = Number(process.env['SEED'] ?? 1)
 const CONNECTIONS = 21

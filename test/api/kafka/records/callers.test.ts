@@ -13,7 +13,7 @@ import { BY_OPERATOR } from '../../../support/operator.ts'
 import { openPorts } from '../../http/support/test-ports.ts'
 import { fetchFrom, produceRequest, produceTo, recordBatch } from '../support/record-batches.ts'
 import { WireClient } from '../support/wire-client.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 // A module that starts a cluster must load before the first test of this folder's process is defined.
 import './cluster.ts'
 

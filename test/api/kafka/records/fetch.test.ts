@@ -5,7 +5,7 @@ import { pluck } from '../../../support/lists.ts'
 import { fetchFrom, produceTo, recordBatch } from '../support/record-batches.ts'
 import { client, cluster } from './cluster.ts'
 import { appendUndecided } from './undecided.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 /** Longer than any test may take, so a Fetch that returns has not waited it out. */
 const LONG = { maxWaitMs: 60_000 }

@@ -6,7 +6,7 @@ import { eventually } from '../../../support/eventually.ts'
 import { fetchFrom, produceRequest, produceTo, recordBatch } from '../support/record-batches.ts'
 import { client, cluster } from './cluster.ts'
 import { JAVA_BATCHES, zstdBomb } from './samples.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const GZIPPED = { attributes: 1, transform: (records: Buffer) => gzipSync(records) }
 

@@ -11,7 +11,7 @@ import { startKafkaCluster, type KafkaCluster } from '../support/kafka-cluster.t
 import { connectWith, newKey, tryLogin } from '../support/logins.ts'
 import { ConnectionClosed, type WireClient } from '../support/wire-client.ts'
 import { adminKey, cluster, key } from './cluster.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const FAILED = KAFKA_ERROR.SASL_AUTHENTICATION_FAILED
 

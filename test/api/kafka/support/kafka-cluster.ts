@@ -7,7 +7,7 @@ import { eventually } from '../../../support/eventually.ts'
 import { startLocalCluster, type BrokerFlags } from '../../../support/local-broker.ts'
 import { BY_OPERATOR } from '../../../support/operator.ts'
 import { WireClient } from './wire-client.ts'
-import { cleanUpAfter, type Scope } from '../../../support/scope.ts'
+import { cleanUpAfter, type Scope } from '../../../support/runner/scope.ts'
 
 process.env.KAFKAJS_NO_PARTITIONER_WARNING = '1'
 

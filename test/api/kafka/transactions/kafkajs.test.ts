@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { eventually } from '../../../support/eventually.ts'
 import { cluster } from './cluster.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 test('kafkajs commits and aborts records together with offsets, and its consumer gets past the gaps @long', async (t) => {
   await cluster.topic('js-in')

@@ -5,7 +5,7 @@ import { fetchFrom, produceTo, recordBatch } from '../support/record-batches.ts'
 import { ConnectionClosed } from '../support/wire-client.ts'
 import { expectCommitted, WireProducer, type TestTopic } from '../support/wire-producer.ts'
 import { cluster } from './cluster.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 async function offsetOf(groupId: string, topic: TestTopic) {
   const topics = [{ name: topic.name, partitionIndexes: [0] }]

@@ -6,7 +6,7 @@ import { MalformedBytesError } from '../../../../src/base/codec/bytes.ts'
 import { Random } from '../../../support/random.ts'
 import { frameOf } from '../support/wire-client.ts'
 import { messageKinds, randomMessage, type MessageKind } from './random-messages.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const HEAD = { key: 1, version: 2, correlationId: 3, clientId: 'c' }
 

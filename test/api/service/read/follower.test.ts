@@ -12,7 +12,7 @@ import { turns } from '../../../support/virtual-clock.ts'
 import { openPorts, type TestPorts } from '../../http/support/test-ports.ts'
 import { accountOf } from '../../http/support/accounts.ts'
 import { VirtualTimers } from '../../http/support/virtual-timers.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const defaults: FollowOptions = {
   account: accountOf(),

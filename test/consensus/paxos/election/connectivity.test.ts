@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { majority } from '../../../../src/base/majority.ts'
 import { seeded } from '../../../support/random.ts'
 import { DetectedCluster, type Reach } from '../detected-cluster.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 /** Virtual milliseconds in which a leader must be elected, and for which it must then stay. */
 const ELECTED_MS = 5000

@@ -21,7 +21,7 @@ import {
   startStore,
   TestHost,
 } from '../samples.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const MEBIBYTE = 1024 * 1024
 

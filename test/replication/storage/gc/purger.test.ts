@@ -23,7 +23,7 @@ import {
   startStore,
 } from '../samples.ts'
 import { persistAll, TrimmedLog } from '../trimmed-log.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const NEVER_MS = 1e9
 

@@ -10,7 +10,7 @@ import {
 import { memoryDisk } from '../../../support/memory/log-store.ts'
 import { slot } from '../../../../src/base/ids.ts'
 import { applied, flippedAt, GROUP, persist, rowsWithTag, SampleLog, startStore } from '../samples.ts'
-import { scaled, test } from '../../../support/tiers.ts'
+import { scaled, test } from '../../../support/runner/tiers.ts'
 
 /** Locations with the given record counts, separated by slots without records. */
 function locationsOf(counts: readonly number[], from = 0): readonly BatchLocation[] {

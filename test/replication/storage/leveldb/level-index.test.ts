@@ -6,7 +6,7 @@ import { openLevelStore } from '../../../../src/replication/storage/leveldb/leve
 import type { JournaledStore } from '../../../../src/replication/storage/journaled-store.ts'
 import { tempDir } from '../../../support/temp-dir.ts'
 import { applied, bodiesOf, GROUP, OTHER, persist, SampleLog, TestHost } from '../samples.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const APPLIED = 27
 const BODIES = Array.from({ length: 30 }, (_, at) => `body ${at + 1}`)

@@ -10,7 +10,7 @@ import {
   tablesIn,
 } from '../../../../src/replication/storage/leveldb/level-tables.ts'
 import { tempDir } from '../../../support/temp-dir.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 /** A folder with one table of several blocks. */
 async function writeTable(t: TestContext): Promise<{ folder: string; name: string }> {

@@ -5,7 +5,7 @@ import type { Issuer, Rule } from '../../../../src/services/access/issuers.ts'
 import { explainRules } from '../../../../src/services/access/rule-outcomes.ts'
 import { principalOf } from '../../../../src/services/access/rules.ts'
 import type { Claims, JwtIdentity } from '../../../../src/services/access/statement.ts'
-import { scaled, test } from '../../../support/tiers.ts'
+import { scaled, test } from '../../../support/runner/tiers.ts'
 
 function callerWith(rules: readonly Rule[], claims: Claims, subject = 'ada') {
   const trust = { issuer: 'corp', audience: 'synod', algorithms: [] }

@@ -9,7 +9,7 @@ import type { Claims } from '../../../../src/services/access/statement.ts'
 import { authorProblem } from '../../../../src/services/metadata/machine/commands.ts'
 import { Tables } from '../../../../src/services/metadata/machine/tables/tables.ts'
 import { formedMetadata, restoreFrom } from '../../metadata/command-arbitrary.ts'
-import { scaled, test } from '../../../support/tiers.ts'
+import { scaled, test } from '../../../support/runner/tiers.ts'
 
 const issuerWith = (rules: readonly Rule[]): Issuer => ({
   kind: 'certificate',

@@ -15,7 +15,7 @@ import { JwtVerifier } from '../../../../src/services/access/jwt/verifier.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { VirtualClock } from '../../../support/virtual-clock.ts'
 import { encode, SigningKey, TestIssuer } from './test-issuer.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const [MINUTE_MS, HOUR_MS] = [60_000, 3_600_000]
 const START_MS = Date.parse('2030-01-01T00:00:00Z')

@@ -4,7 +4,7 @@ import { ShardMachine } from '../../../../src/services/groups/machine/shard-mach
 import { GROUP_LIMITS } from '../../../../src/services/groups/port/settings.ts'
 import { upTo } from '../../../support/lists.ts'
 import { createCommand, entryOf, errorOf, LEASE_MS, rowTexts, TestGroup } from './test-shard.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const FLOOD = 100_000
 const logs = [{ partition: 0, start: 0, end: 1e9 }]

@@ -7,7 +7,7 @@ import {
   type KafkaOffset,
 } from '../../../../src/services/groups/port/kafka.ts'
 import { accepted, ALL_DONE, errorOf, LEASE_MS, rowTexts, TestGroup, TestShard } from './test-shard.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const GATHER_MS = 300
 const REBALANCE_MS = 60_000

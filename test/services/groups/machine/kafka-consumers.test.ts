@@ -4,7 +4,7 @@ import type { Assignor } from '../../../../src/services/groups/port/kafka-consum
 import { isKafkaRejection } from '../../../../src/services/groups/port/kafka.ts'
 import { seeded } from '../../../support/random.ts'
 import { accepted, rowTexts, TestShard } from './test-shard.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const REBALANCE_MS = 60_000
 

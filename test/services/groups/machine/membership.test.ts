@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { memberView } from '../../../../src/services/groups/machine/queries.ts'
 import { pluck, upTo } from '../../../support/lists.ts'
 import { errorOf, LEASE_MS, TestGroup, TestShard, text } from './test-shard.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 test('a new member gets a partition when its owner has released it', () => {
   const group = new TestGroup('ordered', [9, 9])

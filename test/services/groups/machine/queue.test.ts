@@ -3,7 +3,7 @@ import { alsoSkipped } from '../../../../src/base/display/group-progress.ts'
 import { groupInfo, parkedRecords, partitionView } from '../../../../src/services/groups/machine/queries.ts'
 import { upTo } from '../../../support/lists.ts'
 import { ALL_DONE, ALL_FAILED, EPOCH_MS, errorOf, LEASE_MS, TestGroup, text } from './test-shard.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const NONE = { why: 'no-records' }
 

@@ -5,7 +5,7 @@ import { MUTANTS } from './mutants.ts'
 import { OrderedScenario } from './ordered-scenario.ts'
 import { QueueScenario } from './queue-scenario.ts'
 import { LEASE_MS, TestShard } from './test-shard.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const SEEDS = Number(process.env['SEEDS'] ?? 25)
 const STEPS = 300

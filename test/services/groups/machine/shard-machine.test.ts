@@ -22,7 +22,7 @@ import {
   TestShard,
   text,
 } from './test-shard.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 test('a create returns an existing group unchanged, and its late repetition does not undo a delete', () => {
   const shard = new TestShard()

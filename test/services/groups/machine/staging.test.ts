@@ -17,7 +17,7 @@ import {
   TestShard,
   text,
 } from './test-shard.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const [A, B] = [
   { producerId: 1, serial: 1 },

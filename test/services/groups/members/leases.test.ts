@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { Client, LEASE_MS, withMembers } from './with-members.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const FIRST = ['assigned 0@0']
 const BOTH = [...FIRST, 'assigned 1@0']

@@ -5,7 +5,7 @@ import { createMetrics } from '../../../../src/base/observability/metrics.ts'
 import { GROUP_LIMITS } from '../../../../src/services/groups/port/settings.ts'
 import { readAll, TestCluster } from '../../../support/cluster.ts'
 import { all, ALL_GROUPS, groupScene, PLAIN_SPEC, valuesOf } from './scene.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 test('only a valid creation creates the internal topic', async (t) => {
   const cluster = await TestCluster.start(t)

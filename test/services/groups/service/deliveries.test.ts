@@ -3,7 +3,7 @@ import { decodeToken, encodeToken } from '../../../../src/services/groups/delive
 import { GROUP_MODES } from '../../../../src/services/groups/port/settings.ts'
 import { textRecord } from '../../../support/cluster.ts'
 import { all, groupScene, PLAIN_SPEC, valuesOf, watchRequests } from './scene.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 for (const mode of GROUP_MODES) {
   test(`${mode}: a settlement and the next fetch take one request and one entry @long`, async (t) => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { PeerLost } from '../../../../src/replication/transport/transport.ts'
 import { brokerId, CONTROLLER_GROUP } from '../../../../src/base/ids.ts'
 import { all, ALL_GROUPS, groupScene, PLAIN_SPEC, valuesOf, watchRequests } from './scene.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 for (const fault of ['kill', 'stop', 'isolate'] as const) {
   test(`leases and waiting fetches survive the coordinator (${fault})`, async (t) => {

@@ -8,7 +8,7 @@ import { partitionOn } from '../../../replication/with-topic.ts'
 import { textRecord } from '../../../support/cluster.ts'
 import { write } from '../../log/keyed-records.ts'
 import { all, groupScene, valuesOf } from './scene.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const offsetsOf = ({ records }: Fetched) => records.map(({ record }) => record.offset)
 

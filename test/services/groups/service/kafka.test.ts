@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
 import { isKafkaRejection, type ClassicJoin } from '../../../../src/services/groups/port/kafka.ts'
 import { groupScene } from './scene.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const SESSION_MS = 6_000
 /** Version 0 of a consumer's assignment: partition 0 of 'orders'. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { LAG_HISTORY } from '../../../../src/services/groups/port/status.ts'
 import { all, groupScene, PLAIN_SPEC } from './scene.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const { intervalMs, groupsPerShard } = LAG_HISTORY
 

@@ -3,7 +3,7 @@ import { WAITING_PER_GROUP_MAX } from '../../../../src/services/groups/coordinat
 import { OUTSTANDING_REQUESTS_MAX } from '../../../../src/replication/transport/limits.ts'
 import { LAG_HISTORY } from '../../../../src/services/groups/port/status.ts'
 import { all, groupScene, valuesOf, watchRequests } from './scene.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 test('fetches at all brokers are served in order, and a record costs one lease command', async (t) => {
   const { cluster, startFetch, waiting, produce, coordinator } = await groupScene(t)

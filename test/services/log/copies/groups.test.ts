@@ -6,7 +6,7 @@ import { TestCluster, textRecord } from '../../../support/cluster.ts'
 import { BY_OPERATOR } from '../../../support/operator.ts'
 import { Random } from '../../../support/random.ts'
 import { contentOf, copyRecords, RESTORING, segment } from './copying.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const id = (offset: number) => ({ partition: 0, offset })
 

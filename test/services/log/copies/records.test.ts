@@ -13,7 +13,7 @@ import { partitionOn } from '../../../replication/with-topic.ts'
 import { readAll, TestCluster, textRecord } from '../../../support/cluster.ts'
 import { BY_OPERATOR } from '../../../support/operator.ts'
 import { contentOf, copyRecords, EARLIER_MS, pagesOf, RESTORING, segment } from './copying.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 async function withTarget(t: TestContext, config: Partial<TopicConfig> = {}) {
   const cluster = await TestCluster.start(t)

@@ -11,7 +11,7 @@ import { hashPartition } from '../../../../src/services/log/port/partitioner.ts'
 import { partitionOn, slotCount, withTopic } from '../../../replication/with-topic.ts'
 import { readAll, TestCluster, textRecord } from '../../../support/cluster.ts'
 import { BY_OPERATOR } from '../../../support/operator.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const INDEXED = { keyIndex: true }
 const ALONE = { size: 1 }

@@ -29,7 +29,7 @@ import { Stretches, STRETCHES_MAX } from '../../../../src/services/log/records/s
 import { dataAt, entryAt, record } from '../../../replication/entries.ts'
 import { RowStore } from '../../../replication/log-arbitrary.ts'
 import { ModelPartition } from '../transaction-model.ts'
-import { scaled, test } from '../../../support/tiers.ts'
+import { scaled, test } from '../../../support/runner/tiers.ts'
 
 const MIB = 1024 * 1024
 

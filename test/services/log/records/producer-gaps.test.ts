@@ -6,7 +6,7 @@ import { RecordMachine } from '../../../../src/services/log/records/record-machi
 import { DEFAULT_TOPIC_CONFIG } from '../../../../src/base/topic-settings.ts'
 import { batch, dataAt } from '../../../replication/entries.ts'
 import { withTopic } from '../../../replication/with-topic.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 /** Restores the machine after each batch, in turn from its changed rows and from a checkpoint. */
 function openPartition() {

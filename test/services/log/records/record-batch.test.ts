@@ -24,7 +24,7 @@ import {
   VALUE_BYTES_MAX,
 } from '../../../../src/services/log/records/record-codec.ts'
 import { batch, key, producer, record } from '../../../replication/entries.ts'
-import { scaled, test } from '../../../support/tiers.ts'
+import { scaled, test } from '../../../support/runner/tiers.ts'
 
 const text = (maxLength: number, minLength = 0) => fc.string({ unit: 'binary', maxLength, minLength })
 const optional = <T>(arbitrary: fc.Arbitrary<T>) => fc.option(arbitrary, { nil: undefined })

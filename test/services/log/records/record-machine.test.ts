@@ -14,7 +14,7 @@ import {
   type BatchMaking,
 } from '../../../replication/entries.ts'
 import { logArbitrary, RowStore } from '../../../replication/log-arbitrary.ts'
-import { scaled, test } from '../../../support/tiers.ts'
+import { scaled, test } from '../../../support/runner/tiers.ts'
 
 const WINDOW = { dedupWindowMs: 30, dedupWindowCount: 3 }
 

@@ -5,7 +5,7 @@ import { KEY_LINGER_MS, KeyWatch } from '../../../../src/services/log/scan/key-w
 import { partitionOn } from '../../../replication/with-topic.ts'
 import { VirtualClock } from '../../../support/virtual-clock.ts'
 import { offsetsIn, withFourBrokers } from './support.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const many = (count: number, key: string) => Array<string>(count).fill(key)
 

@@ -6,7 +6,7 @@ import { Scanner } from '../../../../src/services/log/scan/scanner.ts'
 import { highWatermark, partitionOn } from '../../../replication/with-topic.ts'
 import { readAll } from '../../../support/cluster.ts'
 import { offsetsIn, withFourBrokers } from './support.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const KEYS = Array.from({ length: 1_500 }, (_, n) => (n % 7 === 0 ? undefined : `k${(n * n) % 23}`))
 const BATCH_SIZES = [1, 1, 40, 3, 1_000, 1, 200, 254]

@@ -9,7 +9,7 @@ import type { Operation } from '../../../../src/services/metadata/port/operation
 import { rowsWithTag } from '../../../replication/storage/samples.ts'
 import { TestCluster, textRecord } from '../../../support/cluster.ts'
 import { BY_OPERATOR } from '../../../support/operator.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const NEVER_MS = 1e9
 const ADDRESS = '1 Main Street'

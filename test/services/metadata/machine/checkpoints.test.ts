@@ -3,7 +3,7 @@ import type { TestContext } from 'node:test'
 import { Metadata } from '../../../../src/services/metadata/machine/metadata.ts'
 import { TestCluster } from '../../../support/cluster.ts'
 import { emptyDisk } from '../../../support/test-broker.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 /** While broker 3 is cut off, 'orders' is deleted and created again, and the others trim these commands. */
 async function missTrim(t: TestContext) {

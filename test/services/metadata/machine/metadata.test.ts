@@ -29,7 +29,7 @@ import {
   placedOn,
   restoreFrom,
 } from '../command-arbitrary.ts'
-import { scaled, test } from '../../../support/tiers.ts'
+import { scaled, test } from '../../../support/runner/tiers.ts'
 
 function open(brokerCount = 3) {
   const { metadata, run } = formedMetadata(brokerCount)

@@ -13,7 +13,7 @@ import { holdersOf, sameBrokers } from '../../../../src/services/metadata/placem
 import { ENTRY_KIND } from '../../../../src/consensus/paxos/state.ts'
 import { pluck } from '../../../support/lists.ts'
 import { brokerInfo, createTopic, formedMetadata, ids, metadataLogArbitrary } from '../command-arbitrary.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const GROUP = groupId(1)
 

@@ -10,7 +10,7 @@ import { brokerId, groupId, type BrokerId, type GroupId } from '../../../../src/
 import { turns, VirtualClock } from '../../../support/virtual-clock.ts'
 import { TestCluster } from '../../../support/cluster.ts'
 import type { Topic } from '../../../../src/base/topic.ts'
-import { test } from '../../../support/tiers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const ON = { config: { leaderBalance: 'on' } } as const
 

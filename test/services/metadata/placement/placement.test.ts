@@ -4,7 +4,7 @@ import { brokerId, type BrokerId } from '../../../../src/base/ids.ts'
 import { SynodError } from '../../../../src/base/errors.ts'
 import { place, type BrokerLoad } from '../../../../src/services/metadata/placement/placement.ts'
 import { pluck } from '../../../support/lists.ts'
-import { scaled, test } from '../../../support/tiers.ts'
+import { scaled, test } from '../../../support/runner/tiers.ts'
 
 function broker(id: number, failureDomain: string, replicaCount = 0, leaderCount = 0): BrokerLoad {
   return { id: brokerId(id), failureDomain, replicaCount, leaderCount }

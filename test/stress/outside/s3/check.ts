@@ -12,7 +12,7 @@ import { tempDir } from '../../../support/temp-dir.ts'
 import { createTopic, produce } from '../../../system/api.ts'
 import { installedProgram, type CheckOutcome } from '../prepare.ts'
 import { startFlakyLink } from './flaky-link.ts'
-import type { Scope } from '../../../support/scope.ts'
+import type { Scope } from '../../../support/runner/scope.ts'
 
 const CREDENTIALS = { accessKeyId: 'synod-test', secretAccessKey: 'not a secret' }
 const REGION = 'eu-central-1'

@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import { connect, createServer, type AddressInfo } from 'node:net'
-import type { Scope } from '../../../support/scope.ts'
+import type { Scope } from '../../../support/runner/scope.ts'
 
 /** The link breaks instead of passing on the last bytes of these pieces of responses. */
 const BROKEN_PIECES = new Set([1, 4, 9, 15])

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { GROUP_ANOMALIES, type GroupAnomalyName } from './anomalies.ts'
 import { GroupHistoryChecker } from './check-groups.ts'
 import type { AlterOperation, CheckedGroup, GroupOperation, WorkOperation } from './operation.ts'
-import { test } from '../../tiers.ts'
+import { test } from '../../runner/tiers.ts'
 
 const QUEUE: CheckedGroup = { mode: 'queue', attemptsMax: 2, order: 'none' }
 const KEYED: CheckedGroup = { ...QUEUE, order: 'key' }

@@ -9,7 +9,7 @@ import { tempDir } from '../../../../support/temp-dir.ts'
 import { gate } from '../../support/test-ports.ts'
 import { openGateway, openWithTopic } from '../../support/open-gateway.ts'
 import { onLines, openIngest, type IngestLine } from '../../support/open-ingest.ts'
-import { test } from '../../../../support/tiers.ts'
+import { test } from '../../../../support/runner/tiers.ts'
 
 /** What node reads of a socket at once. */
 const CHUNK_BYTES = 64 * 1024

@@ -6,7 +6,7 @@ import { pluck, upTo } from '../../../../support/lists.ts'
 import { gate } from '../../support/test-ports.ts'
 import { openGateway, openWithTopic } from '../../support/open-gateway.ts'
 import { openIngest, type IngestLine } from '../../support/open-ingest.ts'
-import { test } from '../../../../support/tiers.ts'
+import { test } from '../../../../support/runner/tiers.ts'
 
 /** How long the broker keeps reading the body of a rejected request. */
 const QUICK = { lingerMs: 20 }

@@ -7,7 +7,7 @@ import { eventually } from '../../../../support/eventually.ts'
 import { failWith, type TestPorts } from '../../support/test-ports.ts'
 import { openWithTopic } from '../../support/open-gateway.ts'
 import { openIngest, type IngestLine } from '../../support/open-ingest.ts'
-import { test } from '../../../../support/tiers.ts'
+import { test } from '../../../../support/runner/tiers.ts'
 
 const QUICK = { lingerMs: 20 }
 const KEY = { 'Idempotency-Key': 'import-7' }

@@ -5,7 +5,7 @@ import { pluck } from '../../../../support/lists.ts'
 import { call, json } from '../../../../system/api.ts'
 import type { GroupScene } from './group-scene.ts'
 import { scenesOnOneBroker } from './shared-broker.ts'
-import { test } from '../../../../support/tiers.ts'
+import { test } from '../../../../support/runner/tiers.ts'
 
 /** One record for each letter, which is also its key. */
 const produce = (scene: GroupScene, letters: string) =>

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { describe } from 'node:test'
 import { pluck, upTo } from '../../../../support/lists.ts'
 import { scenesOnOneBroker } from './shared-broker.ts'
-import { test } from '../../../../support/tiers.ts'
+import { test } from '../../../../support/runner/tiers.ts'
 
 const at = (nextOffset: number, fence?: number) => ({ positions: [{ partition: 0, nextOffset, fence }] })
 

@@ -4,7 +4,7 @@ import { describe } from 'node:test'
 import { WebSocket } from 'ws'
 import { pluck, upTo } from '../../../../support/lists.ts'
 import { scenesOnOneBroker } from './shared-broker.ts'
-import { test } from '../../../../support/tiers.ts'
+import { test } from '../../../../support/runner/tiers.ts'
 
 describe('a group on the simple WebSocket', { concurrency: 4 }, () => {
   const open = scenesOnOneBroker()

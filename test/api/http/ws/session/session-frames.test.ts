@@ -8,7 +8,7 @@ import { mutateJson } from '../../../../stress/fuzz/json-source.ts'
 import { Random } from '../../../../support/random.ts'
 import { encodeBinary } from '../binary-frames.ts'
 import { producedRecords } from '../produced-records.ts'
-import { scaled, test } from '../../../../support/tiers.ts'
+import { scaled, test } from '../../../../support/runner/tiers.ts'
 
 const id = fc.string({ minLength: 1, maxLength: 64 })
 const count = fc.nat(Number.MAX_SAFE_INTEGER)

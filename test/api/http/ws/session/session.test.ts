@@ -9,7 +9,7 @@ import { pluck, upTo } from '../../../../support/lists.ts'
 import { VirtualTimers } from '../../support/virtual-timers.ts'
 import { openSession, startWithSession, subscribe } from '../session-client.ts'
 import { refusal, SESSION_FRAME_BYTES, startSubscribeServer, startWithTopic } from '../subscribe-server.ts'
-import { scaled, test } from '../../../../support/tiers.ts'
+import { scaled, test } from '../../../../support/runner/tiers.ts'
 
 test('rule 1: subscribed comes before any record, with the start positions, fixed', async (t) => {
   const { log, topic, client } = await startWithSession(t, { partitions: 3 })
