@@ -1,7 +1,7 @@
 // The only file that may use undocumented parts of Node. Each function says why no public interface is enough, and has a test of
 // its effect. Where a member can be checked, a version of Node without it causes an error, so that no limit is lost silently.
 import type { IncomingMessage, OutgoingMessage, Server, ServerResponse } from 'node:http'
-import type { Socket } from 'node:net'
+import { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { Server as TlsServer } from 'node:tls'
 
@@ -32,7 +32,8 @@ export function resetSocket(socket: Socket): void {
 /** The bytes of the running write that the kernel has not taken yet. No public counter shows progress within one large write. */
 export function queuedBytesOf(socket: Socket): number {
   const handle = (rawSocketOf(socket) as { _handle?: { writeQueueSize?: number } | null })._handle
-  if (handle === null) return 0
+  // A closed socket has no handle, and neither has another kind of stream that an HTTP server was given.
+  if (handle === null || !((socket as Duplex) instanceof Socket)) return 0
   expectMember(handle?.writeQueueSize !== undefined, 'Socket._handle.writeQueueSize')
   return handle.writeQueueSize
 }
