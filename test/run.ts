@@ -7,8 +7,8 @@ import { pathToFileURL } from 'node:url'
 import { parseArgs } from 'node:util'
 import { Report } from './support/runner/report.ts'
 
-/** Tests that start brokers as processes belong to the long tier, except for the smoke tests and the tables of rights. */
-const LONG_FILES = /^system\/(?!smoke\/|access\/(?:matrix|key-grants)\/)/
+/** Tests that need processes of their own belong to the long tier, except for the smoke tests and the table of rights. */
+const LONG_FILES = /^system\/(?!smoke\/|access\/matrix\/)|\.solo\./
 /** The planted bugs of the simulators belong to neither tier. `npm test -- sim/` runs them. */
 const PLANTED_BUGS = /^sim\/.*mutants\.test\.ts$/
 /**
@@ -17,6 +17,8 @@ const PLANTED_BUGS = /^sim\/.*mutants\.test\.ts$/
  */
 const SHARED_PROCESSES: readonly (readonly [name: string, files: RegExp])[] = [
   ['system/browser', /^system\/browser\//],
+  ['system/access/matrix', /^system\/access\/matrix\//],
+  ['api/http/ws', /^api\/http\/ws\//],
   ['api/http', /^api\/http\//],
   ['api/kafka', /^api\/kafka\/(?!hostile\/)/],
   ['api/service, api/conformance', /^api\//],
@@ -52,7 +54,10 @@ function isSelected(name: string): boolean {
   if (tier === undefined) return prefixes.some((prefix) => name.startsWith(prefix))
   if (tier === 'quick') return !LONG_FILES.test(name) && !PLANTED_BUGS.test(name)
   if (name.startsWith('sim/')) return false
-  return LONG_FILES.test(name) || readFileSync(`test/${name}`, 'utf8').includes("/tiers.ts'")
+  const hasTags = readFileSync(`test/${name}`, 'utf8').includes("/tiers.ts'")
+  if (hasTags && LONG_FILES.test(name))
+    throw new Error(`No tier would run the untagged tests of ${name}. Import test from node:test there.`)
+  return hasTags || LONG_FILES.test(name)
 }
 
 const rank = (name: string): number => START_ORDER.findIndex((prefix) => name.startsWith(prefix))

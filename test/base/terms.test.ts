@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import fc from 'fast-check'
 import {
   boundedTerms,
@@ -10,6 +9,7 @@ import {
   allTerms,
   type History,
 } from '../../src/base/terms.ts'
+import { test } from '../support/runner/tiers.ts'
 
 /** A topic of two partitions. Each record is a number that no other record has. */
 interface Copy extends History {
@@ -23,7 +23,7 @@ const step = fc.record({
   cuts: fc.tuple(fc.nat(4), fc.nat(4)),
 })
 
-test('among all states of a topic and its restored copies, no name has two records, and no valid cursor skips one', () => {
+test('among all states of a topic and its restored copies, no name has two records, and no valid cursor skips one @long', () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 80, size: 'max' }), (steps) => {
       const live: Copy[] = [{ id: 'first', logs: [[], []] }]

@@ -160,7 +160,7 @@ test('an operation ends although its controller dies in the middle @long', async
   }
 })
 
-test('a drain whose only target is gone says what it waits for, and goes on when that is back', async (t) => {
+test('a drain whose only target is gone says what it waits for, and goes on when that is back @long', async (t) => {
   const { cluster, topic } = await withTopic(t)
   await cluster.open(4)
   await cluster.allReady()

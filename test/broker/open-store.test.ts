@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict'
 import { mkdir, readdir, readFile, rename, rm, rmdir, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 import { openBrokerStore } from '../../src/broker/open-store.ts'
 import { DamagedStoreError, DataFolderError } from '../../src/replication/storage/storage-errors.ts'
 import { brokerId } from '../../src/base/ids.ts'
 import { bodiesOf, GROUP, persist, SampleLog } from '../replication/storage/samples.ts'
 import { tempDir } from '../support/temp-dir.ts'
+import { test } from '../support/runner/tiers.ts'
 
 function opener(t: TestContext, { hasPeers = true, isClusterUp = true } = {}) {
   const folder = tempDir(t)
@@ -26,7 +27,7 @@ function opener(t: TestContext, { hasPeers = true, isClusterUp = true } = {}) {
   return { folder, warnings, open }
 }
 
-test('a fenced store is set aside unchanged and replaced by an empty one', async (t) => {
+test('a fenced store is set aside unchanged and replaced by an empty one @long', async (t) => {
   const { folder, warnings, open } = opener(t)
   const old = await open()
   const { storeId } = old.identity

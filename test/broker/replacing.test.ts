@@ -86,7 +86,7 @@ test('a broker that lost its disk votes in all its groups again, and then anothe
   await holdsAll(cluster, topic, lost, 'abc')
 })
 
-test('the controller itself comes back with an empty disk', async (t) => {
+test('the controller itself comes back with an empty disk @long', async (t) => {
   const { cluster, topic } = await filledCluster(t)
   const lost = controllerOf(cluster)
   await wiped(cluster, lost)
@@ -103,7 +103,7 @@ test('all disks can be replaced one after the other @long', async (t) => {
   for (const id of [1, 2, 3]) await holdsAll(cluster, topic, id, 'ab')
 })
 
-test('another controller goes on with a replacement where one died', async (t) => {
+test('another controller goes on with a replacement where one died @long', async (t) => {
   const { cluster, topic } = await filledCluster(t)
   const controller = controllerOf(cluster)
   const [lost, other] = cluster.others(controller)

@@ -31,7 +31,7 @@ test('a leader whose clock is ahead still deduplicates retries', async (t) => {
   assert.deepEqual([retry.baseOffset, retry.duplicate], [first.baseOffset, true])
 })
 
-test('heartbeats that a network failure has delayed do not look like a wrong clock', async (t) => {
+test('heartbeats that a network failure has delayed do not look like a wrong clock @long', async (t) => {
   const { cluster } = await withTopic(t)
   const { transport, node, changes } = cluster.broker(1)
   const { handlers } = transport

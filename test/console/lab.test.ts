@@ -52,7 +52,7 @@ test('the same random actions break agreement if half is a quorum', () => {
   assert.ok(seeds.some((seed) => disagrees(run(randomSituation(seed, 2, 'half')))))
 })
 
-test('a link reproduces its run exactly', () => {
+test('a link reproduces its run exactly @long', () => {
   for (let size = 1; size <= 7; size++) {
     const situation = randomSituation(size, size, size === 4 ? 'half' : 'majority')
     assert.deepEqual(run(parse(formatSituation(situation, USUAL))), run(situation))

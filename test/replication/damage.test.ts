@@ -27,7 +27,7 @@ async function withDamage(t: TestContext, which: 'leader' | 'follower' = 'follow
   return { ...scene, group, id, replica }
 }
 
-test('an unreadable page is served by another broker, and the damage is repaired', async (t) => {
+test('an unreadable page is served by another broker, and the damage is repaired @long', async (t) => {
   const { cluster, topic, id, replica } = await withDamage(t)
   await cluster.allReady()
   assert.equal(replica().paxos.damagedCount, 0, 'The entry has not been read yet.')
@@ -42,7 +42,7 @@ test('an unreadable page is served by another broker, and the damage is repaired
   assert.match(warning ?? '', /1 corrupt log entries \(first: slot 2 of group \d+/)
 })
 
-test('the repair counter does not fall when a topic is deleted', async (t) => {
+test('the repair counter does not fall when a topic is deleted @long', async (t) => {
   const { cluster, id, group } = await withDamage(t)
   await cluster.allReady()
   const { node } = cluster.broker(id)
@@ -88,7 +88,7 @@ test('the scrub finds damage in unread entries, and it is repaired @long', async
   assert.deepEqual(cluster.broker(id).failures, [])
 })
 
-test('a page and a time whose index rows are damaged come from another broker; the next start rebuilds the index', async (t) => {
+test('a page and a time whose index rows are damaged come from another broker; the next start rebuilds the index @long', async (t) => {
   const scene = await withTopic(t)
   const { cluster, topic, leader, follower: id } = scene
   for (const value of ['first', 'second']) await cluster.finish(cluster.append(leader, topic, value))
@@ -116,7 +116,7 @@ test('a page and a time whose index rows are damaged come from another broker; t
   assert.deepEqual(await cluster.finish(cluster.read(id, topic)), ['first', 'second'])
 })
 
-test('a trim does not need the batch that is damaged on the leader', async (t) => {
+test('a trim does not need the batch that is damaged on the leader @long', async (t) => {
   const { cluster, topic, leader: first } = await withTopic(t)
   for (const value of ['first', 'second']) await cluster.finish(cluster.append(first, topic, value))
   await cluster.pass(SETTLED_MS)

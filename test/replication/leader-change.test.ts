@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { brokerId } from '../../src/base/ids.ts'
 import { readAll } from '../support/cluster.ts'
 import { key } from './entries.ts'
 import { highWatermark, isLeader, leadersAmong, slotCount, withTopic } from './with-topic.ts'
+import { test } from '../support/runner/tiers.ts'
 
-test('an append that finds the leader dead waits for the next one', async (t) => {
+test('an append that finds the leader dead waits for the next one @long', async (t) => {
   const { cluster, topic, leader, follower } = await withTopic(t)
   await cluster.kill(leader)
   const receipt = await cluster.finish(cluster.append(follower, topic, 'after'))
@@ -43,7 +43,7 @@ test('without a majority an append is refused as such after a while, and what wa
   assert.deepEqual(await cluster.finish(cluster.read(stays, topic)), ['before'])
 })
 
-test('a leader that is partitioned after an append reports an unknown outcome', async (t) => {
+test('a leader that is partitioned after an append reports an unknown outcome @long', async (t) => {
   const { cluster, topic, leader } = await withTopic(t)
   cluster.isolate(leader)
   await cluster.refused(cluster.append(leader, topic, 'lost or not'), 'outcome-unknown')

@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict'
 import { get, type IncomingMessage } from 'node:http'
 import { json } from 'node:stream/consumers'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 import type { Served } from '../../../src/api/http/docs/served.ts'
 import { openPorts } from './support/test-ports.ts'
 import { openGateway } from './support/open-gateway.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 async function withMembers(t: TestContext, ...urls: string[]) {
   const ports = await openPorts(t)
@@ -30,7 +31,7 @@ function linksIn(page: string, path: string): string[] {
   )
 }
 
-test('every screen’s path gets the page, which browsers revalidate', async (t) => {
+test('every screen’s path gets the page, which browsers revalidate @long', async (t) => {
   const { call } = await openGateway(t)
   const page = await call('GET', '/console/')
   assert.equal(page.headers.get('content-type'), 'text/html; charset=utf-8')
@@ -45,7 +46,7 @@ test('every screen’s path gets the page, which browsers revalidate', async (t)
   assert.equal((await call('GET', '/console')).headers.get('location'), './console/')
 })
 
-test('the page’s files are immutable, and compressed for clients that accept it', async (t) => {
+test('the page’s files are immutable, and compressed for clients that accept it @long', async (t) => {
   const { call, refused, url } = await openGateway(t)
   const paths = (await call('GET', '/console/')).text.match(/\/console\/[\w-]+\.\w+/g) ?? []
   assert.ok(paths.length >= 4)
@@ -126,7 +127,7 @@ test('with console: off, no public page or file names the other members', async 
   }
 })
 
-test('a hint has the path of the public URL, for a client that came through its proxy', async (t) => {
+test('a hint has the path of the public URL, for a client that came through its proxy @long', async (t) => {
   const { url } = await openGateway(t, {}, await withMembers(t, 'http://localhost:8000/synod'))
   const hintFor = async (host: string) => {
     const answer = await new Promise<IncomingMessage>((resolve) =>

@@ -9,7 +9,7 @@ import { createApp } from '../../../src/api/http/app.ts'
 import { ENDPOINTS } from '../../../src/api/http/routes/index.ts'
 import { test } from '../../support/runner/tiers.ts'
 
-test('an unknown path returns 404, and an unknown method 405 with Allow', async (t) => {
+test('an unknown path returns 404, and an unknown method 405 with Allow @long', async (t) => {
   const { api } = await openGateway(t)
   for (const path of [
     '/index.html',
@@ -62,7 +62,7 @@ test('a hint repeats no character of the path or the origin that a shell would i
   assert.match(await hintOf('/v1/topics', 'https://a;id'), /--allowed-origins ORIGIN\)/)
 })
 
-test('an invalid parameter is quoted, and the hint says what is valid', async (t) => {
+test('an invalid parameter is quoted, and the hint says what is valid @long', async (t) => {
   const { api } = await openGateway(t)
   for (const [path, detail, hint] of [
     [
@@ -82,7 +82,7 @@ test('an invalid parameter is quoted, and the hint says what is valid', async (t
     await api.get(path).expect(problem('invalid-parameter', { detail, hint }))
 })
 
-test('every request has a unique id', async (t) => {
+test('every request has a unique id @long', async (t) => {
   const { call } = await openGateway(t)
   const ids = await Promise.all(
     Array.from({ length: 20 }, async () => (await call('GET', '/livez')).headers.get('request-id')),
@@ -117,7 +117,7 @@ test('a listed origin gets CORS headers, also on errors', async (t) => {
   assert.equal((await call('GET', '/v1/topics/t')).headers.get('access-control-allow-origin'), null)
 })
 
-test('other origins are rejected before the request runs', async (t) => {
+test('other origins are rejected before the request runs @long', async (t) => {
   const { refused, ports } = await openGateway(t, {
     allowedOrigins: ['https://app.example'],
     autoCreateTopics: true,
@@ -159,7 +159,7 @@ test('the broker’s own origin is allowed, and local origins with loopback @lon
     .expect(problem('origin-not-allowed'))
 })
 
-test('no page can embed a record, or run it as a script or a style', async (t) => {
+test('no page can embed a record, or run it as a script or a style @long', async (t) => {
   const { api, ports } = await openGateway(t)
   await ports.topics.add('t', 1)
   await api.post('/v1/topics/t/records').type('text/javascript').send('alert(1)').expect(201)
@@ -214,7 +214,7 @@ test('a request target may be absolute, but not ambiguous', async (t) => {
   assert.equal(await statusOf('GET', 'http://somewhere.example/livez'), 200)
 })
 
-test('every endpoint rejects a compressed body', async (t) => {
+test('every endpoint rejects a compressed body @long', async (t) => {
   const { call, refused, ports } = await openWithTopic(t)
   const packed = { body: gzipSync('{"text":"x"}'), headers: { 'Content-Encoding': 'gzip' } }
   for (const [method, path] of [

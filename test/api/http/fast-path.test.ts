@@ -94,7 +94,7 @@ test('the fast path serves TLS, keys and Idempotency-Key, and notices a revocati
   assert.deepEqual(parsedByNode, ['POST', 'POST', 'DELETE'])
 })
 
-test('requests that arrive behind a pending produce are charged, and get their responses in order', async (t) => {
+test('requests that arrive behind a pending produce are charged, and get their responses in order @long', async (t) => {
   const { connect, ports, pools } = await open(t)
   const { held, release } = gate()
   ports.log.beforeAppend = () => held
@@ -117,7 +117,7 @@ test('a slow body goes to Node’s server, which charges its caller and times it
   await eventually(() => assert.deepEqual(statuses(), [408]))
 })
 
-test('a request for which the pool `pipelines` has no room is served by Node’s server', async (t) => {
+test('a request for which the pool `pipelines` has no room is served by Node’s server @long', async (t) => {
   const { connect, parsedByNode } = await open(t, { waitingRequestBytesMax: 100_000 })
   await (await connect()).send(produce('x'.repeat(200_000)), 201)
   assert.deepEqual(parsedByNode, ['POST'])

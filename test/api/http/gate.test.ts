@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { test } from 'node:test'
 import { WebSocket } from 'ws'
 import type { PresentedCredentials } from '../../../src/services/access/authenticator.ts'
 import { UNKNOWN_CALLER, type Principal } from '../../../src/services/access/principal.ts'
@@ -11,6 +10,7 @@ import { failWith, openPorts } from './support/test-ports.ts'
 import { openGateway, rawConnection } from './support/open-gateway.ts'
 import { SessionClient, subscribe } from './ws/session-client.ts'
 import { chargeFailure, strangersTurn } from '../../../src/api/service/gate.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const FLOOD_SIZE = 60
 const WRONG_KEY = 'Authorization: Bearer wrong\r\n'
@@ -52,7 +52,7 @@ for (const [kind, status, request] of [
     assert.ok(largestStep <= FLOOD_SIZE / 3, `Responses after each iteration: ${counts.join(', ')}`)
   })
 
-test('requests of a known caller take turns too, and one whose key is revoked meanwhile is rejected', async (t) => {
+test('requests of a known caller take turns too, and one whose key is revoked meanwhile is rejected @long', async (t) => {
   const { port, api, ports } = await openGateway(t)
   const flood = await Promise.all(Array.from({ length: FLOOD_SIZE }, () => rawConnection(t, port)))
   await api.get('/livez').expect(200)
@@ -67,7 +67,7 @@ test('requests of a known caller take turns too, and one whose key is revoked me
   assert.ok(counts[0]! > 0 && counts[1]! > 0 && counts[0]! + counts[1]! === FLOOD_SIZE, counts.join())
 })
 
-test('a client that resets its connection right after its request leaves nothing behind', async (t) => {
+test('a client that resets its connection right after its request leaves nothing behind @long', async (t) => {
   const { port, gateway } = await openGateway(t)
   const requests = [head('GET /livez').repeat(3), head('GET /v1/ws', UPGRADE)]
   const clients = await Promise.all(Array.from({ length: 40 }, () => rawConnection(t, port)))
@@ -103,7 +103,7 @@ test('addresses and probes take turns, and callers with credentials or grants do
   await Promise.all(flood)
 })
 
-test('a bug in reporting an error ends only the connection', { timeout: 30_000 }, async (t) => {
+test('a bug in reporting an error ends only the connection @long', { timeout: 30_000 }, async (t) => {
   const { ports, port, url, api, logged } = await openGateway(t)
   await ports.topics.add('t')
   const connect = (path: string) => new SessionClient(new WebSocket(`ws://127.0.0.1:${port}${path}`))

@@ -26,7 +26,7 @@ function problemOf(text: string): { code: string; status: number; hint: string; 
   return JSON.parse(body) as { code: string; status: number; hint: string; requestId: string }
 }
 
-test('invalid HTTP gets a problem, and the connection closes', async (t) => {
+test('invalid HTTP gets a problem, and the connection closes @long', async (t) => {
   const { port } = await openGateway(t, QUICK)
   for (const garbage of [
     '\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03',
@@ -41,7 +41,7 @@ test('invalid HTTP gets a problem, and the connection closes', async (t) => {
   }
 })
 
-test('headers that are too large, too many or too slow are rejected', async (t) => {
+test('headers that are too large, too many or too slow are rejected @long', async (t) => {
   const { port, url } = await openGateway(t, QUICK)
   const large = await answerTo(t, port, `GET / HTTP/1.1\r\nHost: x\r\nA: ${'x'.repeat(40_000)}\r\n\r\n`)
   assert.deepEqual([problemOf(large).status, problemOf(large).code], [431, 'headers-too-large'])
@@ -56,7 +56,7 @@ test('headers that are too large, too many or too slow are rejected', async (t) 
   assert.equal(problemOf(slow).code, 'request-timeout')
 })
 
-test('a body that times out is rejected and its memory is released', async (t) => {
+test('a body that times out is rejected and its memory is released @long', async (t) => {
   const { port, ports, gateway } = await openWithTopic(t, { ...QUICK, bodyTimeoutMs: 50 })
   const text = await answerTo(t, port, `${POST}Content-Length: 10\r\n\r\nabc`)
   assert.deepEqual([problemOf(text).status, problemOf(text).code], [408, 'request-timeout'])
@@ -65,7 +65,7 @@ test('a body that times out is rejected and its memory is released', async (t) =
   assert.equal(ports.log.appends.length, 0)
 })
 
-test('a very slow body is rejected long before the timeout', async (t) => {
+test('a very slow body is rejected long before the timeout @long', async (t) => {
   const { port, ports } = await openGateway(t, {
     ...QUICK,
     bodyGraceMs: 20,
@@ -81,7 +81,7 @@ test('a very slow body is rejected long before the timeout', async (t) => {
   assert.equal(problemOf(received()).code, 'request-timeout')
 })
 
-test('a body declared too large is refused before it is read', async (t) => {
+test('a body declared too large is refused before it is read @long', async (t) => {
   const { port } = await openWithTopic(t, QUICK)
   const { socket, received, closed } = await rawConnection(t, port)
   socket.write(`${POST}Content-Length: 999999999\r\n\r\n`)
@@ -116,7 +116,7 @@ test('100 Continue is not sent for a body that would be rejected', async (t) => 
   assert.match(taken.received(), /HTTP\/1\.1 201 Created/)
 })
 
-test('a disconnect during the body stores nothing and leaks nothing', async (t) => {
+test('a disconnect during the body stores nothing and leaks nothing @long', async (t) => {
   const { port, ports, gateway, logged } = await openWithTopic(t, QUICK)
   const { socket } = await rawConnection(t, port)
   socket.write(`${POST}Content-Length: 1000\r\n\r\n${'x'.repeat(500)}`)
@@ -184,7 +184,7 @@ test('pending writes are limited, and an oversized one is admitted alone', async
   assert.equal(ports.log.appends.length, 2)
 })
 
-test('the budget holds a body until its record is stored', async (t) => {
+test('the budget holds a body until its record is stored @long', async (t) => {
   const { ports, call, gateway } = await openWithTopic(t)
   let store: (() => void) | undefined
   ports.log.beforeAppend = () => new Promise((resolve) => (store = resolve))
@@ -196,7 +196,7 @@ test('the budget holds a body until its record is stored', async (t) => {
   await eventually(() => assert.equal(gateway.inFlightBytes, 0))
 })
 
-test('a stalled response is closed without affecting others', async (t) => {
+test('a stalled response is closed without affecting others @long', async (t) => {
   const ports = await openPorts(t)
   const { port, call } = await openGateway(t, { ...QUICK, responseStallMs: 500 }, ports)
   await ports.log.put(await ports.topics.add('t'), 0, [
@@ -213,7 +213,7 @@ test('a stalled response is closed without affecting others', async (t) => {
   await closed
 })
 
-test('a long poll does not count as stalled', async (t) => {
+test('a long poll does not count as stalled @long', async (t) => {
   const { port } = await openWithTopic(t, { ...QUICK, responseStallMs: 40 })
   const text = await answerTo(
     t,
@@ -270,7 +270,7 @@ test('pipelined requests are answered in order', async (t) => {
   )
 })
 
-test('an HTTP/2 upgrade offer is ignored', async (t) => {
+test('an HTTP/2 upgrade offer is ignored @long', async (t) => {
   const { port, ports } = await openWithTopic(t, QUICK)
   const offer =
     'Host: x\r\nConnection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\nHTTP2-Settings: AAMAAABkAAQAAP__\r\n'
@@ -282,7 +282,7 @@ test('an HTTP/2 upgrade offer is ignored', async (t) => {
   assert.equal(ports.log.appends.length, 1)
 })
 
-test('closing finishes running requests, fails readiness, and leaves nothing open', async (t) => {
+test('closing finishes running requests, fails readiness, and leaves nothing open @long', async (t) => {
   const { gateway, ports, url, call } = await openWithTopic(t)
   let store: (() => void) | undefined
   ports.log.beforeAppend = () => new Promise((resolve) => (store = resolve))
@@ -329,7 +329,7 @@ test('closing aborts requests after the drain time', async (t) => {
   await assert.rejects(producing)
 })
 
-test('listen fails if the port is in use', async (t) => {
+test('listen fails if the port is in use @long', async (t) => {
   const { port } = await openGateway(t)
   const log = { info: () => undefined, warn: () => undefined, error: () => undefined }
   const second = new Gateway(await openPorts(t), { version: '0', metrics: () => Promise.resolve(''), log })

@@ -23,7 +23,7 @@ function parsedBy(t: TestContext, run: () => void): number {
   return parse.mock.calls.reduce((sum, { arguments: [text] }) => sum + text.length, 0)
 }
 
-test('an envelope that is larger than any valid one is rejected unparsed', (t) => {
+test('an envelope that is larger than any valid one is rejected unparsed @long', (t) => {
   for (const [parse, text, code] of [
     [readFrame, `{"type":"ping",${FIELDS}}`, 'invalid-field'],
     [readFrame, `{"type":"ping","id":"${'x'.repeat(2 ** 20)}"}`, 'invalid-field'],
@@ -64,7 +64,7 @@ test('the largest valid batch and ack are accepted @long', () => {
   )
 })
 
-test('validation stops after the first faults, and still finds a late one', () => {
+test('validation stops after the first faults, and still finds a late one @long', () => {
   let checkCount = 0
   const item = z.string().refine((text) => ++checkCount > 0 && text === 'good')
   const schema = z.strictObject({
@@ -100,7 +100,7 @@ test('a run of blank lines is one step of an ingest, and keeps the line numbers'
   )
 })
 
-test('a problem does not repeat long input', async (t) => {
+test('a problem does not repeat long input @long', async (t) => {
   const { call } = await openWithTopic(t)
   const long = 'x'.repeat(12_000)
   for (const path of [`/${long}`, `/v1/topics/t/records?${long}`, `/v1/topics/t/records?limit=${long}`])

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { WebSocket } from 'ws'
 
 import { eventually } from '../../support/eventually.ts'
 import { openWithTopic } from './support/open-gateway.ts'
+import { test } from '../../support/runner/tiers.ts'
 
-test('a stream runs through the gateway and ends with it', async (t) => {
+test('a stream runs through the gateway and ends with it @long', async (t) => {
   const { gateway, ports, url, topic } = await openWithTopic(t)
   const response = await fetch(`${url}/v1/topics/t/stream`)
   assert.equal(response.headers.get('content-type'), 'application/x-ndjson')
@@ -34,7 +34,7 @@ test('the gateway counts a subscriber and notifies it of a shutdown', async (t) 
   assert.equal(gateway.subscriberCount, 0)
 })
 
-test('other origins cannot subscribe, and upgrades on other paths get 404', async (t) => {
+test('other origins cannot subscribe, and upgrades on other paths get 404 @long', async (t) => {
   const { url } = await openWithTopic(t)
   const refusal = (path: string, origin?: string) =>
     new Promise<number | undefined>((resolve) => {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { after } from 'node:test'
+import { after, test } from 'node:test'
 import { Gateway } from '../../../src/api/http/gateway.ts'
 import { KafkaGateway, type KafkaSettings } from '../../../src/api/kafka/gateway.ts'
 import { KAFKA_ERROR } from '../../../src/api/kafka/wire/errors.ts'
@@ -11,7 +11,6 @@ import { BY_OPERATOR } from '../../support/operator.ts'
 import { openPorts } from '../http/support/test-ports.ts'
 import { ConnectionClosed, frameOf, WireClient } from './support/wire-client.ts'
 import type { Scope } from '../../support/runner/scope.ts'
-import { test } from '../../support/runner/tiers.ts'
 
 const ports = await openPorts({ after })
 await ports.topics.add('wide', 100)
@@ -118,7 +117,7 @@ test('a client that half-closes gets its responses in order', async (t) => {
   await client.closed
 })
 
-test('a client that never reads makes the broker hold little, and delays no other @long', async (t) => {
+test('a client that never reads makes the broker hold little, and delays no other', async (t) => {
   const { connect, pools, held } = await open(t)
   const [stuck, other] = [await connect(), await connect()]
   stuck.socket.pause()

@@ -7,7 +7,7 @@ import { test } from '../../support/runner/tiers.ts'
 
 const cluster = await startKafkaCluster({ after }, 3, { autoCreateTopics: true, 'kafka.partitions': '4' })
 const startedAtMs = performance.now()
-const client = await cluster.connect()
+const client = await cluster.connectShared()
 const orders = await cluster.topic('orders', 3)
 
 test('kafkajs learns the brokers, and the leaders of a topic', async () => {
@@ -79,7 +79,7 @@ test('DescribeTopicPartitions pages through partitions', async () => {
   assert.deepEqual(seen, ['orders/0,orders/1', 'orders/2', 'paged/0', 'paged/1'])
 })
 
-test('with kafka.onlyAddress, a broker names itself as the leader of everything', async (t) => {
+test('with kafka.onlyAddress, a broker names itself as the leader of everything @long', async (t) => {
   const tunnelled = await startKafkaCluster(t, 3, {
     'kafka.onlyAddress': true,
     'kafka.advertised': 'localhost:7',

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
-import { describe, test } from 'node:test'
+import { describe } from 'node:test'
 import fc from 'fast-check'
 import { itemSources, JsonFault, memberSources } from '../../../src/base/codec/json-syntax.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 describe('memberSources', () => {
   test('returns the source text of each value', () => {
@@ -20,7 +21,7 @@ describe('memberSources', () => {
     assert.equal(memberSources(' {} ').size, 0)
   })
 
-  test('agrees with JSON.parse about any object', () => {
+  test('agrees with JSON.parse about any object @long', () => {
     fc.assert(
       fc.property(
         fc.dictionary(fc.string(), fc.jsonValue()),

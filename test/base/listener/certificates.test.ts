@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { generateKeyPairSync } from 'node:crypto'
 import { rmSync } from 'node:fs'
-import { test } from 'node:test'
 import { loadCertificates } from '../../../src/base/listener/certificates.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { LOCALHOST, replaceFile, TestCertificates } from '../../support/tls/certificates.ts'
+import { test } from '../../support/runner/tiers.ts'
 
-test('names the setting and the fault of each unusable file', async (t) => {
+test('names the setting and the fault of each unusable file @long', async (t) => {
   const files = await TestCertificates.create(tempDir(t))
   const { cert, key } = await files.authority.issue(LOCALHOST)
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })

@@ -152,7 +152,7 @@ test('stalled handshakes give way to a new client', async (t) => {
   assert.deepEqual(outcomes, ['dropped', 'dropped', 'completed'])
 })
 
-test('a slow client that has received the certificate gives way, but may still finish', async (t) => {
+test('a slow client that has received the certificate gives way, but may still finish @long', async (t) => {
   const limits = { runningMax: 1, graceMs: 0, timeoutMs: 600_000 }
   const { stall, secure, url, ca, outcomes } = await openListener(t, { limits })
   const { socket: tcp } = stall(Buffer.alloc(0))
@@ -172,7 +172,7 @@ test('a slow client that has received the certificate gives way, but may still f
   await eventually(() => assert.deepEqual(outcomes, ['completed', 'completed']))
 })
 
-test('connections in their handshake count towards the limit, give way to new ones, and do not delay a stop', async (t) => {
+test('connections in their handshake count towards the limit, give way to new ones, and do not delay a stop @long', async (t) => {
   const { stall, secure, listener } = await openListener(t, {
     connectionsMax: 2,
     limits: { timeoutMs: 600_000 },

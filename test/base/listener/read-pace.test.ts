@@ -129,7 +129,7 @@ test('a request that names another caller does not free the connections that hav
   assert.ok(chunks.inIterationMax < 3 * CHUNKS, `${chunks.inIterationMax} in one iteration`)
 })
 
-test('headers that never end are paced, unless Node rejects them early', async (t) => {
+test('headers that never end are paced, unless Node rejects them early @long', async (t) => {
   const { served, dial } = await open(t)
   const clients = upTo(40).map(dial)
   await eventually(() => assert.equal(served.length, clients.length))

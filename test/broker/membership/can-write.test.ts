@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { writeObstacle } from '../../../src/broker/membership/missing-quorum.ts'
 import { brokerId } from '../../../src/base/ids.ts'
 import { TestCluster } from '../../support/cluster.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const obstacleAt = (cluster: TestCluster, id: number) =>
   cluster.broker(id).composition.ports.cluster.health().writeObstacle
@@ -15,7 +15,7 @@ const untilWritable = (cluster: TestCluster, ids: readonly number[]) =>
     ),
   )
 
-test('a broker can write only while it has two-way links to a majority', async (t) => {
+test('a broker can write only while it has two-way links to a majority @long', async (t) => {
   const cluster = await TestCluster.start(t)
   const [one, two, three] = [brokerId(1), brokerId(2), brokerId(3)]
   cluster.network.cut(one, two)
@@ -35,7 +35,7 @@ test('a broker that has not joined its cluster cannot write', async (t) => {
   assert.match(obstacleAt(cluster, 1)!, /not part of a cluster yet/)
 })
 
-test('a broker with a full disk can write as long as it reaches one that has room', async (t) => {
+test('a broker with a full disk can write as long as it reaches one that has room @long', async (t) => {
   const cluster = await TestCluster.start(t)
   for (const id of [1, 2]) cluster.broker(id).space = { freeBytes: 0, full: true }
   await cluster.until(() => assert.ok(cluster.broker(1).disk.isFull && cluster.broker(2).disk.isFull))

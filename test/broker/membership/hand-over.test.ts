@@ -6,7 +6,7 @@ function led(cluster: TestCluster, id: number): number {
   return cluster.broker(id).node.registry.led().length
 }
 
-test('a stopping broker transfers its leaderships evenly, without elections', async (t) => {
+test('a stopping broker transfers its leaderships evenly, without elections @long', async (t) => {
   const cluster = await TestCluster.start(t)
   await cluster.topic('orders', {}, 12)
   const busiest = [1, 2, 3].sort((a, b) => led(cluster, b) - led(cluster, a))[0]!

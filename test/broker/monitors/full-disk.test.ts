@@ -36,7 +36,7 @@ test('a broker whose disk fills hands all its leaderships over, and no write is 
   assert.match(cluster.broker(full).warnings.join(), /nearly full/)
 })
 
-test('a broker without room is handed nothing, and leads again when there is room', async (t) => {
+test('a broker without room is handed nothing, and leads again when there is room @long', async (t) => {
   const { cluster, topic, leader } = await withTopic(t)
   const [full, other] = cluster.others(leader) as [number, number]
   cluster.broker(full).space = FULL
@@ -81,7 +81,7 @@ test('full brokers elect one of them when the leader dies: reading needs one, an
   )
 })
 
-test('every broker reports which disks are full', async (t) => {
+test('every broker reports which disks are full @long', async (t) => {
   const cluster = await TestCluster.start(t)
   cluster.broker(2).space = { freeBytes: 1, full: true }
   await cluster.until(() => {

@@ -33,7 +33,7 @@ test('a healthy cluster logs no condition, also when a leader moves', async (t) 
   )
 })
 
-test('a broker logs that its process was paused', async (t) => {
+test('a broker logs that its process was paused @long', async (t) => {
   const { cluster, leader } = await withTopic(t)
   const pauses = () => cluster.broker(leader).warnings.filter((line) => line.includes('did not run'))
   await cluster.pass(5_000)
@@ -88,7 +88,7 @@ test('a partition whose only replica is down is counted by the brokers that have
     await cluster.until(() => assert.deepEqual(censusAt(cluster, id), [1, 0, 0, 0]))
 })
 
-test('a broken link is not taken for a dead broker, and both ends name its direction', async (t) => {
+test('a broken link is not taken for a dead broker, and both ends name its direction @long', async (t) => {
   const cluster = await TestCluster.start(t)
   await cluster.pass(500)
   cluster.network.cut(brokerId(2), brokerId(3), { oneWay: true })
@@ -118,7 +118,7 @@ test('a disk whose syncs take 1.5 s is logged once, and every broker can name it
   await expectLog(cluster, follower, /disk/, 'disk-slow began', 'disk-slow ended')
 })
 
-test('a stalled disk and a full one are logged', async (t) => {
+test('a stalled disk and a full one are logged @long', async (t) => {
   const { cluster, topic, leader, follower } = await withTopic(t)
   cluster.disk(follower).journal.pause()
   await cluster.finish(cluster.append(leader, topic, 'a'))
@@ -130,7 +130,7 @@ test('a stalled disk and a full one are logged', async (t) => {
   await expectLog(cluster, follower, /full/, 'disk-full began', 'disk-full ended')
 })
 
-test('a broker with a new disk logs that it is fenced, and that it votes again', async (t) => {
+test('a broker with a new disk logs that it is fenced, and that it votes again @long', async (t) => {
   const { cluster, follower } = await withTopic(t)
   await cluster.kill(follower)
   cluster.wipe(follower)

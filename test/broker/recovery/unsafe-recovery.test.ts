@@ -95,7 +95,7 @@ test('a broker that another survivor still hears is not lost @long', async (t) =
   assert.match(message, /broker 2 still hears it/)
 })
 
-test('brokers that were only cut off stop when they hear of the recovery, and harm nothing', async (t) => {
+test('brokers that were only cut off stop when they hear of the recovery, and harm nothing @long', async (t) => {
   const cluster = await TestCluster.start(t)
   const topic = await topicOn(cluster, 'orders', 1, 2, 3)
   cluster.isolate(1)

@@ -29,7 +29,7 @@ function offeredByBash(script: string, ...words: readonly string[]): readonly st
 }
 
 describe('synod completion', () => {
-  test('names every command, and every option of those below, in each shell', async () => {
+  test('names every command, and every option of those below, in each shell @long', async () => {
     const commands = await namesInHelp('Commands')
     assert.ok(commands.length > 12, commands.join())
     const below = await namesInHelp('Commands', 'topic')

@@ -46,7 +46,7 @@ function failed({ cases }: ScriptRun): readonly string[] {
   return cases.filter(({ isPassed }) => !isPassed).map(({ name }) => name)
 }
 
-test('a script that reports every case in its order passes', async () => {
+test('a script that reports every case in its order passes @long', async () => {
   const result = await run('pass(cases)')
   assert.deepEqual([failed(result), result.faults], [[], []])
   assert.deepEqual(pluck(result.cases, 'name'), [...CASES])

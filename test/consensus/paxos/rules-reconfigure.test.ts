@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { crc32 } from 'node:zlib'
-import { test } from 'node:test'
 import { LEARNERS_MAX } from '../../../src/consensus/paxos/core.ts'
 import type { Effect } from '../../../src/consensus/paxos/effects.ts'
 import { chainEntry } from '../../../src/consensus/paxos/entry.ts'
@@ -13,6 +12,7 @@ import { brokerId, slot, type Slot } from '../../../src/base/ids.ts'
 import { chunkFrom, clusterWithValue, pullFrom, viewOf } from './fixtures.ts'
 import { ballot, LoneReplica, logOf } from './lone-replica.ts'
 import { configurationOf, replicaOf, VirtualCluster, type VirtualClusterOptions } from './virtual-cluster.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const A = ballot(1, 1)
 
@@ -357,7 +357,7 @@ function returnToTheOld(options: Partial<VirtualClusterOptions> = {}): VirtualCl
   return cluster
 }
 
-test('a deleted and recreated replica votes only above minConfiguration', () => {
+test('a deleted and recreated replica votes only above minConfiguration @long', () => {
   const cluster = returnToTheOld()
   assert.notEqual(cluster.paxos(3).role, 'leader')
   assert.equal(cluster.paxos(2).promised.round, 0, 'it has made no new promise')

@@ -25,7 +25,7 @@ test('bug 2: a bit flip in an entry on the leader loses no data and is repaired 
   await assertStored(fixture, values)
 })
 
-test('bug 2: bit flips in a different entry on every broker lose no data', async (t) => {
+test('bug 2: bit flips in a different entry on every broker lose no data @long', async (t) => {
   const fixture = await openFixture(t)
   const { cluster, topic, leader } = fixture
   const values = ['first', 'second', 'third']

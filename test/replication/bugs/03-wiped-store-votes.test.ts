@@ -82,7 +82,7 @@ test('bug 3: a broker restored from an old backup does not vote, and the others 
   assert.equal(forgetful.isReady && forgetful.node.voteEligibility.reason === undefined, false)
 })
 
-test('bug 3: a cluster restarts normally after all brokers are killed at once', async (t) => {
+test('bug 3: a cluster restarts normally after all brokers are killed at once @long', async (t) => {
   const fixture = await openFixture(t)
   const { cluster, topic, leader } = fixture
   await cluster.finish(cluster.append(leader, topic, 'a'))

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import {
   EXCHANGE_MS,
   FULL_EXCHANGE_EVERY,
@@ -9,6 +8,7 @@ import {
 import { DIGEST_POSITIONS_MAX } from '../../../src/replication/digest.ts'
 import { brokerId } from '../../../src/base/ids.ts'
 import { at, Compared, placeOf } from '../compared.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 /** Long enough for batched responses, and far shorter than an exchange. */
 const ANSWERED_MS = 200
@@ -31,7 +31,7 @@ test('matching replicas probe each other once, then stay silent until an entry i
   }
 })
 
-test('a thousand groups are probed in messages of 64, and cost nothing while idle', () => {
+test('a thousand groups are probed in messages of 64, and cost nothing while idle @long', () => {
   const world = new Compared()
   for (let group = 1; group <= 1_000; group++) world.hold(group, at(9), at(9), at(9))
   world.clock.advance(EXCHANGE_MS + ANSWERED_MS)

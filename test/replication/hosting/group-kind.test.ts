@@ -50,7 +50,7 @@ test('it survives the loss of its leader, which catches up from a checkpoint @lo
   await reaches(leader, 30)
 })
 
-test('it survives a crash of all brokers, with or without their indexes', async (t) => {
+test('it survives a crash of all brokers, with or without their indexes @long', async (t) => {
   const { cluster, add, reaches } = await withCounter(t, { tuning: { unappliedBytesMax: 0 } })
   for (let count = 0; count < 18; count++) await add(1)
   await cluster.pass(2_000)

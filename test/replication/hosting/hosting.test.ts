@@ -79,7 +79,7 @@ test('a group that no metadata ever named is reported and kept', async (t) => {
   assert.equal(broker.store.wasDeleted(stranger), false)
 })
 
-test('the remains of a deleted topic are freed at the next start', async (t) => {
+test('the remains of a deleted topic are freed at the next start @long', async (t) => {
   const { cluster, topic } = await withTopic(t, { size: 4 })
   const { group, replicas } = topic.partitions[0]!
   const outside = cluster.ids.find((id) => !replicas.map(Number).includes(id))!
@@ -108,7 +108,7 @@ test('a broker whose store lost a partition that was placed here does not start'
   )
 })
 
-test('new topic settings take effect at the leader immediately', async (t) => {
+test('new topic settings take effect at the leader immediately @long', async (t) => {
   const { cluster, topic, leader } = await withTopic(t)
   const { directory } = cluster.services(leader)
   const change = { config: { minInSync: 3 }, partitions: undefined }

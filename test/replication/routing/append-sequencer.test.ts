@@ -53,7 +53,7 @@ test('appends that hang at a partitioned leader delay later ones only briefly', 
   assert.ok(tookMs < 700, `${tookMs} ms`)
 })
 
-test('appends do not wait for a leader transfer that is repeatedly rejected', async (t) => {
+test('appends do not wait for a leader transfer that is repeatedly rejected @long', async (t) => {
   const { cluster, topic, leader, followers } = await withTopic(t, { size: 4 })
   const [nonReplica] = cluster.others(leader, ...followers)
   await cluster.finish(cluster.append(nonReplica!, topic, 'first'))

@@ -88,7 +88,7 @@ test('a caller that fills its share of a link leaves room for other callers and 
   assert.equal(outcomes.filter((code) => code === 'overloaded').length, OUTSTANDING_REQUESTS_MAX / 4)
 })
 
-test('on a full link the largest holder loses a call, large calls count more, and other links are free', async () => {
+test('on a full link the largest holder loses a call, large calls count more, and other links are free @long', async () => {
   const shares = new LinkShares()
   const lost: string[] = []
   const { signal } = new AbortController()

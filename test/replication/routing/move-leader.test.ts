@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { brokerId } from '../../../src/base/ids.ts'
 import { withTopic } from '../with-topic.ts'
+import { test } from '../../support/runner/tiers.ts'
 
-test('any broker moves a partition to any replica, and no request fails meanwhile', async (t) => {
+test('any broker moves a partition to any replica, and no request fails meanwhile @long', async (t) => {
   const { cluster, topic } = await withTopic(t)
   let isOver = false
   let longestMs = 0

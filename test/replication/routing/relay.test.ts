@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { ANONYMOUS } from '../../../src/services/access/principal.ts'
 import { PeerLost, PeerUnreachable } from '../../../src/replication/transport/transport.ts'
 import { brokerId } from '../../../src/base/ids.ts'
 import { all, groupScene, valuesOf, watchRequests } from '../../services/groups/service/scene.ts'
 import type { TestCluster } from '../../support/cluster.ts'
 import { highWatermark, withTopic } from '../with-topic.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 /** Cuts the links, and waits until every broker has noticed. */
 async function cut(cluster: TestCluster, links: readonly (readonly [number, number])[], isOneWay = false) {
@@ -56,7 +56,7 @@ test('a replica that has no link to the others writes and reads through two rela
   assert.equal(highWatermark(cluster, entry, topic), 0)
 })
 
-test('a broker without a link to the controller changes topics and keys', async (t) => {
+test('a broker without a link to the controller changes topics and keys @long', async (t) => {
   const { cluster } = await withTopic(t)
   const controller = cluster.ports(1).cluster.controller()!
   const [entry] = cluster.others(controller) as [number]
@@ -74,7 +74,7 @@ test('a broker without a link to the controller changes topics and keys', async 
   assert.deepEqual(brokersBehind, [])
 })
 
-test('a broker without a link to the coordinator fetches and settles', async (t) => {
+test('a broker without a link to the coordinator fetches and settles @long', async (t) => {
   const { cluster, gateway, coordinator, produce, startFetch, settle, describe } = await groupScene(t)
   await cut(cluster, [[gateway, coordinator()]])
   const fetching = startFetch()

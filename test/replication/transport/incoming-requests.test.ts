@@ -24,7 +24,7 @@ function received(frame: EncodedFrame): ReceivedFrame {
   return first
 }
 
-test('a peer may have 10,000 requests running; one more is answered overloaded, and a cancelled one makes room', () => {
+test('a peer may have 10,000 requests running; one more is answered overloaded, and a cancelled one makes room @long', () => {
   const replies: ReceivedFrame[] = []
   let running = 0
   const requests = new IncomingRequests({

@@ -214,7 +214,7 @@ test('stopping rejects what waits', async (t) => {
   await assert.rejects(one.transport.request(TWO, ECHO, { timeoutMs: 1_000 }), PeerUnreachable)
 })
 
-test('at most 10,000 requests to a peer wait for their response; one more is overloaded', async () => {
+test('at most 10,000 requests to a peer wait for their response; one more is overloaded @long', async () => {
   const pending = new PendingRequests(
     {
       state: 'open',

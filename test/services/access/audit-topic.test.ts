@@ -81,7 +81,7 @@ test('a flood of events neither fills the buffer between appends, nor displaces 
   assert.deepEqual([lost?.event, lost?.principal, lost?.count], ['events-lost', 'key:noisy', 5_000])
 })
 
-test('a change is recorded whole, and a hidden principal can still be identified', async (t) => {
+test('a change is recorded whole, and a hidden principal can still be identified @long', async (t) => {
   const { audit, drained, stored } = await scene(t)
   const changes = { url: 'a'.repeat(700), rule: { token: 'back\u202edoor' } }
   const principal = 'jwt:corp/eyJa.eyJb'

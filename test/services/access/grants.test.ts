@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { describe, test } from 'node:test'
+import { describe } from 'node:test'
 import fc from 'fast-check'
 import {
   CLUSTER_RIGHTS,
@@ -10,6 +10,7 @@ import {
   NAMED_RIGHTS,
   type Right,
 } from '../../../src/services/access/grants.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 /** Few and overlapping, so that random patterns and names often meet. */
 const NAMES = ['a', 'ab', 'abc', 'b', '_', '_synod', '_synod.', '_synod.a', '_synod.ab']
@@ -37,7 +38,7 @@ function naiveMay(list: readonly string[], right: Right, name: string): boolean 
 }
 
 describe('grants', () => {
-  test('may agrees with a naive model', () => {
+  test('may agrees with a naive model @long', () => {
     fc.assert(
       fc.property(grants, (list) =>
         QUESTIONS.every(([right, name]) => may(list, right, name) === naiveMay(list, right, name)),

@@ -54,7 +54,7 @@ const allows = (list: readonly string[], { right, topic, key }: Question) =>
 const grants = fc.array(fc.constantFrom(...GRANTS), { maxLength: 8 })
 
 describe('key grants', () => {
-  test('a list allows what the model allows', () => {
+  test('a list allows what the model allows @long', () => {
     for (const grant of GRANTS) assert.match(grant, GRANT)
     fc.assert(
       fc.property(grants, (list) =>

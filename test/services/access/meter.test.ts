@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import type { IncomingMessage } from 'node:http'
-import { test } from 'node:test'
 import { UNKNOWN_CALLER, type Limits } from '../../../src/services/access/principal.ts'
 import { ClientAddresses } from '../../../src/api/http/server/client-address.ts'
 import { Meter } from '../../../src/services/access/limits/meter.ts'
 import { CALLERS_MAX, UsageTable } from '../../../src/services/access/limits/usage.ts'
 import { VirtualClock } from '../../support/virtual-clock.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 function scene(limits: Limits) {
   const clock = new VirtualClock()
@@ -61,7 +61,7 @@ test('a caller without limits reads no clock and needs no memory', (t) => {
   assert.deepEqual([nowMs.mock.callCount(), usage.size], [0, 0])
 })
 
-test('the table stays bounded, and empties when the buckets are full again', () => {
+test('the table stays bounded, and empties when the buckets are full again @long', () => {
   const { clock, usage, meterOf } = scene({ requestsPerSecond: 1 })
   for (let address = 0; address < CALLERS_MAX * 1.2; address++) meterOf(String(address)).admitRequest()
   assert.ok(usage.size <= CALLERS_MAX && usage.size >= CALLERS_MAX * 0.9)

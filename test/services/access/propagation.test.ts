@@ -64,7 +64,7 @@ describe('a cluster without keys', () => {
     assert.equal((await cluster.finish(create())).created, true)
   })
 
-  test('stays closed to other machines after a restart, until the broker has caught up', async (t) => {
+  test('stays closed to other machines after a restart, until the broker has caught up @long', async (t) => {
     const { cluster, identify, restartAlone } = await start(t, {
       config: { insecure: true, publicUrl: 'http://a' },
     })
@@ -95,7 +95,7 @@ describe('a revocation', () => {
     cluster.disk(follower).journal.resume()
   })
 
-  test('holds at a broker that restarts alone before it has recorded the revocation as chosen', async (t) => {
+  test('holds at a broker that restarts alone before it has recorded the revocation as chosen @long', async (t) => {
     const { cluster, follower, identify, createKey, revoke, restartAlone } = await start(t)
     const { value, text } = await createKey()
     await cluster.pass(5_000)
@@ -122,7 +122,7 @@ describe('a revocation', () => {
   })
 })
 
-test('a broker that restarts without a majority still accepts the keys that it knows', async (t) => {
+test('a broker that restarts without a majority still accepts the keys that it knows @long', async (t) => {
   const { cluster, follower, identify, createKey, restartAlone } = await start(t)
   const { value, text } = await createKey()
   await cluster.pass(5_000)

@@ -4,7 +4,7 @@ import { TestCluster } from '../../support/cluster.ts'
 import { withTopic } from '../../replication/with-topic.ts'
 import { test } from '../../support/runner/tiers.ts'
 
-test('every broker reports the state that the partition leaders have', async (t) => {
+test('every broker reports the state that the partition leaders have @long', async (t) => {
   const cluster = await TestCluster.start(t, { size: 4 })
   const topic = await cluster.topic('orders', {}, 6)
   await cluster.finish(cluster.append(1, topic, ['a', 'b'], { partition: 3 }))
@@ -20,7 +20,7 @@ test('every broker reports the state that the partition leaders have', async (t)
   }
 })
 
-test('a broker without a replica finds the leader while the preferred leader is dead', async (t) => {
+test('a broker without a replica finds the leader while the preferred leader is dead @long', async (t) => {
   const cluster = await TestCluster.start(t, { size: 4 })
   const topic = await cluster.topic('orders', {}, 4)
   const [{ replicas }] = topic.partitions as [(typeof topic.partitions)[number]]
@@ -61,7 +61,7 @@ test('a leader reports the progress and reachability of each replica', async (t)
   assert.deepEqual([byBroker.get(dead)!.state, byBroker.get(dead)!.inSync], ['unreachable', false])
 })
 
-test('an isolated broker reports its own view and names no unreachable leader', async (t) => {
+test('an isolated broker reports its own view and names no unreachable leader @long', async (t) => {
   const { cluster, topic, leader } = await withTopic(t)
   const follower = cluster.others(leader)[0]!
   cluster.isolate(follower)

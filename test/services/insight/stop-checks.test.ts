@@ -18,7 +18,7 @@ async function expectCheck(cluster: TestCluster, broker: number, expected: strin
   assert.equal(found, expected)
 }
 
-test('one of three brokers may stop, but not while another one is shutting down or dead', async (t) => {
+test('one of three brokers may stop, but not while another one is shutting down or dead @long', async (t) => {
   const cluster = await TestCluster.start(t, { config: { groupShards: 1 } })
   const topic = await cluster.topic('orders', {}, 3)
   await cluster.finish(
@@ -66,7 +66,7 @@ test('the last broker with disk space may not stop, but one with a full disk may
   await expectCheck(cluster, 2, 'true, no-spare, none, 1 no-spare')
 })
 
-test('a broker that lags behind the metadata calls no stop safe', async (t) => {
+test('a broker that lags behind the metadata calls no stop safe @long', async (t) => {
   const cluster = await TestCluster.start(t)
   await cluster.topic()
   // After a restart, broker 1 is not the controller.

@@ -28,7 +28,7 @@ async function erase(cluster: TestCluster, topic: Topic, key: string, beforeOffs
   })
 }
 
-test('one read returns the survivors and the newer records, and a tombstone stays for tombstoneMs', async (t) => {
+test('one read returns the survivors and the newer records, and a tombstone stays for tombstoneMs @long', async (t) => {
   const { cluster, topic, follower } = await withTopic(t, {}, { ...OFTEN, tombstoneMs: 10_000 })
   await write(cluster, topic, 'a=1', '=from before', 'b=1', 'a=2', 'c=1', 'c')
   await cluster.pass(3_000)
@@ -42,7 +42,7 @@ test('one read returns the survivors and the newer records, and a tombstone stay
   assert.equal(await keysAt(cluster, follower, topic), '1: 3:a 6:b')
 })
 
-test('records younger than compactAfterMs stay, and survivors are found by their own times', async (t) => {
+test('records younger than compactAfterMs stay, and survivors are found by their own times @long', async (t) => {
   const { cluster, topic, leader } = await withTopic(t, {}, { ...OFTEN, compactAfterMs: 5_000 })
   await write(cluster, topic, 'a=1', 'a=2', 'b=1')
   await cluster.pass(4_000)
@@ -75,7 +75,7 @@ test('a log that has doubled is compacted, and a replica that missed it gets the
   assert.match(await keysAt(cluster, follower, topic), /^0:rare (16:busy )?17:busy$/)
 })
 
-test('an erasure removes only earlier records of its key, and rewrites no partition that lacks it', async (t) => {
+test('an erasure removes only earlier records of its key, and rewrites no partition that lacks it @long', async (t) => {
   const { cluster, topic, follower } = await withTopic(t)
   await write(cluster, topic, 'a=1', 'b=1', 'b=2', 'a=2', 'a=3')
   await erase(cluster, topic, 'stranger', 5)

@@ -35,7 +35,7 @@ test('a follower asks the leader for what it acknowledged, except for a subscrip
   assert.deepEqual(await cluster.finish(asked), [{ offsets: [0, 1], end: 2 }, { offsets: [0], end: 1 }, 2])
 })
 
-test('without a leader it serves what it has, and never claims that this is all', async (t) => {
+test('without a leader it serves what it has, and never claims that this is all @long', async (t) => {
   const { cluster, topic, log, read } = await behindItsReceipt(t)
   assert.deepEqual(await cluster.finish(read(0), { withinMs: 20_000 }), { offsets: [0], end: 2 })
   await cluster.refused(read(1), 'replica-behind')

@@ -43,7 +43,7 @@ test('a retry that comes while the first try is undecided waits for it and is a 
   )
 })
 
-test('a producer gets an error for a sequence gap, and when it is fenced', async (t) => {
+test('a producer gets an error for a sequence gap, and when it is fenced @long', async (t) => {
   const { cluster, topic, leader, follower } = await withTopic(t)
   await cluster.finish(cluster.append(leader, topic, ['a', 'b'], { idempotency: producer('p', 1, 0) }))
   const gap = cluster.append(follower, topic, 'x', { idempotency: producer('p', 1, 4) })
@@ -187,7 +187,7 @@ test('a closed topic takes no records and is still read', async (t) => {
   assert.deepEqual(await cluster.finish(cluster.read(leader, closed)), ['a'])
 })
 
-test('a partition takes no records while the disks of all its replicas are full, and is read all the same', async (t) => {
+test('a partition takes no records while the disks of all its replicas are full, and is read all the same @long', async (t) => {
   const { cluster, topic, leader, follower } = await withTopic(t)
   for (const broker of cluster.brokers) broker.space = { freeBytes: 10, full: true }
   await cluster.until(() => {

@@ -111,7 +111,7 @@ test('a follower that was cut off catches up with everything it missed', async (
   await cluster.until(() => assert.equal(partitionOn(cluster, leader, topic).replica.paxos.inSyncCount, 3))
 })
 
-test('a topic that demands more replicas in sync than there are refuses records', async (t) => {
+test('a topic that demands more replicas in sync than there are refuses records @long', async (t) => {
   const { cluster, topic, leader } = await withTopic(t, {}, { minInSync: 3 })
   await cluster.finish(cluster.append(leader, topic, 'a'))
   await cluster.kill(cluster.others(leader)[0]!)

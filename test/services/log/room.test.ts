@@ -129,7 +129,7 @@ test('a log of mostly replaced records is compacted on a disk that is full', asy
   assert.equal(await keysAt(cluster, leader, topic), '4:k0 5:k1')
 })
 
-test('a partition does not move to a disk that cannot hold it', async (t) => {
+test('a partition does not move to a disk that cannot hold it @long', async (t) => {
   const { cluster, topic } = await withTopic(t, { size: 4 })
   await fill(cluster, topic, 12)
   const { replicas } = topic.partitions[0]!
@@ -159,7 +159,7 @@ test('a topic that rejects records is compacted before it is full of replaced on
   }
 })
 
-test('a topic that is full of current records takes some tombstones, which make room', async (t) => {
+test('a topic that is full of current records takes some tombstones, which make room @long', async (t) => {
   const { cluster, topic, leader } = await withTopic(t, { size: 1 }, SMALL)
   await fill(cluster, topic, 8)
   await cluster.pass(5_000)

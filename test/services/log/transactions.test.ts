@@ -202,7 +202,7 @@ test('a marker wakes the readers at the high watermark, and a write wakes only t
   )
 })
 
-test('a broker that has acknowledged a write shows it after the commit, even if its replica lacks the marker', async (t) => {
+test('a broker that has acknowledged a write shows it after the commit, even if its replica lacks the marker @long', async (t) => {
   const { cluster, topic, read, write, end, log, follower, partition } = await open(t)
   await write('a', ONE)
   const before = await cluster.finish(read())
@@ -247,7 +247,7 @@ test('a topic can refuse transactions, and then gets no gap from a marker', asyn
   assert.equal(partition().logEnd, 0)
 })
 
-test('a conditional write waits for open transactions, and counts only committed records', async (t) => {
+test('a conditional write waits for open transactions, and counts only committed records @long', async (t) => {
   const { cluster, append, keyed, write, end, partition, latest } = await open(t, { keyIndex: true })
   const putIf = (expected: number) => append(keyed('a'), { conditions: [{ key: 'a', expected }] })
   await write('a')
@@ -369,7 +369,7 @@ test('a long batch takes one slot, is read in parts from memory and from disk, a
   await cluster.until(() => assert.equal(partition(follower).replica.paxos.logStart.offset, 4_500))
 })
 
-test('any erasure frees the records that a trim inside a batch has hidden', async (t) => {
+test('any erasure frees the records that a trim inside a batch has hidden @long', async (t) => {
   const { cluster, topic, write, erase, offsets, partition } = await open(t, {}, ALONE)
   const { slot: batchSlot } = await write('abc')
   await cluster.finish(cluster.ports(1).topics.trim(topic, 0, 2))

@@ -177,7 +177,7 @@ test('a reader at a trimmed offset gets an error and is never moved silently @lo
   assert.equal((await cluster.refused(waiting, 'offset-trimmed')).facts['logStart'], 5)
 })
 
-test('a topic that refuses when it is full takes records again once a part of it was trimmed', async (t) => {
+test('a topic that refuses when it is full takes records again once a part of it was trimmed @long', async (t) => {
   const cluster = await TestCluster.start(t, { tuning: TUNING })
   const topic = await cluster.topic('orders', { retentionBytes: MEBIBYTE, onFull: 'reject' })
   await appendChunks(cluster, topic, 16)
@@ -187,7 +187,7 @@ test('a topic that refuses when it is full takes records again once a part of it
   assert.equal((await cluster.finish(cluster.append(1, topic, 'more'))).baseOffset, 16)
 })
 
-test('one mark is made at a time, however long its checkpoint takes', async (t) => {
+test('one mark is made at a time, however long its checkpoint takes @long', async (t) => {
   const { cluster, topic } = await withTopic(t, { tuning: TUNING }, { retentionMs: 6_000 })
   for (let key = 0; key < 40; key++) {
     const idempotency = {
@@ -248,7 +248,7 @@ test('retentionMs on an existing topic frees the expired records at once, and ke
   await freedUpTo(cluster, topic, 8, 2 * CHUNK.length)
 })
 
-test('a manual trim frees its records, and their producers are still known after a reset to there', async (t) => {
+test('a manual trim frees its records, and their producers are still known after a reset to there @long', async (t) => {
   const { cluster, topic, leader, follower } = await withTopic(t, { tuning: TUNING })
   await cluster.kill(follower)
   const append = (seq: number) => {

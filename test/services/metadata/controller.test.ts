@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import type { Member } from '../../../src/base/topic.ts'
 import { TestCluster } from '../../support/cluster.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 async function create(cluster: TestCluster, name: string, spec: object = {}) {
   const asked = { partitions: undefined, replicationFactor: undefined, config: {}, ...spec }
@@ -39,7 +39,7 @@ test('dead brokers get no replicas while there are enough others', async (t) => 
   assert.deepEqual(four.topic.partitions[0]!.replicas.toSorted(), [1, 2, 3, 4])
 })
 
-test('brokers whose disk is nearly full get no replicas while there are enough others', async (t) => {
+test('brokers whose disk is nearly full get no replicas while there are enough others @long', async (t) => {
   const cluster = await TestCluster.start(t, { size: 4 })
   const full = cluster.broker(3)
   full.space = { freeBytes: 10, full: true }

@@ -64,7 +64,7 @@ test('after an outage, each record is appended once, and a recurring one makes u
   assert.deepEqual(await values(), ['each minute', 'once', 'each minute'])
 })
 
-test('a put of a recurring schedule keeps a turn that is due or was moved', async (t) => {
+test('a put of a recurring schedule keeps a turn that is due or was moved @long', async (t) => {
   const { cluster, topic, put, values, ports } = await scene(t)
   const recurrence = { cron: '0 9 * * *', timeZone: 'UTC' }
   const move = (delayMs: number) =>
@@ -96,7 +96,7 @@ test('a put of a recurring schedule keeps a turn that is due or was moved', asyn
   assert.deepEqual(await values(), ['new'])
 })
 
-test('a new leader aborts the firing that its predecessor left open, long before its timeout', async (t) => {
+test('a new leader aborts the firing that its predecessor left open, long before its timeout @long', async (t) => {
   const { cluster, put, values, node } = await scene(t)
   await put('a', { delayMs: 1_000 })
   const write = t.mock.method(ShardLog.prototype, 'write', () => new Promise(() => {}))
@@ -131,7 +131,7 @@ test('a caller that keeps changing its due schedule aborts no firing @long', asy
   assert.notDeepEqual(await values(), [])
 })
 
-test('a change wins against a firing that is stuck', async (t) => {
+test('a change wins against a firing that is stuck @long', async (t) => {
   const { cluster, topic, put, ports, values } = await scene(t)
   await put('a', { delayMs: 1_000 })
   const { append } = PartitionLog.prototype
@@ -197,7 +197,7 @@ test('while most clocks have jumped, nothing fires by their new setting, and no 
   assert.deepEqual(await values(), ['b'])
 })
 
-test('a caller that has used up its room leaves some for the next, and gets it back', async (t) => {
+test('a caller that has used up its room leaves some for the next, and gets it back @long', async (t) => {
   const { roomBytes } = SCHEDULE_LIMITS
   t.after(() => Object.assign(SCHEDULE_LIMITS, { roomBytes }))
   SCHEDULE_LIMITS.roomBytes = 100_000
@@ -210,7 +210,7 @@ test('a caller that has used up its room leaves some for the next, and gets it b
   await put('c', later, large)
 })
 
-test('a new topic does not get the schedules of one that a recovery of the metadata has lost', async (t) => {
+test('a new topic does not get the schedules of one that a recovery of the metadata has lost @long', async (t) => {
   const { cluster, put, list } = await scene(t)
   await put('kept', { delayMs: 20_000 })
   await cluster.pass(500)

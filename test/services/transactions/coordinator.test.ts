@@ -21,7 +21,7 @@ test('the topic of transactions is created by the first one, and not by a questi
   assert.deepEqual((await list()).sort(), ids)
 })
 
-test('a new coordinator finishes a commit whose markers were stuck, and its producer waits meanwhile', async (t) => {
+test('a new coordinator finishes a commit whose markers were stuck, and its producer waits meanwhile @long', async (t) => {
   const { cluster, topic, port, participants, init, write, read, coordinatorOf } = await transactionScene(t)
   const producer = await init('a')
   const transaction = await cluster.finish(port().enlist(producer, participants))

@@ -48,7 +48,7 @@ function drip(head: string, drop: string) {
   }
 }
 
-test('a receiver that misbehaves gets a clear outcome, and loses its connection', async (t) => {
+test('a receiver that misbehaves gets a clear outcome, and loses its connection @long', async (t) => {
   const send = openSender(t)
   const chunked = (status: number) => `HTTP/1.1 ${status} X\r\nTransfer-Encoding: chunked\r\n\r\n`
   const cases: [string, (socket: Socket) => void, RegExp | undefined, timeoutMs?: number][] = [

@@ -44,7 +44,7 @@ test('PUT reports how an existing topic differs', async (t) => {
     .expect(problem('topic-config-differs', { differences }))
 })
 
-test('invalid bodies are rejected with a pointer to each error', async (t) => {
+test('invalid bodies are rejected with a pointer to each error @long', async (t) => {
   const { api, ports } = await openGateway(t)
   const put = (code: ErrorCode, body: string, more = {}) =>
     api.put('/v1/topics/x').type('json').send(body).expect(problem(code, more))
@@ -81,7 +81,7 @@ test('GET shows a topic, and suggests a similar name for a missing one', async (
   await api.get('/v1/topics/ordes').expect(problem('topic-not-found', { suggestion: 'orders' }))
 })
 
-test('PATCH changes the given fields and honours If-Match', async (t) => {
+test('PATCH changes the given fields and honours If-Match @long', async (t) => {
   const { api, ports } = await openGateway(t)
   const { id } = await ports.topics.add('t', 2, { minInSync: 1 })
   const patch = (change: object) =>
@@ -107,7 +107,7 @@ test('DELETE removes a topic and honours If-Match', async (t) => {
   await api.delete('/v1/topics/t').expect(problem('topic-not-found'))
 })
 
-test('topics are listed in pages, sorted by name', async (t) => {
+test('topics are listed in pages, sorted by name @long', async (t) => {
   const { api, ports } = await openGateway(t)
   for (const name of ['b', 'a1', 'a3', 'a2', 'c']) await ports.topics.add(name)
   const names = (items: { name: string }[]) => items.map(({ name }) => name)
@@ -220,7 +220,7 @@ test('the API documents are served, with the broker’s version @long', async (t
   await api.get('/docs/api').expect(new RegExp(`^# Synod API ${VERSION}\n`))
 })
 
-test('trimming a partition returns the new log start', async (t) => {
+test('trimming a partition returns the new log start @long', async (t) => {
   const { api, ports } = await openGateway(t)
   const topic = await ports.topics.add('orders', 2)
   for (let count = 0; count < 9; count++) await ports.log.put(topic, 1, [{ value: 'x' }])

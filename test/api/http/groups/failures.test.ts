@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { countedBatch } from '../support/batches.ts'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 
 import { SynodError } from '../../../../src/base/errors.ts'
 import type { GatewayOptions } from '../../../../src/api/http/options.ts'
@@ -9,6 +9,7 @@ import type { ParkedRecord } from '../../../../src/services/groups/port/status.t
 import { eventually } from '../../../support/eventually.ts'
 import { openPorts } from '../support/test-ports.ts'
 import { fields, openGateway, problem, rawConnection } from '../support/open-gateway.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 // A real broker cannot be made to fail at these exact moments, so these tests script the port.
 
@@ -93,7 +94,7 @@ const listing = (parked: ParkedRecord) => ({
   records: () => Promise.resolve({ records: [{ ...parked, state: 'parked' as const }], total: 1, open: 1 }),
 })
 
-test('a parked record that was trimmed is listed without content', async (t) => {
+test('a parked record that was trimmed is listed without content @long', async (t) => {
   const parked = { partition: 0, offset: 0, attempts: 5, reason: 'bad' }
   const { api, ports } = await open(t, listing({ ...parked, parkedAtMs: 0 }))
   t.mock.method(ports.log, 'read', () =>
@@ -106,7 +107,7 @@ test('a parked record that was trimmed is listed without content', async (t) => 
     )
 })
 
-test('a parked record that cannot be read yet is not reported as trimmed', async (t) => {
+test('a parked record that cannot be read yet is not reported as trimmed @long', async (t) => {
   const parked = { partition: 0, offset: 0, attempts: 5, reason: 'bad', parkedAtMs: 0 }
   const { api, ports } = await open(t, listing(parked))
   t.mock.method(ports.log, 'read', () => Promise.resolve({ batches: [], logStart: 0, highWatermark: 1 }))

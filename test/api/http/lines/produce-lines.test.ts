@@ -38,7 +38,7 @@ async function recordsOf({ api }: OpenGateway, partition = 0): Promise<ReadRecor
   }
 }
 
-test('the content type decides which lines are JSON, and no line is rejected', async (t) => {
+test('the content type decides which lines are JSON, and no line is rejected @long', async (t) => {
   const opened = await openWithTopic(t)
   const body = Buffer.concat([Buffer.from('{"a":1}\n12\n{"a":\n'), Buffer.of(0xff)])
   for (const request of [typed('application/x-ndjson', body), sent(body), typed('text/plain', body)]) {
@@ -52,7 +52,7 @@ test('the content type decides which lines are JSON, and no line is rejected', a
   ])
 })
 
-test('the elements of a compressed array are kept byte for byte, with the request’s trace', async (t) => {
+test('the elements of a compressed array are kept byte for byte, with the request’s trace @long', async (t) => {
   const { call } = await openWithTopic(t)
   const value = '{ "big": 12345678901234567890,\n "b":1.10 }'
   const headers = { ...GZIP, 'Content-Type': 'application/json', traceparent: TRACE }
@@ -81,7 +81,7 @@ test('lines keep their order per key, and those without a key stay together @lon
   assert.deepEqual(new Set(opened.ports.log.appends.map(({ partition }) => partition)), new Set([2]))
 })
 
-test('a line that is too long is stored in pieces, which join to the line', async (t) => {
+test('a line that is too long is stored in pieces, which join to the line @long', async (t) => {
   const opened = await openWithTopic(t)
   await opened.ports.topics.change('t', { recordBytesMax: 1_000 })
   const long = `{"host":"h0","message":"${'é€'.repeat(500)}"}`
@@ -135,7 +135,7 @@ test('a retry with the Idempotency-Key stores only what is missing, whatever its
   assert.equal(stored.flat().length, 2_501)
 })
 
-test('every error that may pass is a 503, and says whether lines were stored', async (t) => {
+test('every error that may pass is a 503, and says whether lines were stored @long', async (t) => {
   const { refused, ports } = await openWithTopic(t)
   for (const code of ['topic-full', 'disk-full', 'outcome-unknown', 'no-quorum'] satisfies ErrorCode[]) {
     ports.log.appends.length = 0

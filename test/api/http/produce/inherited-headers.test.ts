@@ -43,7 +43,7 @@ for (const way of Object.keys(WAYS) as (keyof typeof WAYS)[])
     assert.deepEqual(await storedHeaders(opened), [way === 'ingest' ? { traceparent: trace(1) } : CONTEXT])
   })
 
-test('a producer’s retry is compared without inherited headers, but with the records’ own', async (t) => {
+test('a producer’s retry is compared without inherited headers, but with the records’ own @long', async (t) => {
   const opened = await openWithTopic(t)
   const producer = { 'Producer-Id': 'p', 'Producer-Epoch': '0', 'Producer-Seq': '0' }
   const post = (id: string, context: object) =>
@@ -70,7 +70,7 @@ test('a record’s own headers win, and its own trace gets no state of another',
   assert.deepEqual(await storedHeaders(opened), [{ ...EVENT, TraceParent: trace(9), 'ce-id': '8' }])
 })
 
-test('a raw read returns the context under its standard names', async (t) => {
+test('a raw read returns the context under its standard names @long', async (t) => {
   const opened = await openWithTopic(t)
   await send(opened, 'record', { ...CONTEXT, 'CE-Type': 'paid', 'Record-Header-cellar': 'x' })
   const { headers } = await opened.call('GET', `${TOPIC}/partitions/0/records/0`)
@@ -112,7 +112,7 @@ test('the first of repeated trace headers counts', () => {
   ])
 })
 
-test('inherited headers count towards the limits of a record', async (t) => {
+test('inherited headers count towards the limits of a record @long', async (t) => {
   const { ports, refused } = await openWithTopic(t)
   const headers = { 'ce-id': 'x'.repeat(5_000), 'Record-Header-a': 'x'.repeat(5_000) }
   const { hint } = await refused('invalid-parameter', 'POST', `${TOPIC}/records`, { headers, body: 'a' })

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 
 import { SynodError } from '../../../../src/base/errors.ts'
 import { openGateway, openWithTopic, type ProblemBody } from '../support/open-gateway.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const JSON_TYPE = { 'Content-Type': 'application/json' }
 const BATCHES = '/v1/topics/t/batches'
@@ -15,7 +15,7 @@ interface Result {
   readonly problem?: { readonly code: string }
 }
 
-test('receipts come in the order of the request, and each partition’s part is one append', async (t) => {
+test('receipts come in the order of the request, and each partition’s part is one append @long', async (t) => {
   const { call, ports } = await openWithTopic(t, { partitions: 3 })
   const records = [
     { partition: 2, text: 'a' },
@@ -42,7 +42,7 @@ test('receipts come in the order of the request, and each partition’s part is 
   )
 })
 
-test('a value read back as a page and alone has the bytes that were sent', async (t) => {
+test('a value read back as a page and alone has the bytes that were sent @long', async (t) => {
   const { call } = await openWithTopic(t)
   const value = '{ "big": 12345678901234567890, "b":1.10, "b":2 }'
   await call('POST', BATCHES, asJson(`{"records":[{"value":${value}}]}`))
@@ -53,13 +53,13 @@ test('a value read back as a page and alone has the bytes that were sent', async
   assert.ok(page.text.includes(`"value":${value}`))
 })
 
-test('records without a key share a partition, and a keyed record among them is hashed', async (t) => {
+test('records without a key share a partition, and a keyed record among them is hashed @long', async (t) => {
   const { call, ports } = await openWithTopic(t, { partitions: 50 })
   await call('POST', BATCHES, asJson(body([{ text: 'a' }, { text: 'b' }, { text: 'c', key: 'x' }])))
   assert.equal(ports.log.appends[0]?.records.length, 2)
 })
 
-test('if some partitions fail, the response is partial-append with a receipt or a problem for each record', async (t) => {
+test('if some partitions fail, the response is partial-append with a receipt or a problem for each record @long', async (t) => {
   const { call, ports } = await openWithTopic(t, { partitions: 3 })
   ports.log.beforeAppend = ({ partition }) => {
     if (partition === 1) throw new SynodError('no-leader', 'Partition 1 has no leader.')
@@ -102,7 +102,7 @@ test('if all partitions fail, the response is the most severe error', async (t) 
   assert.equal(alone['results'], undefined)
 })
 
-test('a replayed batch is answered 200 with the first receipts', async (t) => {
+test('a replayed batch is answered 200 with the first receipts @long', async (t) => {
   const { call, refused } = await openWithTopic(t, { partitions: 4 })
   const headers = { ...JSON_TYPE, 'Idempotency-Key': 'k' }
   const records = body([
@@ -131,7 +131,7 @@ test('single-partition options are rejected for several partitions', async (t) =
   assert.equal(one.status, 201)
 })
 
-test('the content type must be JSON, absent, or curl’s default', async (t) => {
+test('the content type must be JSON, absent, or curl’s default @long', async (t) => {
   const { refused, call } = await openWithTopic(t)
   const records = body([{ text: 'a' }])
   await refused('unsupported-media-type', 'POST', BATCHES, {
@@ -177,7 +177,7 @@ test('a batch is deduplicated by sequence numbers, which count records, and supp
   assert.ok(ports.log.appends.every(({ acks }) => acks === 'all'))
 })
 
-test('a batch that expects another offset is rejected with the actual one', async (t) => {
+test('a batch that expects another offset is rejected with the actual one @long', async (t) => {
   const { call, refused, ports } = await openWithTopic(t)
   const send = asJson(body([{ text: 'a' }, {}]), { 'Expected-Offset': '0' })
   assert.equal((await call('POST', BATCHES, send)).status, 201)

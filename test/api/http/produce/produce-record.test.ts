@@ -10,7 +10,7 @@ import { test } from '../../../support/runner/tiers.ts'
 const RECORDS = '/v1/topics/t/records'
 const FORM_TYPE = { 'Content-Type': 'application/x-www-form-urlencoded' }
 
-test('the body is the value, and curl’s default content type counts as none', async (t) => {
+test('the body is the value, and curl’s default content type counts as none @long', async (t) => {
   const { call, ports } = await openGateway(t)
   await ports.topics.add('greetings')
   const answer = await call('POST', '/v1/topics/greetings/records', { body: 'hello', headers: FORM_TYPE })
@@ -67,7 +67,7 @@ test('key, headers and time are kept, also beyond ASCII', async (t) => {
   assert.match(String(problem['hint']), /\?key=/)
 })
 
-test('a record without a key goes to the partition of its Idempotency-Key', async (t) => {
+test('a record without a key goes to the partition of its Idempotency-Key @long', async (t) => {
   const { api } = await openWithTopic(t, { partitions: 6 })
   await api
     .post(RECORDS)
@@ -76,7 +76,7 @@ test('a record without a key goes to the partition of its Idempotency-Key', asyn
     .expect(fields({ partition: crc32('order-17') % 6 }))
 })
 
-test('concurrent requests auto-create a topic once', async (t) => {
+test('concurrent requests auto-create a topic once @long', async (t) => {
   const { call, refused, ports } = await openGateway(t, { autoCreateTopics: true })
   const answers = await Promise.all(
     [1, 2, 3, 4].map(() => call('POST', '/v1/topics/fresh/records', { body: 'x' })),
@@ -86,7 +86,7 @@ test('concurrent requests auto-create a topic once', async (t) => {
   await refused('invalid-parameter', 'POST', '/v1/topics/-bad/records', { body: 'x' })
 })
 
-test('a retry is recognized if a proxy has reordered its headers', async (t) => {
+test('a retry is recognized if a proxy has reordered its headers @long', async (t) => {
   const { api } = await openWithTopic(t)
   const headers = Object.entries({
     'Record-Header-B': '2',
@@ -116,7 +116,7 @@ test('an idempotency key replays the first receipt and rejects another request',
   })
 })
 
-test('reports a producer’s duplicates, sequence gaps and old epochs', async (t) => {
+test('reports a producer’s duplicates, sequence gaps and old epochs @long', async (t) => {
   const { call, refused } = await openWithTopic(t)
   const send = (epoch: number, seq: number) => ({
     body: 'x',
@@ -148,7 +148,7 @@ test('a duplicate whose position is forgotten has no offset in its receipt', asy
   assert.ok(!('offset' in (answer.json() as object)))
 })
 
-test('inconsistent idempotency fields are rejected before anything is stored', async (t) => {
+test('inconsistent idempotency fields are rejected before anything is stored @long', async (t) => {
   const { refused, ports } = await openWithTopic(t)
   const all = { 'Producer-Id': 'p', 'Producer-Epoch': '0', 'Producer-Seq': '0' }
   const sets: Record<string, string>[] = [
@@ -181,7 +181,7 @@ test('Expected-Offset appends at that position only, and needs one partition', a
   )
 })
 
-test('invalid parameters are rejected', async (t) => {
+test('invalid parameters are rejected @long', async (t) => {
   const { refused } = await openWithTopic(t)
   await refused('invalid-parameter', 'POST', '/v1/topics/t/records?acks=0', { body: 'x' })
   const typo = await refused('unknown-parameter', 'POST', '/v1/topics/t/records?ack=all', { body: 'x' })

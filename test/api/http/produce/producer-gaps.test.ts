@@ -37,7 +37,7 @@ test('an output without a key goes to the same partition on every attempt, at an
   }
 })
 
-test('Producer-Gaps needs a boolean and a producer, and an ingest rejects it', async (t) => {
+test('Producer-Gaps needs a boolean and a producer, and an ingest rejects it @long', async (t) => {
   const { refused, ports } = await openWithTopic(t)
   for (const headers of [{ ...OUTPUT, 'Producer-Gaps': 'yes' }, { 'Producer-Gaps': 'true' }])
     await refused('invalid-parameter', 'POST', '/v1/topics/t/records', { headers })

@@ -100,7 +100,7 @@ test('the retry of a stored write gets its receipt, although the topic now refus
   }
 })
 
-test('the retry of a transaction gets its receipts after one of its topics was deleted', async (t) => {
+test('the retry of a transaction gets its receipts after one of its topics was deleted @long', async (t) => {
   const { call, ports, api } = await openGateway(t)
   await ports.topics.add('t')
   const [method, path, body, headers] = WRITES['a transaction']!('t', 'k')
@@ -110,7 +110,7 @@ test('the retry of a transaction gets its receipts after one of its topics was d
   await eventually(async () => assert.match((await send()).text, /"offset":0,.*"duplicate":true/))
 })
 
-test('a resumed ingest gets the receipts of its stored lines, and ends at the first new one that is refused', async (t) => {
+test('a resumed ingest gets the receipts of its stored lines, and ends at the first new one that is refused @long', async (t) => {
   const { url, ports } = await openGateway(t)
   for (const code of ['record-too-large', 'key-required', 'topic-closed']) {
     await ports.topics.add(code)
@@ -130,7 +130,7 @@ test('a resumed ingest gets the receipts of its stored lines, and ends at the fi
   }
 })
 
-test('the refusal of lines admits that an earlier attempt has stored them in pieces', async (t) => {
+test('the refusal of lines admits that an earlier attempt has stored them in pieces @long', async (t) => {
   const { call, ports } = await openGateway(t)
   await ports.topics.add('t', 1, { recordBytesMax: 1_000 })
   const [method, path, body, headers] = WRITES['lines']!('t', 'k')

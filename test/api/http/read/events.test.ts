@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 
 import { encodeCursor } from '../../../../src/api/service/read/cursor.ts'
 import { eventually } from '../../../support/eventually.ts'
@@ -7,6 +7,7 @@ import { pluck } from '../../../support/lists.ts'
 import { failWith } from '../support/test-ports.ts'
 import { VirtualTimers } from '../support/virtual-timers.ts'
 import { openWithTopic } from '../support/open-gateway.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const EVENTS = '/v1/topics/t/events'
 
@@ -39,7 +40,7 @@ async function listen(t: TestContext, url: string, headers: Record<string, strin
   return { response, text: () => text, records, leave: () => gone.abort() }
 }
 
-test('each record is an event, and the id of the last one resumes exactly after it', async (t) => {
+test('each record is an event, and the id of the last one resumes exactly after it @long', async (t) => {
   const { url, ports, topic } = await openWithTopic(t, { partitions: 2 })
   await ports.log.put(topic, 0, [{ value: 'a' }, { value: 'b' }, { value: 'c' }])
   await ports.log.put(topic, 1, [{ value: '{"x":\n1}', form: 'json' }])
@@ -57,7 +58,7 @@ test('each record is an event, and the id of the last one resumes exactly after 
   }
 })
 
-test('a client that disconnects before the first record resumes at its start position', async (t) => {
+test('a client that disconnects before the first record resumes at its start position @long', async (t) => {
   const { url, ports, topic } = await openWithTopic(t)
   await ports.log.put(topic, 0, [{ value: 'old' }])
   const first = await listen(t, `${url}${EVENTS}`)
@@ -103,7 +104,7 @@ test('a failure is an event after the headers, and a status before them', async 
   await refused('unknown-parameter', 'GET', `${EVENTS}?follow=false`)
 })
 
-test('an EventSource gets transient failures as events, and permanent ones as a status', async (t) => {
+test('an EventSource gets transient failures as events, and permanent ones as a status @long', async (t) => {
   const { url, call, refused, ports } = await openWithTopic(t)
   ports.log.beforeRead = failWith('draining', 'About to stop.')
   const headers = { Accept: 'text/event-stream' }
@@ -115,7 +116,7 @@ test('an EventSource gets transient failures as events, and permanent ones as a 
   assert.equal((await fetch(`${url}${EVENTS}?partition=9`, { headers })).status, 404)
 })
 
-test('a trim that overtakes an open stream is a reset, and the stream goes on', async (t) => {
+test('a trim that overtakes an open stream is a reset, and the stream goes on @long', async (t) => {
   const { url, ports, topic } = await openWithTopic(t)
   const seen = await listen(t, `${url}${EVENTS}`)
   await eventually(() => assert.equal(ports.log.waitingCount, 1))
@@ -142,7 +143,7 @@ test('an id beyond the end of a restored topic is a reset', async (t) => {
   await eventually(() => assert.match(seen.text(), /event: reset\ndata: .*"offset-out-of-range"[^]*"a"/))
 })
 
-test('an EventSource keeps trying while a starting broker cannot identify callers', async (t) => {
+test('an EventSource keeps trying while a starting broker cannot identify callers @long', async (t) => {
   const { url, ports } = await openWithTopic(t)
   t.mock.method(ports.access, 'identify', failWith('no-leader', 'This broker is starting.'))
   const response = await fetch(`${url}/v1/topics/t/events`, { headers: { accept: 'text/event-stream' } })

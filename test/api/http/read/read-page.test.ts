@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 
 import type { Topic } from '../../../../src/base/topic.ts'
 import { readAll } from '../../../support/cluster.ts'
@@ -7,6 +6,7 @@ import type { TestPorts } from '../support/test-ports.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { pluck, upTo } from '../../../support/lists.ts'
 import { openWithTopic, problem } from '../support/open-gateway.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 interface Page {
   readonly records: { readonly offset: number; readonly text?: string }[]
@@ -31,7 +31,7 @@ async function putTen(ports: TestPorts, topic: Topic): Promise<string[]> {
   return times
 }
 
-test('a page begins at the earliest record and says where the next one begins', async (t) => {
+test('a page begins at the earliest record and says where the next one begins @long', async (t) => {
   const { api, ports, topic } = await openWithTopic(t)
   for (let batch = 0; batch < 5; batch++)
     await ports.log.put(topic, 0, [{ value: 'a' }, { value: 'b' }, { value: 'c' }])
@@ -47,7 +47,7 @@ test('a page begins at the earliest record and says where the next one begins', 
   assert.deepEqual(offsets, upTo(15))
 })
 
-test('a page may be empty, but an offset out of range is an error', async (t) => {
+test('a page may be empty, but an offset out of range is an error @long', async (t) => {
   const { api, ports, topic } = await openWithTopic(t)
   const { cursor, ...page } = (await api.get(RECORDS)).body as Page
   assert.ok(cursor.length > 0)
@@ -65,7 +65,7 @@ test('a page may be empty, but an offset out of range is an error', async (t) =>
   assert.equal((await api.get(RECORDS)).body.records[0]?.offset, 3)
 })
 
-test('the cursor of a page works with every read endpoint', async (t) => {
+test('the cursor of a page works with every read endpoint @long', async (t) => {
   const { api, call, url, ports, topic } = await openWithTopic(t)
   await ports.log.put(topic, 0, [{ value: 'a' }, { value: 'b' }, { value: 'c' }])
   const { cursor } = (await api.get(`${RECORDS}?limit=2`)).body as Page
@@ -77,7 +77,7 @@ test('the cursor of a page works with every read endpoint', async (t) => {
   assert.equal((offsets.json() as { offset: number }).offset, 2)
 })
 
-test('a corrupt cursor, or one from a deleted topic, is rejected', async (t) => {
+test('a corrupt cursor, or one from a deleted topic, is rejected @long', async (t) => {
   const { api, refused, ports } = await openWithTopic(t)
   const { cursor } = (await api.get(RECORDS)).body as Page
   await api.get(`${RECORDS}?from=cursor:${cursor.slice(1)}`).expect(problem('invalid-cursor'))
@@ -91,7 +91,7 @@ test('a corrupt cursor, or one from a deleted topic, is rejected', async (t) => 
     )
 })
 
-test('until ends a page before its record, in every form', async (t) => {
+test('until ends a page before its record, in every form @long', async (t) => {
   const { api, ports, topic } = await openWithTopic(t)
   const times = await putTen(ports, topic)
   const page = async (query: string) => (await api.get(`${RECORDS}?${query}`)).body as Page
@@ -108,7 +108,7 @@ test('until ends a page before its record, in every form', async (t) => {
   await api.get(`${RECORDS}?until=soon`).expect(problem('invalid-offset'))
 })
 
-test('a complete page between two offsets has an ETag and no live fields', async (t) => {
+test('a complete page between two offsets has an ETag and no live fields @long', async (t) => {
   const { call, ports, topic } = await openWithTopic(t)
   for (let index = 0; index < 10; index++) await ports.log.put(topic, 0, [{ value: String(index) }])
   const first = await call('GET', `${RECORDS}?from=2&until=5`)
@@ -131,7 +131,7 @@ test('a complete page between two offsets has an ETag and no live fields', async
   )
 })
 
-test('a page that may still change is not kept by caches', async (t) => {
+test('a page that may still change is not kept by caches @long', async (t) => {
   const { call, ports, topic } = await openWithTopic(t)
   for (let index = 0; index < 10; index++) await ports.log.put(topic, 0, [{ value: String(index) }])
   for (const query of [
@@ -168,7 +168,7 @@ test('maxBytes ends a page, but one record always fits', async (t) => {
   assert.ok((await count(700)) >= 2 && (await count(700)) < 5)
 })
 
-test('a long poll returns the first record, or an empty page on timeout', async (t) => {
+test('a long poll returns the first record, or an empty page on timeout @long', async (t) => {
   const { api, call, ports, topic } = await openWithTopic(t)
   assert.deepEqual((await api.get(`${RECORDS}?wait=20ms`)).body.records, [])
   const waiting = call('GET', `${RECORDS}?wait=60`)
@@ -177,7 +177,7 @@ test('a long poll returns the first record, or an empty page on timeout', async 
   assert.equal(((await waiting).json() as Page).records[0]?.text, 'news')
 })
 
-test('a closing gateway completes long polls', async (t) => {
+test('a closing gateway completes long polls @long', async (t) => {
   const { call, gateway, ports, logged } = await openWithTopic(t)
   const waiting = call('GET', `${RECORDS}?wait=60s`)
   await eventually(() => assert.equal(ports.log.waitingCount, 1))
@@ -186,7 +186,7 @@ test('a closing gateway completes long polls', async (t) => {
   assert.deepEqual(logged, [])
 })
 
-test('invalid parameters are rejected', async (t) => {
+test('invalid parameters are rejected @long', async (t) => {
   const { api } = await openWithTopic(t)
   for (const query of [
     'limit=0',

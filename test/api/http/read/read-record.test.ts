@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 
 import { openGateway, openWithTopic, problem } from '../support/open-gateway.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 test('a value comes back as it was sent, with its type, key, time and headers', async (t) => {
   const { call } = await openWithTopic(t)
@@ -23,7 +23,7 @@ test('a value comes back as it was sent, with its type, key, time and headers', 
   assert.deepEqual([answer.headers.get('record-offset'), answer.headers.get('record-partition')], ['0', '0'])
 })
 
-test('a timestamp is clamped to the year 9999', async (t) => {
+test('a timestamp is clamped to the year 9999 @long', async (t) => {
   const { api, ports } = await openGateway(t)
   await ports.log.put(await ports.topics.add('t'), 0, [{ value: 'x', timestampMs: Date.UTC(10_000, 0, 1) }])
   await api.get('/v1/topics/t/partitions/0/records/0').expect('Record-Timestamp', '9999-12-31T23:59:59.999Z')
@@ -35,7 +35,7 @@ test('an HTML value cannot run in the broker’s origin', async (t) => {
   await api.get('/v1/topics/t/partitions/0/records/0').expect('Content-Security-Policy', /sandbox/)
 })
 
-test('the content type defaults by form, and a tombstone has no body', async (t) => {
+test('the content type defaults by form, and a tombstone has no body @long', async (t) => {
   const { call, ports, topic } = await openWithTopic(t)
   await ports.log.put(topic, 0, [
     { value: '{}', form: 'json' },
@@ -61,14 +61,14 @@ test('a record that only the leader has yet is found', async (t) => {
   await api.get('/v1/topics/t/partitions/0/records/0').expect(200, 'new')
 })
 
-test('HEAD returns only the headers', async (t) => {
+test('HEAD returns only the headers @long', async (t) => {
   const { call, ports } = await openGateway(t)
   await ports.log.put(await ports.topics.add('t'), 0, [{ value: 'hello' }])
   const answer = await call('HEAD', '/v1/topics/t/partitions/0/records/0')
   assert.deepEqual([answer.status, answer.headers.get('content-length'), answer.text], [200, '5', ''])
 })
 
-test('a future, trimmed or malformed offset is rejected', async (t) => {
+test('a future, trimmed or malformed offset is rejected @long', async (t) => {
   const { api, refused, ports, topic } = await openWithTopic(t)
   await ports.log.put(topic, 0, [{ value: 'a' }])
   await ports.log.put(topic, 0, [{ value: 'b' }])
@@ -80,7 +80,7 @@ test('a future, trimmed or malformed offset is rejected', async (t) => {
   await api.get('/v1/topics/t/partitions/0/records/99999999999999999').expect(problem('invalid-parameter'))
 })
 
-test('a value has an ETag and supports If-None-Match', async (t) => {
+test('a value has an ETag and supports If-None-Match @long', async (t) => {
   const { call, ports, topic } = await openWithTopic(t)
   await ports.log.put(topic, 0, [{ value: 'a' }, { value: 'b' }])
   const first = await call('GET', '/v1/topics/t/partitions/0/records/0')

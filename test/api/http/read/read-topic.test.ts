@@ -44,7 +44,7 @@ test('pages over all partitions show each record once, in order within its parti
   }
 })
 
-test('a busy partition does not starve the others', async (t) => {
+test('a busy partition does not starve the others @long', async (t) => {
   const gateway = await openGateway(t)
   const topic = await gateway.ports.topics.add('t', 3)
   for (let index = 0; index < 50; index++) await gateway.ports.log.put(topic, 0, [{ value: 'x' }])
@@ -69,7 +69,7 @@ test('a partition whose record does not fit goes first on the next page', async 
   assert.deepEqual(places(await pageOf(gateway, `?maxBytes=1000&cursor=${first.cursor}`)), ['1@0'])
 })
 
-test('a long poll returns the first record of any partition, or an empty page on timeout', async (t) => {
+test('a long poll returns the first record of any partition, or an empty page on timeout @long', async (t) => {
   const gateway = await openGateway(t)
   const topic = await gateway.ports.topics.add('t', 4)
   assert.deepEqual((await pageOf(gateway, '?wait=20ms')).records, [])
@@ -106,7 +106,7 @@ test('a shutdown or a disconnect ends a long poll @long', async (t) => {
   assert.deepEqual(logged, [])
 })
 
-test('every form of from is resolved in each partition', async (t) => {
+test('every form of from is resolved in each partition @long', async (t) => {
   const gateway = await openGateway(t)
   const topic = await gateway.ports.topics.add('t', 2)
   for (const partition of [0, 1])

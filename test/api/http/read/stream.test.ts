@@ -86,7 +86,7 @@ test('follow=false begins at the earliest record and ends at what was readable t
   assert.equal(await (await fetch(`${server.url}/empty/stream?follow=false`)).text(), '')
 })
 
-test('rejects an invalid request before the response starts', async (t) => {
+test('rejects an invalid request before the response starts @long', async (t) => {
   const server = await startStreams(t)
   const topic = await server.ports.topics.add('orders', 2)
   for (let index = 0; index < 5; index++) await server.ports.log.put(topic, 0, text('x'))
@@ -108,7 +108,7 @@ test('rejects an invalid request before the response starts', async (t) => {
   assert.equal((await fetch(`${server.url}/orders/stream`)).status, 503)
 })
 
-test('ends with a line that holds the problem when something goes wrong after the 200', async (t) => {
+test('ends with a line that holds the problem when something goes wrong after the 200 @long', async (t) => {
   const server = await startStreams(t)
   const topic = await server.ports.topics.add('t')
   const { lines, ended } = await tail(t, `${server.url}/t/stream`)
@@ -124,7 +124,7 @@ test('ends with a line that holds the problem when something goes wrong after th
   assert.deepEqual(server.logged, [])
 })
 
-test('ends with the problem draining when the broker stops', async (t) => {
+test('ends with the problem draining when the broker stops @long', async (t) => {
   const server = await startStreams(t)
   await server.ports.topics.add('t')
   const { lines, ended } = await tail(t, `${server.url}/t/stream`)
@@ -135,7 +135,7 @@ test('ends with the problem draining when the broker stops', async (t) => {
   await eventually(() => assert.equal(server.ports.log.waitingCount, 0))
 })
 
-test('a blank line is sent after every 15 idle seconds', async (t) => {
+test('a blank line is sent after every 15 idle seconds @long', async (t) => {
   const timers = new VirtualTimers()
   const server = await startStreams(t, timers)
   const topic = await server.ports.topics.add('t')

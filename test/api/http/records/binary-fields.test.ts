@@ -51,7 +51,7 @@ test('binary keys and headers survive every HTTP produce and read @long', async 
   assert.equal(single.get('Record-Headers-Base64'), 'n=AAo=, Id=/gA=')
 })
 
-test('binary keys and headers survive text and binary sessions', async (t) => {
+test('binary keys and headers survive text and binary sessions @long', async (t) => {
   const server = await startSubscribeServer(t)
   for (const topic of ['synod.v1.json', 'synod.v1.bin']) {
     await server.ports.topics.add(topic)

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { cachedEncoding, ndjsonOf } from '../../../../src/api/http/records/encoded-batch.ts'
 import { KEPT_BYTES_MAX } from '../../../../src/api/service/read/encoding-budget.ts'
 import { recordJson } from '../../../../src/api/http/records/record-json.ts'
 import type { CommittedBatch } from '../../../../src/services/log/port/record.ts'
 import { countedBatch, storedRecord } from '../support/batches.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 function ndjsonFrom(batch: CommittedBatch, fromOffset: number, nextOffset = Infinity): Buffer {
   return ndjsonOf('t', { partition: 0, batches: [batch], fromOffset, nextOffset, byteLength: 0 }, batch)
@@ -63,7 +63,7 @@ test('does not mix up chunks that share only their first batch and their offsets
   }
 })
 
-test('evicts the oldest encodings over budget, and encodes them again on demand', () => {
+test('evicts the oldest encodings over budget, and encodes them again on demand @long', () => {
   const value = 'x'.repeat(1024 * 1024)
   const count = KEPT_BYTES_MAX / value.length + 1
   const batches = Array.from({ length: count }, (_, offset) =>

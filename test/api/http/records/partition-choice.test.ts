@@ -34,7 +34,7 @@ test('concurrent requests share a partition, and sequential ones rotate @long', 
   assert.equal(new Set([sticky.next(topic), sticky.next(topic), sticky.next(topic)]).size, 3)
 })
 
-test('topics that are written in turn each use all their partitions', async (t) => {
+test('topics that are written in turn each use all their partitions @long', async (t) => {
   const ports = await openPorts(t)
   const topics = [await ports.topics.add('a', 4), await ports.topics.add('b', 4)]
   for (const isIdle of [true, false]) {

@@ -14,7 +14,7 @@ function standStill(ms: number): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms)
 }
 
-test('a produce gets its real result even if invalid HTTP follows it', async (t) => {
+test('a produce gets its real result even if invalid HTTP follows it @long', async (t) => {
   const { ports, port } = await openWithTopic(t)
   let store: () => void = () => undefined
   ports.log.beforeAppend = () => new Promise((resolve) => (store = resolve))
@@ -37,7 +37,7 @@ test('a produce gets its result even if a rejected request and invalid HTTP foll
   assert.match(received(), /^HTTP\/1\.1 201 Created\r\n[^]*is ambiguous/)
 })
 
-test('a half-closed client gets its response, but long polls end', async (t) => {
+test('a half-closed client gets its response, but long polls end @long', async (t) => {
   const { ports, port, url, topic } = await openWithTopic(t)
   let store: () => void = () => undefined
   ports.log.beforeAppend = () => new Promise((resolve) => (store = resolve))
@@ -75,7 +75,7 @@ test('a half-closed client gets its response, but long polls end', async (t) => 
   assert.match(reader.received(), /"text":"last"/)
 })
 
-test('a request that arrives during a process pause does not time out', async (t) => {
+test('a request that arrives during a process pause does not time out @long', async (t) => {
   const { ports, port, url } = await openWithTopic(t, { headersTimeoutMs: 2_000, sweepMs: 10 })
   const { socket, received } = await rawConnection(t, port)
   // Once this request returns, the earlier connection has been accepted.
@@ -86,7 +86,7 @@ test('a request that arrives during a process pause does not time out', async (t
   assert.equal(ports.log.appends.length, 1)
 })
 
-test('a request never runs after its header timeout', async (t) => {
+test('a request never runs after its header timeout @long', async (t) => {
   const { ports, port } = await openWithTopic(t, { headersTimeoutMs: 50, sweepMs: 10 })
   const { socket, received, closed } = await rawConnection(t, port)
   // It goes on sending after the other side has ended.
@@ -98,7 +98,7 @@ test('a request never runs after its header timeout', async (t) => {
   assert.equal(ports.log.appends.length, 0)
 })
 
-test('a running request with a broken body is never reported as having no effect', async (t) => {
+test('a running request with a broken body is never reported as having no effect @long', async (t) => {
   const { ports, port } = await openWithTopic(t)
   const broken = '\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\nZZ\r\n'
   const remover = await answerTo(t, port, `DELETE /v1/topics/t HTTP/1.1${broken}`)
@@ -111,7 +111,7 @@ test('a running request with a broken body is never reported as having no effect
   assert.equal(ports.log.appends.length, 0)
 })
 
-test('pipelined requests are served in turn, but produce requests share an fsync', async (t) => {
+test('pipelined requests are served in turn, but produce requests share an fsync @long', async (t) => {
   const { ports, port } = await openWithTopic(t)
   let reading = 0
   let readingMost = 0
@@ -144,7 +144,7 @@ test('a connection with too many pipelined requests is closed @long', async (t) 
   assert.equal((await fetch(`${url}/livez`)).status, 200)
 })
 
-test('a request line without a version is rejected, and so is a body that is cut off', async (t) => {
+test('a request line without a version is rejected, and so is a body that is cut off @long', async (t) => {
   const { ports, port } = await openWithTopic(t)
   for (const request of [PRODUCE.replace(' HTTP/1.1\r', ''), PRODUCE.slice(0, -1)]) {
     const { socket, received, closed } = await rawConnection(t, port)
@@ -163,7 +163,7 @@ test('a Host header is required, except in HTTP/1.0', async (t) => {
   assert.match(old, /^HTTP\/1\.1 200 /)
 })
 
-test('expectations other than 100-continue are ignored', async (t) => {
+test('expectations other than 100-continue are ignored @long', async (t) => {
   const { port } = await openWithTopic(t)
   const { socket, received, closed } = await rawConnection(t, port)
   socket.write(PRODUCE.replace('\r\n\r\n', '\r\nExpect: pizza\r\nConnection: close\r\n\r\n'))
@@ -171,7 +171,7 @@ test('expectations other than 100-continue are ignored', async (t) => {
   assert.match(received(), /^HTTP\/1\.1 201 /)
 })
 
-test('a long poll ends at shutdown and leaks no listeners', async (t) => {
+test('a long poll ends at shutdown and leaks no listeners @long', async (t) => {
   const { api, gateway, ports } = await openWithTopic(t)
   // The source signals of `AbortSignal.any` would retain its result forever.
   t.mock.method(AbortSignal, 'any', () => assert.fail('It would leave something behind.'))

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
 import { connect } from 'node:net'
-import { test } from 'node:test'
 import { upTo } from '../../../support/lists.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { callerOf, contextOf } from '../support/context.ts'
 import { openPorts } from '../support/test-ports.ts'
 import { openGateway } from '../support/open-gateway.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
-test('the long requests of a broken connection are forgotten, and a pipelined one never starts', async (t) => {
+test('the long requests of a broken connection are forgotten, and a pipelined one never starts @long', async (t) => {
   const ports = await openPorts(t)
   const listeners: (() => void)[] = []
   t.mock.method(ports.access, 'onChange', (listener: () => void) => (listeners.push(listener), () => {}))

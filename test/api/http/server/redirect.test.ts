@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 
 import { announceBroker2 } from '../support/test-ports.ts'
 import { brokerId } from '../../../../src/base/ids.ts'
 import { openWithTopic, problem } from '../support/open-gateway.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const READS = [
   '/v1/topics/t/partitions/0/records',
@@ -32,7 +33,7 @@ test('redirect=true sends a reader to the leader, with the full query', async (t
   }
 })
 
-test('a request without a single remote leader is served locally', async (t) => {
+test('a request without a single remote leader is served locally @long', async (t) => {
   const { api, call, ports, topic } = await openBesideBroker2(t, { partitions: 2 })
   await ports.log.put(topic, 0, [{ value: 'a' }])
   const status = async (path: string) => (await call('GET', `${path}?redirect=true`)).status
@@ -47,7 +48,7 @@ test('a request without a single remote leader is served locally', async (t) => 
   await api.get('/v1/topics/t/records?redirect=yes').expect(problem('invalid-parameter'))
 })
 
-test('a broker does not redirect to a leader that has its own URL', async (t) => {
+test('a broker does not redirect to a leader that has its own URL @long', async (t) => {
   const { api, ports } = await openWithTopic(t)
   const self = ports.cluster.brokers()[0]!
   ports.cluster.brokers = () => [self, { ...self, id: brokerId(2) }]
@@ -55,7 +56,7 @@ test('a broker does not redirect to a leader that has its own URL', async (t) =>
   await api.get('/v1/topics/t/partitions/0/records?redirect=true').expect(200)
 })
 
-test('a producer is redirected if one broker leads all its partitions', async (t) => {
+test('a producer is redirected if one broker leads all its partitions @long', async (t) => {
   const { call, ports } = await openBesideBroker2(t, { partitions: 2 })
   ports.log.leaders.set(0, brokerId(2))
   const status = async (path: string, body: string, headers: Record<string, string> = {}) => {
@@ -86,7 +87,7 @@ test('a producer is redirected if one broker leads all its partitions', async (t
   assert.equal(ports.log.appends.length, before)
 })
 
-test('the offsets endpoint redirects too', async (t) => {
+test('the offsets endpoint redirects too @long', async (t) => {
   const { api, ports } = await openBesideBroker2(t, { partitions: 1 })
   const path = '/v1/topics/t/partitions/0/offsets?at=earliest&redirect=true'
   await api.get(path).expect(200)

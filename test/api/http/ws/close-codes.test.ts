@@ -64,7 +64,7 @@ for (const [errorCode, closeCode] of [
   })
 }
 
-test('rule 7: a subscriber at the tail is closed with 4102 only if no partition has a leader', async (t) => {
+test('rule 7: a subscriber at the tail is closed with 4102 only if no partition has a leader @long', async (t) => {
   const timers = new VirtualTimers()
   const { server, log } = await startWithTopic(t, { timers, partitions: 2 })
   const leaderless = new Set([0, 1])
@@ -79,7 +79,7 @@ test('rule 7: a subscriber at the tail is closed with 4102 only if no partition 
   assert.equal(await advanceUntil(timers, isClosed, 60), Number.POSITIVE_INFINITY)
 })
 
-test('one readable partition keeps the subscription open', async (t) => {
+test('one readable partition keeps the subscription open @long', async (t) => {
   const timers = new VirtualTimers()
   const { server, log, topic } = await startWithTopic(t, { timers, partitions: 2 })
   const received = await server.subscribe('t/subscribe?from=earliest')
@@ -96,7 +96,7 @@ test('one readable partition keeps the subscription open', async (t) => {
   })
 })
 
-test('rules 6 and 7: a session of which no subscription finds a majority is closed with 4102, after an error for each', async (t) => {
+test('rules 6 and 7: a session of which no subscription finds a majority is closed with 4102, after an error for each @long', async (t) => {
   const timers = new VirtualTimers()
   const server = await startSubscribeServer(t, { timers })
   const topics = await Promise.all(['t', 'u'].map((name) => server.ports.topics.add(name)))
@@ -142,7 +142,7 @@ async function sessions(t: TestContext, server: SubscribeServer, count: number):
   return clients
 }
 
-test('rule 7: a client that exceeds the budget for partial frames is closed with 1013, and others continue', async (t) => {
+test('rule 7: a client that exceeds the budget for partial frames is closed with 1013, and others continue @long', async (t) => {
   const { server } = await startWithTopic(t, { timers: new VirtualTimers() })
   const [first, second, small] = await sessions(t, server, 3)
   const sent = 120_000
@@ -212,7 +212,7 @@ test('rule 7: a large frame that does not end in 30 s is closed with 4100', asyn
   await eventually(() => assert.equal(server.pools.frames.used, 0))
 })
 
-test('pings between fragments neither release a message’s budget nor extend its timeout', async (t) => {
+test('pings between fragments neither release a message’s budget nor extend its timeout @long', async (t) => {
   const timers = new VirtualTimers()
   const server = await startSubscribeServer(t, { timers })
   const [client] = await sessions(t, server, 1)
@@ -244,7 +244,7 @@ const produce = (id: string, epoch: number, seq: number, partition = 0) => ({
   producer: { id: 'me', epoch, seq },
 })
 
-test('rule 7: a session whose producer was taken over is closed with 4506, once its other produces are answered', async (t) => {
+test('rule 7: a session whose producer was taken over is closed with 4506, once its other produces are answered @long', async (t) => {
   const { server, log, topic } = await startWithTopic(t, { partitions: 2 })
   const [old, young] = await sessions(t, server, 2)
   old!.send(produce('first', 1, 0))
@@ -265,7 +265,7 @@ test('rule 7: a session whose producer was taken over is closed with 4506, once 
   await young!.settled()
 })
 
-test('a session that began the newer epoch itself is not closed for what it sent before', async (t) => {
+test('a session that began the newer epoch itself is not closed for what it sent before @long', async (t) => {
   const { server } = await startWithTopic(t)
   const [client] = await sessions(t, server, 1)
   client!.send(produce('new', 2, 0))
@@ -284,7 +284,7 @@ test('every code that is sent is in docs/sessions.md and in the AsyncAPI documen
   }
 })
 
-test('a session remembers the epochs of its latest producers, as many as its bound says', async (t) => {
+test('a session remembers the epochs of its latest producers, as many as its bound says @long', async (t) => {
   const { server } = await startWithTopic(t)
   const [client] = await sessions(t, server, 1)
   const by = (index: number, epoch: number) => ({

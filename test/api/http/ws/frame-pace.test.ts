@@ -57,7 +57,7 @@ test('frames that wait for their turn still count when the client closes @long',
   await within(20_000, async () => assert.equal(await log.end(topic), 1))
 })
 
-test('frames are found wherever the reads of a socket end', async (t) => {
+test('frames are found wherever the reads of a socket end @long', async (t) => {
   const { client, log, topic } = await startWithSession(t)
   const { _socket: socket } = client.socket as unknown as { _socket: Socket }
   const frames = [10, 200, 70_000].map((size) => {
@@ -80,7 +80,7 @@ test('frames are found wherever the reads of a socket end', async (t) => {
   await within(20_000, async () => assert.equal(await log.end(topic), 6))
 })
 
-test('a simple subscription is charged for pings, pongs and the messages that it ignores', async (t) => {
+test('a simple subscription is charged for pings, pongs and the messages that it ignores @long', async (t) => {
   const { server } = await startWithTopic(t)
   const { socket } = await server.subscribe('t/subscribe')
   const pay = t.mock.method(Meter.prototype, 'pay')

@@ -92,7 +92,7 @@ test('rules 5 and 7: a session that is silent for 40 s is closed with 4101', asy
   assert.equal(timers.pendingCount, 0)
 })
 
-test('rule 6: a subscription continues by itself when leaders change, and its client sees records alone', async (t) => {
+test('rule 6: a subscription continues by itself when leaders change, and its client sees records alone @long', async (t) => {
   const timers = new VirtualTimers()
   const { log, topic, client } = await startWithSession(t, { timers, partitions: 2 })
   client.send(subscribe('a'))
@@ -142,7 +142,7 @@ test('64 subscriptions of one session each get all records, and one that ended m
   }
 })
 
-test('pending start lookups are bounded, even if their subscriptions have ended', async (t) => {
+test('pending start lookups are bounded, even if their subscriptions have ended @long', async (t) => {
   const { log, client } = await startWithSession(t)
   const { held, release } = gate()
   log.beforeRead = () => held

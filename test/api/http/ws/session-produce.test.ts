@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { SynodError } from '../../../../src/base/errors.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { failWith, gate } from '../support/test-ports.ts'
 import { openSession, startWithSession } from './session-client.ts'
 import { SESSION_BUDGET_BYTES, startSubscribeServer, startWithTopic } from './subscribe-server.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 test('stores records, byte for byte, and answers with their receipts', async (t) => {
   const { server, log, client } = await startWithSession(t)
@@ -43,7 +43,7 @@ test('a produce that fails is an error with its id, and the session continues', 
   })
 })
 
-test('produces beyond the byte budget are rejected as overloaded, and the budget is released', async (t) => {
+test('produces beyond the byte budget are rejected as overloaded, and the budget is released @long', async (t) => {
   const { server, log, client } = await startWithSession(t)
   const { held, release } = gate()
   log.beforeAppend = () => held
@@ -108,7 +108,7 @@ test('a produce with an unknown outcome can be retried with its sequence number,
   assert.equal(await log.end(topic), 2)
 })
 
-test('a fenced producer, or one that spans partitions, gets an error and stores nothing', async (t) => {
+test('a fenced producer, or one that spans partitions, gets an error and stores nothing @long', async (t) => {
   const { log, topic, client } = await startWithSession(t, { partitions: 2 })
   const produce = (id: string, epoch: number, records: readonly unknown[]) =>
     client.send({ type: 'produce', id, topic: 't', records, producer: { id: 'me', epoch, seq: 0 } })
@@ -128,7 +128,7 @@ test('a fenced producer, or one that spans partitions, gets an error and stores 
   assert.deepEqual([await log.end(topic, 0), await log.end(topic, 1)], [1, 0])
 })
 
-test('produces that a client sends without waiting are stored in their order', async (t) => {
+test('produces that a client sends without waiting are stored in their order @long', async (t) => {
   const { client } = await startWithSession(t)
   for (let seq = 0; seq < 200; seq++)
     client.send({

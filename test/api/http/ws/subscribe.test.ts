@@ -117,7 +117,7 @@ test('100 subscribers cost one encoding of each batch @long', async (t) => {
   )
 })
 
-test('rejects at the handshake, as the problem that HTTP would give', async (t) => {
+test('rejects at the handshake, as the problem that HTTP would give @long', async (t) => {
   const server = await startSubscribeServer(t)
   await server.ports.topics.add('orders', 2)
   const trimmed = await server.ports.topics.add('trimmed')
@@ -223,7 +223,7 @@ test('reports why a subscription ended, and whether to reconnect, by frame and c
   }
 })
 
-test('a lost leader is invisible to a subscriber', async (t) => {
+test('a lost leader is invisible to a subscriber @long', async (t) => {
   const { server, log, topic } = await startWithTopic(t)
   const received = await server.subscribe('t/subscribe')
   let failures = 2
@@ -235,7 +235,7 @@ test('a lost leader is invisible to a subscriber', async (t) => {
   assertGapless(received, { 0: 0 })
 })
 
-test('at shutdown, closes all subscribers with 1012 and rejects new ones', async (t) => {
+test('at shutdown, closes all subscribers with 1012 and rejects new ones @long', async (t) => {
   const { server, log } = await startWithTopic(t)
   const all = await Promise.all([1, 2, 3].map(() => server.subscribe('t/subscribe')))
   await server.subscribers.closeAll()

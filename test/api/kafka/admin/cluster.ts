@@ -3,5 +3,5 @@ import { startKafkaCluster } from '../support/kafka-cluster.ts'
 
 /** The files of this folder run in one process, and share these. */
 export const cluster = await startKafkaCluster({ after }, 3, { 'kafka.partitions': '4' })
-export const client = await cluster.connect()
-export const other = await cluster.connect(2)
+export const client = await cluster.connectShared()
+export const other = await cluster.connectShared(2)

@@ -125,7 +125,7 @@ test('concurrent edits at different brokers all hold @long', async () => {
   assert.deepEqual(Object.keys(await described('busy')).sort(), names.toSorted())
 })
 
-test('kafkajs replaces all settings at once, unless it only validates', async (t) => {
+test('kafkajs replaces all settings at once, unless it only validates @long', async (t) => {
   const admin = cluster.kafka().admin()
   t.after(() => admin.disconnect())
   await cluster.topic('replaced', 1, { retentionMs: 5_000 })

@@ -18,7 +18,7 @@ async function create(topic: Asked, validateOnly = false) {
   return (await client.call('CreateTopics', { topics, validateOnly })).topics[0]!
 }
 
-test('kafkajs creates, grows and deletes a topic', async (t) => {
+test('kafkajs creates, grows and deletes a topic @long', async (t) => {
   const admin = cluster.kafka().admin()
   t.after(() => admin.disconnect())
   const topics = [{ topic: 'orders', numPartitions: 2, replicationFactor: 2 }]

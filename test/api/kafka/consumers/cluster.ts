@@ -3,7 +3,7 @@ import { startKafkaCluster } from '../support/kafka-cluster.ts'
 
 /** The files of this folder run in one process, and share these. */
 export const cluster = await startKafkaCluster({ after }, 3, { groupShards: '2' })
-export const client = await cluster.connect()
+export const client = await cluster.connectShared()
 
 /** Sets Kafka's settings of a group, and returns the error code. Null restores a default. */
 export async function configure(

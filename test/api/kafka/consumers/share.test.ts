@@ -169,7 +169,7 @@ test("settings choose a group's start, and reach the queues that it has", async 
   assert.deepEqual(changed, ['share.delivery.count.limit=2', 'share.record.lock.duration.ms=7000'])
 })
 
-test('tools describe a share group, and change its offsets once it is empty', async () => {
+test('tools describe a share group, and change its offsets once it is empty @long', async () => {
   const { topic, sharer } = await scene('tools')
   const groupId = 'tools'
   await produce(topic, 'abc')
@@ -203,7 +203,7 @@ test('tools describe a share group, and change its offsets once it is empty', as
   assert.equal((await sharer.fetch([], LONG)).records, 'c#1')
 })
 
-test('the acquired ranges leave out gaps, and an acknowledgement may span them', async () => {
+test('the acquired ranges leave out gaps, and an acknowledgement may span them @long', async () => {
   const topic = await cluster.topic('gaps')
   const ref = { topic, name: 'gaps' }
   await cluster.ports.groups.create(ref, {
@@ -223,7 +223,7 @@ test('the acquired ranges leave out gaps, and an acknowledgement may span them',
   assert.equal((await cluster.ports.groups.describe(ref)).lag, 0)
 })
 
-test('idle topics do not reduce what a fetch gets from a busy one', async () => {
+test('idle topics do not reduce what a fetch gets from a busy one @long', async () => {
   const { topic, sharer } = await scene('busy')
   const idle = await cluster.topic('busy-idle')
   await produce(topic, 'abc')

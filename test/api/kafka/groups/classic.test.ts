@@ -47,7 +47,7 @@ test('every version of JoinGroup works, with any protocol type @long', async () 
     assert.deepEqual([errorCode, protocolName, [...members[0]!.metadata]], [0, 'eager', [255]])
 })
 
-test('the restart of a static member causes no rebalance, and fences its former self', async () => {
+test('the restart of a static member causes no rebalance, and fences its former self @long', async () => {
   const join = { groupInstanceId: 'pod-1' }
   let former = await (await member('static', join)).start('mine')
   for (const version of [9, 5]) {

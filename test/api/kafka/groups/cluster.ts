@@ -4,4 +4,4 @@ import { startKafkaCluster } from '../support/kafka-cluster.ts'
 /** The files of this folder run in one process, and share it. */
 export const cluster = await startKafkaCluster({ after }, 3, { groupShards: '2' })
 export const orders = await cluster.topic('orders', 2)
-export const client = await cluster.connect()
+export const client = await cluster.connectShared()

@@ -3,4 +3,4 @@ import { startKafkaCluster } from '../support/kafka-cluster.ts'
 
 /** The files of this folder run in one process, and share these. */
 export const cluster = await startKafkaCluster({ after }, 3)
-export const client = await cluster.connect()
+export const client = await cluster.connectShared()

@@ -84,7 +84,7 @@ test('Kafka reads what HTTP has produced, and a record without a timestamp has t
   ])
 })
 
-test('a batch of 10,000 records gets consecutive offsets', async () => {
+test('a batch of 10,000 records gets consecutive offsets @long', async () => {
   const topic = await cluster.topic('long')
   const values = Array.from({ length: 10_000 }, (_, n) => String(n))
   assert.equal((await produceTo(client, topic, recordBatch(values))).baseOffset, 0)
@@ -215,7 +215,7 @@ test('the retry of a stored batch gets its offset, although the topic now refuse
   }
 })
 
-test('a compacted topic needs keys, and with keyPlacement free it takes any key in any partition', async () => {
+test('a compacted topic needs keys, and with keyPlacement free it takes any key in any partition @long', async () => {
   const free = await cluster.topic('changelog', 2, { cleanup: 'compact', keyPlacement: 'free' })
   const checked = await cluster.topic('table', 2, { cleanup: 'compact' })
   const keyless = await produceTo(client, free, recordBatch(['no key', { key: 'k' }, 'no key']))

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { KAFKA_ERROR } from '../../../../src/api/kafka/wire/errors.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { matching, readAudit } from '../../../system/access/audit/read-audit.ts'
 import { connectWith, newKey } from '../support/logins.ts'
 import type { WireClient } from '../support/wire-client.ts'
 import { adminKey, cluster } from './cluster.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 async function create(client: WireClient, counts: Record<string, number>, validateOnly = false) {
   const topics = Object.entries(counts).map(([name, numPartitions]) => ({
@@ -45,7 +45,7 @@ test('each change in a request counts against the rate of requests', async () =>
   assert.ok((await client.call('CreateTopics', { topics, validateOnly: true })).throttleTimeMs > 0)
 })
 
-test('the audit log has each change under the name of its HTTP route, and no dry run', async () => {
+test('the audit log has each change under the name of its HTTP route, and no dry run @long', async () => {
   const { id, text } = await newKey(cluster, ['manage:audited'])
   const client = await connectWith(cluster, text)
   await create(client, { audited: 2 }, true)

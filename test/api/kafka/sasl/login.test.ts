@@ -129,7 +129,7 @@ test('no API shows the verifiers of a key, and the audit log has a failed login 
     assert.ok(!shown.includes(secret))
 })
 
-test('a message that is out of turn or malformed gets an error, and ends the connection', async () => {
+test('a message that is out of turn or malformed gets an error, and ends the connection @long', async () => {
   const cases: [mechanisms: string[], message: string | undefined, code: number][] = [
     [['GSSAPI'], undefined, KAFKA_ERROR.UNSUPPORTED_SASL_MECHANISM],
     [['PLAIN', 'PLAIN'], undefined, KAFKA_ERROR.ILLEGAL_SASL_STATE],
@@ -195,7 +195,7 @@ test('a key that has reached its limit can still log in', async () => {
   await connectWith(cluster, text)
 })
 
-test('a cluster without keys accepts any password', async (t) => {
+test('a cluster without keys accepts any password @long', async (t) => {
   const open = await startKafkaCluster(t)
   await open.topic('orders')
   assert.deepEqual(await topicsOf(await connectWith(open, 'secret')), ['orders'])

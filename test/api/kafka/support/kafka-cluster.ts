@@ -34,6 +34,12 @@ export async function startKafkaCluster(t: Scope, size = 1, flags: BrokerFlags =
       clients.push(client)
       return client
     },
+    /** A connection that many tests share. A broker would close it after 30 s if it had made no request by then. */
+    async connectShared(index = 0): Promise<WireClient> {
+      const client = await this.connect(index)
+      await client.call('Metadata', { topics: [] })
+      return client
+    },
     /** Disconnect what you create with it. */
     kafka: (config: Partial<KafkaConfig> = {}) =>
       kafkaJs(

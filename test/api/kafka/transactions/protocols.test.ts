@@ -132,7 +132,7 @@ test('a new producer aborts the transaction of the old one, which cannot come ba
   await expectCommitted(next.client, topic, ['new'])
 })
 
-test('a transaction that is never ended frees its readers and offsets at its timeout, and its producer can recover', async () => {
+test('a transaction that is never ended frees its readers and offsets at its timeout, and its producer can recover @long', async () => {
   const topic = await cluster.topic('abandoned')
   const producer = await eventually(async () => {
     const started = await WireProducer.start(await cluster.connect(), 'abandoned', 2, 500)
@@ -149,7 +149,7 @@ test('a transaction that is never ended frees its readers and offsets at its tim
   assert.deepEqual([recovered.errorCode, recovered.producerEpoch], [0, fields.producerEpoch + 1])
 })
 
-test('tools see transactions and producers, and all brokers together list each id once', async () => {
+test('tools see transactions and producers, and all brokers together list each id once @long', async () => {
   const topic = await cluster.topic('described', 2)
   await WireProducer.start(await cluster.connect(), 'described-idle', 2)
   const producer = await WireProducer.start(await cluster.connect(), 'described-open', 2)

@@ -165,7 +165,7 @@ async function collectRest(follower: TopicFollower, count: number): Promise<void
   assert.equal(seen.size, count)
 }
 
-test('stops at the given ends, and never returns later records', async (t) => {
+test('stops at the given ends, and never returns later records @long', async (t) => {
   const { ports, topic } = await withTopic(t, 3)
   await fill(ports, topic, 0, 4)
   await fill(ports, topic, 1, 2)
@@ -183,7 +183,7 @@ test('stops at the given ends, and never returns later records', async (t) => {
   assert.deepEqual(seen.toSorted(), ['0@1', '0@2', '0@3', '1@0', '1@1'])
 })
 
-test('retries with backoff without a leader, and resumes at the next offset', async (t) => {
+test('retries with backoff without a leader, and resumes at the next offset @long', async (t) => {
   const timers = new VirtualTimers()
   const { ports, topic } = await withTopic(t)
   await fill(ports, topic, 0, 3)
@@ -221,7 +221,7 @@ test('one partition without a leader does not keep the others from being read @l
   follower.stop()
 })
 
-test('throws a permanent error after returning the records before it', async (t) => {
+test('throws a permanent error after returning the records before it @long', async (t) => {
   const { ports, topic } = await withTopic(t, 2)
   await fill(ports, topic, 0, 1)
   let fail = (): void => undefined
@@ -237,7 +237,7 @@ test('throws a permanent error after returning the records before it', async (t)
   assert.equal(await follower.next(), undefined)
 })
 
-test('reports a trimmed offset instead of skipping it', async (t) => {
+test('reports a trimmed offset instead of skipping it @long', async (t) => {
   const { ports, topic } = await withTopic(t)
   await fill(ports, topic, 0, 10)
   await ports.log.trim(topic, 0, 5)
@@ -293,7 +293,7 @@ test('does not spin when reads come back empty without having waited @long', asy
   await waiting
 })
 
-test('notices partitions that are added and reads them from their first record', async (t) => {
+test('notices partitions that are added and reads them from their first record @long', async (t) => {
   const timers = new VirtualTimers()
   const { ports, topic } = await withTopic(t, 1)
   const follower = follow(ports, topic, { 0: 0 }, { timers, topics: ports.topics, isWholeTopic: true })
@@ -306,7 +306,7 @@ test('notices partitions that are added and reads them from their first record',
   assert.equal(ports.topics.watchers.size, 0)
 })
 
-test('moves over a gap between records, and over one that ends the log', async (t) => {
+test('moves over a gap between records, and over one that ends the log @long', async (t) => {
   const { ports, topic } = await withTopic(t)
   await fill(ports, topic, 0, 5)
   ports.log.afterRead = (result) => ({

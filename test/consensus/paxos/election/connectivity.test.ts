@@ -94,7 +94,7 @@ test('every directed graph of three voters that start under it gets a stable lea
   checkGraphs(3, { isDirected: true, isFromStart: true })
 })
 
-test('every undirected graph of four voters with a quorum-connected one gets a stable leader', () => {
+test('every undirected graph of four voters with a quorum-connected one gets a stable leader @long', () => {
   checkGraphs(4, { isDirected: false })
 })
 

@@ -79,7 +79,7 @@ test('a purge removes a deleted and a retired group from every file, however sma
   assert.equal((await bodiesOf(store, 1, 99, OTHER)).length, 5)
 })
 
-test('a purge blanks the trimmed and replaced entries of a record that stays, and a rebuild finds no damage', async (t) => {
+test('a purge blanks the trimmed and replaced entries of a record that stays, and a rebuild finds no damage @long', async (t) => {
   const folder = tempDir(t)
   const { store } = await open(t, folder)
   const [trimmed, replaced] = [marker(), marker()]

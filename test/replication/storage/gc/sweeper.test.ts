@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import type { Write } from '../../../../src/consensus/paxos/effects.ts'
 import { groupRange, INDEX_TAG } from '../../../../src/replication/storage/keys.ts'
 import { memoryDisk, openMemoryStore } from '../../../support/memory/log-store.ts'
 import { slot, type GroupId } from '../../../../src/base/ids.ts'
 import { applied, GROUP, OTHER, persist, SampleLog, TestHost } from '../samples.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 /** A store with two groups, whose sweeper frees ten rows a step when nothing is written. */
 async function start() {
@@ -42,7 +42,7 @@ function startOf(log: SampleLog, keptCount: number): Write {
   return { kind: 'state', state: log.state }
 }
 
-test('frees trimmed rows as fast as new records arrive, at any batch size', async () => {
+test('frees trimmed rows as fast as new records arrive, at any batch size @long', async () => {
   const { store, write, trim, flush } = await start()
   for (let round = 0; round < 20; round++) {
     await write(GROUP, 60)

@@ -2,13 +2,14 @@ import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
 import { cp, readdir, readFile, stat, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 import { CrashLoopGuard } from '../../../../src/replication/storage/leveldb/crash-loop-guard.ts'
 import { openLevelStore } from '../../../../src/replication/storage/leveldb/level-log-store.ts'
 import { NotesOnDisk } from '../../../../src/replication/storage/notes.ts'
 import { DamagedStoreError } from '../../../../src/replication/storage/storage-errors.ts'
 import { tempDir } from '../../../support/temp-dir.ts'
 import { bodiesOf, GROUP, persist, SampleLog, TestHost } from '../samples.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const RUNS = 3
 
@@ -49,7 +50,7 @@ test('counts startups until a clean shutdown', async (t) => {
   assert.equal(existsSync(join(folder, 'short-runs.json')), false)
 })
 
-test('scans an intact journal after two early crashes, and then uses it', async (t) => {
+test('scans an intact journal after two early crashes, and then uses it @long', async (t) => {
   const folder = await killedStore(t)
   await noteShortRuns(folder, 7)
   const store = await openLevelStore(folder, new TestHost().options())
@@ -59,7 +60,7 @@ test('scans an intact journal after two early crashes, and then uses it', async 
   await store.close()
 })
 
-test('reports a damaged store instead of crashing on corrupt journal keys', async (t) => {
+test('reports a damaged store instead of crashing on corrupt journal keys @long', async (t) => {
   const folder = await killedStore(t)
   await noteShortRuns(folder, 2)
   const journal = join(folder, 'journal')
@@ -84,7 +85,7 @@ test('reports a damaged store instead of crashing on corrupt journal keys', asyn
   })
 })
 
-test('reports a damaged store at the first startup if a journal table is truncated', async (t) => {
+test('reports a damaged store at the first startup if a journal table is truncated @long', async (t) => {
   const folder = await killedStore(t)
   const journal = join(folder, 'journal')
   const last = (await readdir(journal))

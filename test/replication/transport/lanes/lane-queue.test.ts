@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import fc from 'fast-check'
 import {
   LaneQueue,
@@ -7,6 +6,7 @@ import {
   type OutgoingFrame,
 } from '../../../../src/replication/transport/lanes/lane-queue.ts'
 import { FRAME_OVERHEAD_BYTES } from '../../../../src/replication/transport/limits.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 interface Labelled extends OutgoingFrame {
   readonly label: string
@@ -129,7 +129,7 @@ test('the queue never holds more than its limit, keeps order, and loses no frame
 })
 
 /** A quadratic implementation would take minutes. */
-test('frames are dropped from a long queue', () => {
+test('frames are dropped from a long queue @long', () => {
   const queue = new LaneQueue(50_000 * (1 + FRAME_OVERHEAD_BYTES), () => undefined)
   for (let number = 0; number < 300_000; number++)
     queue.offer(frame('x', number % 2 ? 'ordinary' : 'accept', 1))

@@ -36,7 +36,7 @@ test('group names are bounded by topic and by shard, and a command writes only t
   assert.ok(rowTexts(machine.allRows()).join('').length < 2_000)
 })
 
-test('groups of wide topics are bounded by their positions', () => {
+test('groups of wide topics are bounded by their positions @long', () => {
   const machine = new ShardMachine()
   flood(machine, 300, (index) => createCommand(`g${index}`, { partitions: 1_000 }))
   assert.equal(machine.groups().length * 1_000, GROUP_LIMITS.partitionsPerShard)

@@ -27,7 +27,7 @@ test('a partition moves when it is released, stays if the newcomer leaves, and i
   await expect(d, ['assigned 1@0'], 1_000)
 })
 
-test('a failed record comes again at once, and then after a backoff', async (t) => {
+test('a failed record comes again at once, and then after a backoff @long', async (t) => {
   const { cluster, join, expect } = await withMembers(t)
   const a = await join('a', ['assigned 0@0'])
   const fail = (offset: number) => cluster.finish(a.commit({ failed: [{ ...a.claim(), offset }] }))
@@ -61,7 +61,7 @@ test('a member follows a pause, a seek and added partitions', async (t) => {
   await expect(a, ['assigned 1@0'], 500)
 })
 
-test('no commit passes the end of the log, and leaving finishes pending commits', async (t) => {
+test('no commit passes the end of the log, and leaving finishes pending commits @long', async (t) => {
   const { cluster, join } = await withMembers(t)
   const a = await join('a', ['assigned 0@0'])
   const claim = a.claim()
@@ -88,7 +88,7 @@ test('removing a member frees its partitions long before the lease ends, and a l
   await expect(a, ['assigned 0@0'])
 })
 
-test('a member ends with its group, its topic or its broker, and cannot join a queue', async (t) => {
+test('a member ends with its group, its topic or its broker, and cannot join a queue @long', async (t) => {
   const { cluster, ref, groups, join, expect, near, far } = await withMembers(t)
   const recreate = async (mode: 'queue' | 'ordered') => {
     await cluster.finish(groups.delete(ref, undefined))

@@ -47,7 +47,7 @@ for (const isRebalanced of [false, true])
     await expect(next, BOTH, LEASE_MS / 4)
   })
 
-test('a broker that reaches the coordinator again releases nothing while its client may have missed `revoked`', async (t) => {
+test('a broker that reaches the coordinator again releases nothing while its client may have missed `revoked` @long', async (t) => {
   const { cluster, join, expect } = await withMembers(t)
   const a = await join('a', FIRST)
   cluster.clock.standStill(LEASE_MS)
@@ -57,7 +57,7 @@ test('a broker that reaches the coordinator again releases nothing while its cli
   await expect(a, FIRST, LEASE_MS / 2)
 })
 
-test('the partitions of a client whose connection has ended move after one lease', async (t) => {
+test('the partitions of a client whose connection has ended move after one lease @long', async (t) => {
   const { cluster, join, expect, far } = await withMembers(t)
   const b = await join('b', FIRST)
   const a = await join('a', [], far)
@@ -67,7 +67,7 @@ test('the partitions of a client whose connection has ended move after one lease
   await expect(a, FIRST, LEASE_MS / 2 + 200)
 })
 
-test('the shortest lease and a commit survive a coordinator that falls silent just before its reply', async (t) => {
+test('the shortest lease and a commit survive a coordinator that falls silent just before its reply @long', async (t) => {
   const { cluster, join, leader, describe } = await withMembers(t)
   const a = await join('a', FIRST)
   await cluster.pass(3_300)

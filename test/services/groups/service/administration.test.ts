@@ -7,7 +7,7 @@ import { readAll, TestCluster } from '../../../support/cluster.ts'
 import { all, ALL_GROUPS, groupScene, PLAIN_SPEC, valuesOf } from './scene.ts'
 import { test } from '../../../support/runner/tiers.ts'
 
-test('only a valid creation creates the internal topic', async (t) => {
+test('only a valid creation creates the internal topic @long', async (t) => {
   const cluster = await TestCluster.start(t)
   const ref = { topic: await cluster.topic(), name: 'mailer' }
   const { groups } = cluster.services(1)

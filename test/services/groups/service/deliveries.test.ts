@@ -122,7 +122,7 @@ test('a token fits into 200 characters, and only its own group accepts it', asyn
   await cluster.refused(groups().settle(ref, done), 'invalid-delivery')
 })
 
-test('with order: key, a fetch looks past a long run of a busy key', async (t) => {
+test('with order: key, a fetch looks past a long run of a busy key @long', async (t) => {
   const { cluster, topic, fetch, startFetch, waiting, settle } = await groupScene(t, {
     group: { order: 'key' },
   })

@@ -47,7 +47,7 @@ test('a lost reply neither loses nor repeats a delivery', async (t) => {
   assert.equal((await describe()).open, 2)
 })
 
-test('a call that the coordinator does not confirm is safe to retry', async (t) => {
+test('a call that the coordinator does not confirm is safe to retry @long', async (t) => {
   const { cluster, ref, groups, third } = await groupScene(t)
   watchRequests(cluster).afterReply = (kind) => {
     if (kind === 'groups.alter') throw new PeerLost('The test lost the reply.')
@@ -92,7 +92,7 @@ for (const wait of ['lease', 'retry delay']) {
   })
 }
 
-test('a coordinator that is cut off reports no stale state', async (t) => {
+test('a coordinator that is cut off reports no stale state @long', async (t) => {
   const { cluster, ref, groups, coordinator } = await groupScene(t)
   cluster.isolate(coordinator())
   await cluster.refused(groups(coordinator()).find(ref), 'no-quorum')
@@ -116,7 +116,7 @@ for (const idempotencyKey of [undefined, 'k'])
     assert.deepEqual([valuesOf(again), again.records[0]!.attempt], ['a', 2])
   })
 
-test('a repeated fetch that cannot read its records does not take them from the first call', async (t) => {
+test('a repeated fetch that cannot read its records does not take them from the first call @long', async (t) => {
   const scene = await groupScene(t, { partitions: 3, replicationFactor: 1, group: { leaseMs: 60_000 } })
   const { cluster, third } = scene
   await scene.produce(
@@ -145,7 +145,7 @@ test('the list of groups omits a shard without a majority, and says so @long', a
   await assert.rejects(cluster.finish(groups().list(ALL_GROUPS)), { code: /^no-(leader|quorum)$/ })
 })
 
-test('a coordinator with stale metadata keeps the groups of a topic that it does not know', async (t) => {
+test('a coordinator with stale metadata keeps the groups of a topic that it does not know @long', async (t) => {
   const { cluster, shard, coordinator, groups } = await groupScene(t, { config: { groupShards: 1 } })
   const controller = cluster.ports(1).cluster.controller()!
   const stale = cluster.others(controller, coordinator())[0]!

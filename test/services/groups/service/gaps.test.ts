@@ -173,7 +173,7 @@ for (const [kind, options] of Object.entries(KINDS)) {
   })
 }
 
-test('a worker keeps a record that vanishes, and with it the key', async (t) => {
+test('a worker keeps a record that vanishes, and with it the key @long', async (t) => {
   const scene = await keyedScene(t, { group: { order: 'key', leaseMs: 60_000 } })
   await scene.produce('x')
   const held = await scene.fetch()
@@ -200,7 +200,7 @@ test('a record that keeps failing does not hide the new ones behind a gap', asyn
   assert.match(values, /a/)
 })
 
-test('the backlog of a key can vanish without being lost', async (t) => {
+test('the backlog of a key can vanish without being lost @long', async (t) => {
   const scene = await keyedScene(t, { group: { order: 'key', leaseMs: 60_000 } })
   await scene.produce(`${'x'.repeat(200)}a`)
   const held = await scene.fetch({ limit: 200 })
@@ -214,7 +214,7 @@ test('the backlog of a key can vanish without being lost', async (t) => {
   assert.deepEqual(await scene.progress(), finishedAt(202))
 })
 
-test('parked records that vanish make room, and get no dead letter', async (t) => {
+test('parked records that vanish make room, and get no dead letter @long', async (t) => {
   const scene = await keyedScene(t, { group: { attemptsMax: 1, openMax: 3 } })
   const { cluster, ref, gateway } = scene
   await scene.produce('xyab')
@@ -235,7 +235,7 @@ test('parked records that vanish make room, and get no dead letter', async (t) =
   assert.deepEqual(await scene.progress(), { ...finishedAt(4), lost: 2 })
 })
 
-test('a selection moves on without workers or status calls, and what it leaves out uses no rate', async (t) => {
+test('a selection moves on without workers or status calls, and what it leaves out uses no rate @long', async (t) => {
   const scene = await keyedScene(t, { selection: { keyPrefixes: ['a'] }, group: { ratePerSecond: 1 } })
   await scene.produce(`${'x'.repeat(1_000)}a`)
   await scene.cluster.pass(6_000)
@@ -243,7 +243,7 @@ test('a selection moves on without workers or status calls, and what it leaves o
   assert.equal(await scene.drain(), 'a')
 })
 
-test('a fetch reports what was scanned for it, and the backlog of a key respects the filter', async (t) => {
+test('a fetch reports what was scanned for it, and the backlog of a key respects the filter @long', async (t) => {
   const scene = await keyedScene(t, { selection: { filter: 'yes' }, group: { order: 'key', openMax: 100 } })
   const { cluster, topic, gateway } = scene
   await cluster.pass(100)

@@ -1,10 +1,11 @@
 // Each setting that can be changed takes effect on a group that is already at work.
 import assert from 'node:assert/strict'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 
 import { CLUSTER_OWNER } from '../../../../src/services/access/owner.ts'
 import type { GroupConfig } from '../../../../src/services/groups/port/settings.ts'
 import { all, groupScene, valuesOf } from './scene.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 async function queueWith(t: TestContext, group: Partial<GroupConfig>) {
   const scene = await groupScene(t, { group })
@@ -25,7 +26,7 @@ test('a higher openMax serves a worker that already waits', async (t) => {
   assert.equal(valuesOf(await cluster.finish(next, { withinMs: 1_000 })), 'b')
 })
 
-test('retryMs and attemptsMax apply to the next failure, and deadLetterTopic to records that are parked', async (t) => {
+test('retryMs and attemptsMax apply to the next failure, and deadLetterTopic to records that are parked @long', async (t) => {
   const { cluster, fetch, settle, describe, change } = await queueWith(t, { retryMs: 300_000 })
   const first = await fetch()
   await change({ retryMs: 0 })
@@ -43,7 +44,7 @@ test('retryMs and attemptsMax apply to the next failure, and deadLetterTopic to 
   assert.deepEqual(await cluster.finish(cluster.read(1, dead)), ['a', 'b'])
 })
 
-test('a shorter leaseMs applies to the next delivery', async (t) => {
+test('a shorter leaseMs applies to the next delivery @long', async (t) => {
   const { cluster, fetch, change } = await queueWith(t, { leaseMs: 600_000, retryMs: 0 })
   await change({ leaseMs: 5_000 })
   assert.equal(valuesOf(await fetch({ limit: 1 })), 'a')

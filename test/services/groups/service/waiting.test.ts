@@ -5,7 +5,7 @@ import { LAG_HISTORY } from '../../../../src/services/groups/port/status.ts'
 import { all, groupScene, valuesOf, watchRequests } from './scene.ts'
 import { test } from '../../../support/runner/tiers.ts'
 
-test('fetches at all brokers are served in order, and a record costs one lease command', async (t) => {
+test('fetches at all brokers are served in order, and a record costs one lease command @long', async (t) => {
   const { cluster, startFetch, waiting, produce, coordinator } = await groupScene(t)
   const fetches = []
   for (const at of [2, 1, 3, 2]) await waiting(fetches.push(startFetch({}, at)))
@@ -19,7 +19,7 @@ test('fetches at all brokers are served in order, and a record costs one lease c
   assert.deepEqual(kinds, ['lease', 'lease', 'lease', 'lease'])
 })
 
-test('a waiting fetch gets a retry when it is due, and records after a pause ends', async (t) => {
+test('a waiting fetch gets a retry when it is due, and records after a pause ends @long', async (t) => {
   const { cluster, ref, groups, produce, fetch, startFetch, waiting } = await groupScene(t)
   await produce('a')
   const failed = all(await fetch(), 'failed', { delayMs: 2_000 })
@@ -81,7 +81,7 @@ test('10,000 waiting fetches share one request, and leave nothing behind when th
   assert.equal(valuesOf(await fetch()), 'a')
 })
 
-test('records that were leased for a vanished client are released without an attempt', async (t) => {
+test('records that were leased for a vanished client are released without an attempt @long', async (t) => {
   const { cluster, produce, fetch, describe } = await groupScene(t)
   await produce('a')
   const client = new AbortController()
@@ -93,7 +93,7 @@ test('records that were leased for a vanished client are released without an att
   assert.equal((await describe()).lag, 0, 'The settlement of a vanished client still counts.')
 })
 
-test('a vanished fetch does not release the records that its repetition has delivered', async (t) => {
+test('a vanished fetch does not release the records that its repetition has delivered @long', async (t) => {
   const { cluster, produce, fetch, startFetch, waiting, coordinator } = await groupScene(t)
   const client = new AbortController()
   watchRequests(cluster).afterReply = (kind) => void (kind === 'groups.collect' && client.abort())
@@ -106,7 +106,7 @@ test('a vanished fetch does not release the records that its repetition has deli
   assert.equal((await fetch({ idempotencyKey: 'k' })).delivery, (await repeated).delivery)
 })
 
-test('a waiting fetch gets records of an added partition, and fails when its group is deleted', async (t) => {
+test('a waiting fetch gets records of an added partition, and fails when its group is deleted @long', async (t) => {
   const { cluster, ref, groups, startFetch, waiting } = await groupScene(t)
   const first = startFetch()
   await waiting(1)

@@ -52,7 +52,7 @@ async function withRecords(t: TestContext, keys: readonly string[]) {
   return { cluster, ports, groups, from, to, fetch, parked, copy, opened }
 }
 
-test('a restored queue has its leased, waiting and parked records, with their attempts', async (t) => {
+test('a restored queue has its leased, waiting and parked records, with their attempts @long', async (t) => {
   const { cluster, groups, from, to, fetch, parked, copy } = await withRecords(t, 'abcdefg'.split(''))
   await cluster.finish(groups.create(from, { mode: 'queue', config: { attemptsMax: 7 }, starts: [] }))
   const failed = [
@@ -115,7 +115,7 @@ test('Kafka’s consumers find their offsets and metadata', async (t) => {
   assert.equal((await cluster.finish(ports.groups.copyOf(to))).createdByKafka, true)
 })
 
-test('workers and dead letters wait until the topic is whole', async (t) => {
+test('workers and dead letters wait until the topic is whole @long', async (t) => {
   const { cluster, ports, groups, from, to, fetch } = await withRecords(t, ['a', 'b'])
   const dead = await cluster.topic('dead')
   const spec = { mode: 'queue', config: {}, starts: [] } as const
@@ -138,7 +138,7 @@ test('workers and dead letters wait until the topic is whole', async (t) => {
   assert.deepEqual((await cluster.finish(contentOf(ports, dead))).offsets, [0])
 })
 
-test('a group that is ahead of a shorter restore continues at its end', async (t) => {
+test('a group that is ahead of a shorter restore continues at its end @long', async (t) => {
   const { cluster, ports, groups, from, fetch } = await withRecords(t, 'abcdef'.split(''))
   await cluster.finish(groups.create(from, { mode: 'queue', config: {}, starts: [] }))
   await (await fetch(from, 6)).settle({ done: [id(0), id(2), id(3)] })

@@ -138,7 +138,7 @@ test('`start` trims, also without records, and `beforeMs` ends the copy', async 
   assert.deepEqual([start, offsets], [103, [105, 110]])
 })
 
-test('searches by time find single restored records', async (t) => {
+test('searches by time find single restored records @long', async (t) => {
   const { cluster, topic, follower, restore, resolve } = await withTarget(t)
   await restore([
     segment(0, 30, [5, 10, 20]),
@@ -219,7 +219,7 @@ test('retention waits until the origin is cleared, and then goes by the times of
   assert.deepEqual((await content()).offsets, [10])
 })
 
-test('each erasure raises `rewrite` and keeps its key out of later copies, also if it is restored or trimmed', async (t) => {
+test('each erasure raises `rewrite` and keeps its key out of later copies, also if it is restored or trimmed @long', async (t) => {
   const { cluster, topic, ports, restore } = await withTarget(t)
   const rewrite = async () => (await cluster.finish(ports.copies.bounds({ topic, partition: 0 }))).rewrite
   await restore([
@@ -239,7 +239,7 @@ test('each erasure raises `rewrite` and keeps its key out of later copies, also 
   assert.deepEqual(await copy(), segment(2, 11, [5, 10]))
 })
 
-test('readers pass the largest gap, and a time far ahead does not stay', async (t) => {
+test('readers pass the largest gap, and a time far ahead does not stay @long', async (t) => {
   const { cluster, topic, ports, restore, content, open, resolve } = await withTarget(t, { keyIndex: true })
   const far = COPY_OFFSET_MAX - 2
   await restore([

@@ -47,7 +47,7 @@ test('a reset wakes waiters, frees deleted topics and hosts new ones', async (t)
   await checkVotes()
 })
 
-test('a broker that stored a checkpoint, but neither its index nor the new replicas, creates them at its start', async (t) => {
+test('a broker that stored a checkpoint, but neither its index nor the new replicas, creates them at its start @long', async (t) => {
   const { cluster, caughtUp, checkVotes } = await missTrim(t)
   const { hosting } = cluster.broker(3).node
   t.mock.method(hosting, 'altered', () => {})

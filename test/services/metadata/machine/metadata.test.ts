@@ -232,7 +232,7 @@ test('replicas are registered brokers, different ones, as many for each partitio
   assert.deepEqual(metadata.takeRows(), [])
 })
 
-test('a topic and a cluster hold as many partitions as their bounds say', () => {
+test('a topic and a cluster hold as many partitions as their bounds say @long', () => {
   const { metadata, run, alter } = open()
   const full = Array.from({ length: PARTITIONS_PER_TOPIC_MAX }, () => [1])
   run(createTopic({ name: 'x1', partitions: full }))

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { SynodError } from '../../../../src/base/errors.ts'
 import { Chores } from '../../../../src/base/time/chore.ts'
 import { brokerId, storeId, type BrokerId, type GroupId, type ReplicaId } from '../../../../src/base/ids.ts'
@@ -14,6 +13,7 @@ import { holdersOf } from '../../../../src/services/metadata/placement/placement
 import type { PaxosGroupState } from '../../../../src/replication/routing/inspect.ts'
 import { turns, VirtualClock } from '../../../support/virtual-clock.ts'
 import { brokerInfo, commandAt, createTopic, formed } from '../command-arbitrary.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 interface Group {
   configuration: number
@@ -188,7 +188,7 @@ test('a broker is drained with a bounded number of partitions on their way, then
   )
 })
 
-test('a new controller can take over at any step, even while the old one still runs', async () => {
+test('a new controller can take over at any step, even while the old one still runs @long', async () => {
   for (let step = 1; step <= 12; step++) {
     const cluster = new FakeCluster(5, everywhere(10, 1, 2, 3))
     cluster.rounds('one')
@@ -482,7 +482,7 @@ test('a replacement also covers partitions that are created while it runs', () =
   assert.equal(cluster.metadata.broker(brokerId(3))!.store, FRESH)
 })
 
-test('a step that keeps failing is logged once a minute', async (t) => {
+test('a step that keeps failing is logged once a minute @long', async (t) => {
   const cluster = new FakeCluster(4, [[1, 2, 3]])
   const refused = new SynodError('no-quorum', 'Too few replicas respond.')
   t.mock.method(cluster, 'reconfigure', () => Promise.reject(refused))

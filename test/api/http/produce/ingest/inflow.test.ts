@@ -87,7 +87,7 @@ test('all ingests share one budget, and wait while it is exhausted @long', async
   await eventually(() => assert.equal(gateway.inFlightBytes, 0))
 })
 
-test('a line that does not end in time, or finds no room in time, ends the ingest', async (t) => {
+test('a line that does not end in time, or finds no room in time, ends the ingest @long', async (t) => {
   const codes: [Parameters<typeof openGateway>[1], string][] = [
     [{ bodyTimeoutMs: 50 }, 'request-timeout'],
     [{ bodyTimeoutMs: 50, ingestBytesMax: 10 }, 'overloaded'],

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { setTimeout as delay } from 'node:timers/promises'
 
 import { SynodError } from '../../../../../src/base/errors.ts'
 import { eventually } from '../../../../support/eventually.ts'
 import { openWithTopic, rawConnection } from '../../support/open-gateway.ts'
+import { test } from '../../../../support/runner/tiers.ts'
 
 const HEAD = 'POST /v1/topics/t/ingest HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n'
 const RECORD = 'd\r\n{"text":"a"}\n\r\n'
 
-test('100 Continue is sent alone, and the headers with the first receipt', async (t) => {
+test('100 Continue is sent alone, and the headers with the first receipt @long', async (t) => {
   const { port, call } = await openWithTopic(t, { ingestSilenceMs: 600_000 })
   const { socket, received } = await rawConnection(t, port)
   socket.write(`${HEAD}Expect: 100-continue\r\n\r\n`)
@@ -58,7 +58,7 @@ test('behind a half-duplex proxy, receipts wait for the end of the upload', asyn
   await eventually(() => assert.match(configured.received(), /"offset":2/))
 })
 
-test('held receipts are bounded, and the problem says what was stored', async (t) => {
+test('held receipts are bounded, and the problem says what was stored @long', async (t) => {
   const { port, ports, gateway } = await openWithTopic(t, { ingestBytesMax: 1_000 })
   const { socket, received } = await rawConnection(t, port)
   socket.write(`${PROXIED}\r\n${RECORD.repeat(10)}`)

@@ -25,7 +25,7 @@ const problemOf = (answer: readonly IngestLine[]) => {
   return problem
 }
 
-test('each line has its receipt while the body continues, and the last line counts them', async (t) => {
+test('each line has its receipt while the body continues, and the last line counts them @long', async (t) => {
   const { url } = await openWithTopic(t, QUICK)
   const ingest = await openIngest(t, `${url}/v1/topics/t/ingest`)
   assert.equal(ingest.response.statusCode, 200)
@@ -60,7 +60,7 @@ test('receipts are in line order, whichever partition is faster', async (t) => {
   )
 })
 
-test('lines that arrive while a group is in flight are the next group, of at most 1,000', async (t) => {
+test('lines that arrive while a group is in flight are the next group, of at most 1,000 @long', async (t) => {
   const { url, ports } = await openWithTopic(t, QUICK)
   const { held, release } = gate()
   ports.log.beforeAppend = () => held
@@ -130,7 +130,7 @@ test('an error before the first line gets an ordinary error response', async (t)
   assert.equal(ports.log.appends.length, 0)
 })
 
-test('every group carries acks and the next Producer-Seq', async (t) => {
+test('every group carries acks and the next Producer-Seq @long', async (t) => {
   const { url, ports } = await openWithTopic(t, { ...QUICK, partitions: 5 })
   const ingest = await openIngest(t, `${url}/v1/topics/t/ingest?acks=all`, { headers: producer(0) })
   for (let count = 1; count <= 3; count++) {
@@ -162,7 +162,7 @@ test('lines without a key stay in their partition when the topic gets more of th
   assert.deepEqual(pluck(await ingest.all, 'partition'), [0, 0, 0, undefined])
 })
 
-test('a producer that sends again from anywhere stores nothing twice, however lines were grouped before', async (t) => {
+test('a producer that sends again from anywhere stores nothing twice, however lines were grouped before @long', async (t) => {
   const { url, ports, topic } = await openWithTopic(t, QUICK)
   const run = async (text: string, seq: number) => {
     const ingest = await openIngest(t, `${url}/v1/topics/t/ingest`, { headers: producer(seq) })
@@ -180,7 +180,7 @@ test('a producer that sends again from anywhere stores nothing twice, however li
   assert.deepEqual([gap.code, gap['expectedSeq'], gap.line], ['sequence-gap', 10, 1])
 })
 
-test('Expected-Offset applies to the first line and advances', async (t) => {
+test('Expected-Offset applies to the first line and advances @long', async (t) => {
   const { url, ports, topic } = await openWithTopic(t, QUICK)
   await ports.log.put(topic, 0, [{ value: 'a' }])
   const late = await openIngest(t, `${url}/v1/topics/t/ingest`, { headers: { 'Expected-Offset': '0' } })
@@ -195,7 +195,7 @@ test('Expected-Offset applies to the first line and advances', async (t) => {
   assert.deepEqual([problem.code, problem['highWatermark'], problem.line], ['offset-mismatch', 4, 3])
 })
 
-test('transient errors are retried, and unknown outcomes only with a producer id', async (t) => {
+test('transient errors are retried, and unknown outcomes only with a producer id @long', async (t) => {
   const { url, ports } = await openWithTopic(t, QUICK)
   const failures = ['no-leader', 'outcome-unknown', 'not-enough-in-sync', 'overloaded'] as const
   let left = [...failures]
@@ -214,7 +214,7 @@ test('transient errors are retried, and unknown outcomes only with a producer id
   assert.deepEqual([problem.code, problem.sideEffects, problem.line], ['outcome-unknown', 'possible', 1])
 })
 
-test('a final rejection does not hide that an earlier attempt may have stored the line', async (t) => {
+test('a final rejection does not hide that an earlier attempt may have stored the line @long', async (t) => {
   const { url, ports } = await openWithTopic(t, { ...QUICK, produceTimeoutMs: 1 })
   const left = ['outcome-unknown', 'producer-fenced'] as const
   let at = 0
@@ -227,7 +227,7 @@ test('a final rejection does not hide that an earlier attempt may have stored th
   assert.deepEqual([problem.code, problem.retryable], ['outcome-unknown', true])
 })
 
-test('if lines after a failed one are stored, the problem lists the result of each', async (t) => {
+test('if lines after a failed one are stored, the problem lists the result of each @long', async (t) => {
   const { url, ports } = await openWithTopic(t, { ...QUICK, partitions: 2 })
   const { held, release } = gate()
   ports.log.beforeAppend = async ({ partition }) => {
@@ -248,7 +248,7 @@ test('if lines after a failed one are stored, the problem lists the result of ea
   assert.equal(problem.sideEffects, 'possible')
 })
 
-test('a topic that is closed or deleted meanwhile takes no further line', async (t) => {
+test('a topic that is closed or deleted meanwhile takes no further line @long', async (t) => {
   const { url, ports } = await openWithTopic(t, QUICK)
   const ingest = await openIngest(t, `${url}/v1/topics/t/ingest`)
   ingest.send(lines(1))
@@ -259,7 +259,7 @@ test('a topic that is closed or deleted meanwhile takes no further line', async 
   assert.deepEqual([problem.code, problem.line], ['topic-closed', 2])
 })
 
-test('the first line after a change of the topic follows its new settings and partition count', async (t) => {
+test('the first line after a change of the topic follows its new settings and partition count @long', async (t) => {
   const { url, ports } = await openWithTopic(t, QUICK)
   await ports.topics.change('t', { recordBytesMax: 20 })
   const ingest = await openIngest(t, `${url}/v1/topics/t/ingest`)
@@ -270,7 +270,7 @@ test('the first line after a change of the topic follows its new settings and pa
   await eventually(() => assert.equal(ports.log.appends[1]?.partition, 0xcbf43926 % 7))
 })
 
-test('at shutdown, lines in flight are acknowledged and the rest fail with draining', async (t) => {
+test('at shutdown, lines in flight are acknowledged and the rest fail with draining @long', async (t) => {
   const { gateway, url, ports } = await openWithTopic(t, QUICK)
   const { held, release } = gate()
   ports.log.beforeAppend = () => held
@@ -288,7 +288,7 @@ test('at shutdown, lines in flight are acknowledged and the rest fail with drain
   assert.equal(gateway.inFlightBytes, 0)
 })
 
-test('a client that goes away in the middle costs nothing, and what was sent to the log stays there', async (t) => {
+test('a client that goes away in the middle costs nothing, and what was sent to the log stays there @long', async (t) => {
   const { gateway, url, ports, logged, topic } = await openWithTopic(t, QUICK)
   const ingest = await openIngest(t, `${url}/v1/topics/t/ingest`)
   ingest.send(lines(3))

@@ -110,7 +110,7 @@ for (const [what, other] of [
   })
 }
 
-test('trimmed lines are acknowledged without an offset', async (t) => {
+test('trimmed lines are acknowledged without an offset @long', async (t) => {
   const { url, ports, topic } = await openWithTopic(t, QUICK)
   await ingest(t, url, [text(2), text(2, 2), text(2, 4)])
   await ports.log.trim(topic, 0, 4)
@@ -129,7 +129,7 @@ test('trimmed lines are acknowledged without an offset', async (t) => {
   )
 })
 
-test('lines that are gone cost one search of the log, and not one each', async (t) => {
+test('lines that are gone cost one search of the log, and not one each @long', async (t) => {
   const { url, ports, topic } = await openWithTopic(t, QUICK)
   await ingest(t, url, [text(200)])
   await ports.log.put(topic, 0, [{ value: 'of another producer' }])
@@ -140,7 +140,7 @@ test('lines that are gone cost one search of the log, and not one each', async (
   assert.ok(read.mock.callCount() < 10, `${read.mock.callCount()} reads`)
 })
 
-test('an ingest whose key was forgotten in the middle continues, unless a line of it may be stored already', async (t) => {
+test('an ingest whose key was forgotten in the middle continues, unless a line of it may be stored already @long', async (t) => {
   const { url, ports, topic } = await openWithTopic(t, QUICK)
   // A log that has forgotten a producer treats it like a new one.
   let prefix = ''
@@ -167,7 +167,7 @@ test('an ingest whose key was forgotten in the middle continues, unless a line o
   assert.equal(await storedCount(ports, topic), 5)
 })
 
-test('two ingests with one key at the same time store each line once', async (t) => {
+test('two ingests with one key at the same time store each line once @long', async (t) => {
   const { url, ports, topic } = await openWithTopic(t, QUICK)
   const opens = await Promise.all(
     [1, 2].map(() => openIngest(t, `${url}/v1/topics/t/ingest`, { headers: KEY })),
@@ -189,7 +189,7 @@ test('two ingests with one key at the same time store each line once', async (t)
   assert.equal(await storedCount(ports, topic), 40)
 })
 
-test('a duplicate whose offset cannot be read is not reported as missing', async (t) => {
+test('a duplicate whose offset cannot be read is not reported as missing @long', async (t) => {
   const { url, ports } = await openWithTopic(t, { ...QUICK, produceTimeoutMs: 50 })
   await ingest(t, url, [text(3), text(3, 3)])
   ports.log.beforeRead = failWith('no-quorum', 'Too few replicas answer.')

@@ -36,7 +36,7 @@ describe('an ordered group in a session', { concurrency: 4 }, () => {
     await scene.untilPositions([2])
   })
 
-  test('the status shows how many records a member holds', async (t) => {
+  test('the status shows how many records a member holds @long', async (t) => {
     const scene = await open(t, { records: 9, config: { leaseMs: 5_000 } })
     const client = await scene.join({ credit: 5 })
     await client.received(5)
@@ -115,7 +115,7 @@ describe('an ordered group in a session', { concurrency: 4 }, () => {
     )
   })
 
-  test('an ack from before a seek commits nothing, with or without its fence', async (t) => {
+  test('an ack from before a seek commits nothing, with or without its fence @long', async (t) => {
     const scene = await open(t, { records: 5 })
     const client = await scene.join({ credit: 6 })
     const { fence, source } = (await client.received(5))[0]!
@@ -195,7 +195,7 @@ describe('an ordered group in a session', { concurrency: 4 }, () => {
     await scene.untilPositions([0, 2_500])
   })
 
-  test('a record that kills its member is counted, delivered alone and parked, and no other record is', async (t) => {
+  test('a record that kills its member is counted, delivered alone and parked, and no other record is @long', async (t) => {
     const scene = await open(t, { partitions: 2, records: 3, config: { attemptsMax: 2, retryMs: 0 } })
     const done = new Set<string>()
     for (let run = 0; done.size < 5; run++) {

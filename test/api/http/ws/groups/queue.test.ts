@@ -106,7 +106,7 @@ describe('a queue in a session', { concurrency: 4 }, () => {
     await client.received(1)
   })
 
-  test('a waiting worker gets the records of an added partition', async (t) => {
+  test('a waiting worker gets the records of an added partition @long', async (t) => {
     const scene = await open(t)
     const client = await scene.join({ ack: 'auto' })
     await scene.call('PATCH', '', { partitions: 2 })
@@ -129,7 +129,7 @@ describe('a queue in a session', { concurrency: 4 }, () => {
     for (const client of clients) await client.received(10)
   })
 
-  test('the backlog of one key keeps no other key waiting, and stays in order', async (t) => {
+  test('the backlog of one key keeps no other key waiting, and stays in order @long', async (t) => {
     const scene = await open(t, { config: { order: 'key', openMax: 400 } })
     const records = upTo(900).map((offset) => ({
       key: offset % 450 === 449 ? `small ${offset}` : 'big',

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import fc from 'fast-check'
 import { SynodError } from '../../../../../src/base/errors.ts'
 import { BINARY_CODEC } from '../../../../../src/api/http/ws/session/codecs.ts'
@@ -12,6 +11,7 @@ import { asTextFrame, decodeBinary, encodeBinary } from '../binary-frames.ts'
 import { producedRecords } from '../produced-records.ts'
 import { openSession, parseServerFrame, subscribe } from '../session-client.ts'
 import { SESSION_FRAME_BYTES, startWithTopic } from '../subscribe-server.ts'
+import { test } from '../../../../support/runner/tiers.ts'
 
 const PROTOCOLS = ['synod.v1.bin']
 const HEAD = { topicName: 't', sid: 'a "sid"', epoch: 3, cursor: 'c' }
@@ -183,7 +183,7 @@ test('values that do not fit their header are rejected with a pointer, before an
   }
 })
 
-test('bytes come back as they were stored, with no base64 on their way, whatever their form', async (t) => {
+test('bytes come back as they were stored, with no base64 on their way, whatever their form @long', async (t) => {
   const { server } = await startWithTopic(t)
   const client = await openSession(t, server, PROTOCOLS)
   assert.equal(client.socket.protocol, 'synod.v1.bin')
@@ -244,7 +244,7 @@ test('rule 2 holds in the binary form: credit counts keys and values, not header
   await eventually(() => assert.equal(client.offsets('a').length, 10))
 })
 
-test('rule 7: an invalid binary frame gets an error and close code 4500', async (t) => {
+test('rule 7: an invalid binary frame gets an error and close code 4500 @long', async (t) => {
   const { server } = await startWithTopic(t)
   const long = Buffer.alloc(8)
   long.writeUInt32BE(0xffffffff)
@@ -265,7 +265,7 @@ test('rule 7: an invalid binary frame gets an error and close code 4500', async 
   }
 })
 
-test('rule 8: every kind of frame is the same in both forms but for the values', async (t) => {
+test('rule 8: every kind of frame is the same in both forms but for the values @long', async (t) => {
   const { server } = await startWithTopic(t)
   const client = await openSession(t, server, PROTOCOLS)
   const { limits } = await client.next('welcome')

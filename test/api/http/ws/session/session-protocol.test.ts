@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import type { Socket } from 'node:net'
-import { test } from 'node:test'
 import type { WebSocket } from 'ws'
 import { openSession, PLENTY, startWithSession } from '../session-client.ts'
 import { startSubscribeServer, startWithTopic } from '../subscribe-server.ts'
+import { test } from '../../../../support/runner/tiers.ts'
 
 test('a ping is answered with a pong of the same id, in both forms, after what was asked before it', async (t) => {
   const server = await startSubscribeServer(t)
@@ -25,7 +25,7 @@ test('a ping is answered with a pong of the same id, in both forms, after what w
   }
 })
 
-test('after unsubscribe comes end, and no frame of the subscription follows', async (t) => {
+test('after unsubscribe comes end, and no frame of the subscription follows @long', async (t) => {
   const { log, topic, client } = await startWithSession(t)
   for (const sid of ['leaves', 'stays'])
     client.send({ type: 'subscribe', id: sid, sid, topic: 't', from: 'earliest', credit: PLENTY })
@@ -42,7 +42,7 @@ test('after unsubscribe comes end, and no frame of the subscription follows', as
   )
 })
 
-test('rule 7: protocol violations close with 1002 and invalid UTF-8 with 1007, on both endpoints', async (t) => {
+test('rule 7: protocol violations close with 1002 and invalid UTF-8 with 1007, on both endpoints @long', async (t) => {
   const { server } = await startWithTopic(t)
   const reserved = Buffer.from([0xf1, 0x80, 0, 0, 0, 0])
   for (const path of ['/v1/ws', '/v1/topics/t/subscribe']) {

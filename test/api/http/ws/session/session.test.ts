@@ -11,7 +11,7 @@ import { openSession, startWithSession, subscribe } from '../session-client.ts'
 import { refusal, SESSION_FRAME_BYTES, startSubscribeServer, startWithTopic } from '../subscribe-server.ts'
 import { scaled, test } from '../../../../support/runner/tiers.ts'
 
-test('rule 1: subscribed comes before any record, with the start positions, fixed', async (t) => {
+test('rule 1: subscribed comes before any record, with the start positions, fixed @long', async (t) => {
   const { log, topic, client } = await startWithSession(t, { partitions: 3 })
   await log.put(topic, 1, [{ value: 'a' }, { value: 'b' }])
   client.send(subscribe('a', { from: 'latest' }))
@@ -29,7 +29,7 @@ test('rule 1: subscribed comes before any record, with the start positions, fixe
   assert.deepEqual(client.offsets('a', 1), [2])
 })
 
-test('rule 2: no more records than the credit, and a grant resumes delivery', async (t) => {
+test('rule 2: no more records than the credit, and a grant resumes delivery @long', async (t) => {
   const { log, topic, client } = await startWithSession(t)
   for (let index = 0; index < 20; index++) await log.put(topic, 0, [{ value: `${index}` }, { value: 'x' }])
   client.send(subscribe('a', { credit: { records: 3, bytes: 1_000 } }))
@@ -41,7 +41,7 @@ test('rule 2: no more records than the credit, and a grant resumes delivery', as
   assert.deepEqual(client.offsets('a'), upTo(7))
 })
 
-test('rule 2: no more bytes than the credit, except one record larger than it when nothing is in flight', async (t) => {
+test('rule 2: no more bytes than the credit, except one record larger than it when nothing is in flight @long', async (t) => {
   const { log, topic, client } = await startWithSession(t)
   await log.put(topic, 0, [{ value: 'x'.repeat(60) }, { value: 'x'.repeat(60), key: 'key' }])
   await log.put(topic, 0, [{ value: 'x'.repeat(500) }, { value: 'y' }])
@@ -116,7 +116,7 @@ test('rule 3: partitions share a subscription without gap or repetition, a frame
     assert.equal(new Set(records.map(({ partition }) => partition)).size, 1)
 })
 
-test('rule 3: after a subscribe with a cursor the first record is exactly the next one', async (t) => {
+test('rule 3: after a subscribe with a cursor the first record is exactly the next one @long', async (t) => {
   const { log, topic, client } = await startWithSession(t, { partitions: 2 })
   for (let index = 0; index < 20; index++) await log.put(topic, index % 2, [{ value: `${index}` }])
   client.send(subscribe('a', { credit: { records: 7, bytes: 1_000 } }))
@@ -129,7 +129,7 @@ test('rule 3: after a subscribe with a cursor the first record is exactly the ne
   })
 })
 
-test('rule 3: a cursor whose next records are trimmed is answered with a reset that says how many are lost', async (t) => {
+test('rule 3: a cursor whose next records are trimmed is answered with a reset that says how many are lost @long', async (t) => {
   const { log, topic, client } = await startWithSession(t)
   for (let index = 0; index < 10; index++) await log.put(topic, 0, [{ value: `${index}` }])
   client.send(subscribe('a', { credit: { records: 2, bytes: 1_000 } }))
@@ -148,7 +148,7 @@ test('rule 3: a cursor whose next records are trimmed is answered with a reset t
   assert.deepEqual(types.slice(0, 3), ['subscribed', 'reset', 'records'])
 })
 
-test('rule 3: trimming past a slow subscriber causes a reset in a new epoch', async (t) => {
+test('rule 3: trimming past a slow subscriber causes a reset in a new epoch @long', async (t) => {
   const { log, topic, client } = await startWithSession(t)
   for (let index = 0; index < 10; index++) await log.put(topic, 0, [{ value: 'x'.repeat(100_000) }])
   client.send(subscribe('a', { credit: { records: 1, bytes: 10_000_000 } }))
@@ -163,7 +163,7 @@ test('rule 3: trimming past a slow subscriber causes a reset in a new epoch', as
   assert.deepEqual(client.offsets('a').slice(before.length), [7, 8, 9])
 })
 
-test('rule 3: a reset in one partition does not wait for another one that has no leader', async (t) => {
+test('rule 3: a reset in one partition does not wait for another one that has no leader @long', async (t) => {
   const timers = new VirtualTimers()
   const server = await startSubscribeServer(t, { timers })
   const { log, topics } = server.ports
@@ -186,7 +186,7 @@ test('rule 3: a reset in one partition does not wait for another one that has no
   await eventually(() => assert.deepEqual(client.offsets('a', 1), [0]))
 })
 
-test('rule 3: records of a partition that was added and trimmed before it was noticed are a reset, too', async (t) => {
+test('rule 3: records of a partition that was added and trimmed before it was noticed are a reset, too @long', async (t) => {
   const timers = new VirtualTimers()
   const { server, log, topic, client } = await startWithSession(t, { timers })
   client.send(subscribe('a'))
@@ -204,7 +204,7 @@ test('rule 3: records of a partition that was added and trimmed before it was no
   await eventually(() => assert.deepEqual(client.offsets('a', 0), [0]))
 })
 
-test('seek continues at another position in a new epoch, with the credit that is left', async (t) => {
+test('seek continues at another position in a new epoch, with the credit that is left @long', async (t) => {
   const { log, topic, client } = await startWithSession(t)
   for (let index = 0; index < 10; index++) await log.put(topic, 0, [{ value: 'x' }])
   client.send(subscribe('a', { credit: { records: 12, bytes: 1_000 } }))
@@ -271,7 +271,7 @@ test('rule 6: an error with a sid ends that subscription only', async (t) => {
   await eventually(() => assert.deepEqual(client.offsets('c'), [0]))
 })
 
-test('rule 7: an invalid frame gets an error and close code 4500', async (t) => {
+test('rule 7: an invalid frame gets an error and close code 4500 @long', async (t) => {
   const { server } = await startWithTopic(t)
   const wrong: readonly [string | Buffer, string][] = [
     ['{', 'malformed-json'],
@@ -354,7 +354,7 @@ test('rule 7: offering only unsupported subprotocols gets an error and close cod
   assert.ok(!answer.includes('welcome'))
 })
 
-test('rule 8: the first frame says what the session allows; an unknown parameter is rejected at the handshake', async (t) => {
+test('rule 8: the first frame says what the session allows; an unknown parameter is rejected at the handshake @long', async (t) => {
   const server = await startSubscribeServer(t)
   const client = await openSession(t, server, ['synod.v1.json'])
   assert.equal(client.socket.protocol, 'synod.v1.json')

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { gzipSync } from 'node:zlib'
 import fc from 'fast-check'
 import { readBatchHeader, readBatchRecords } from '../../../../../src/api/kafka/records/batch-reader.ts'
@@ -16,6 +15,7 @@ import { checkBatch } from '../../../../../src/services/log/records/record-batch
 import { encodeSpans } from '../../../../../src/services/log/records/span-codec.ts'
 import { recordBatch, recordsIn, withChecksum } from '../../support/record-batches.ts'
 import { JAVA_BATCHES, LINKED_LZ4, zstdBomb } from '../samples.ts'
+import { test } from '../../../../support/runner/tiers.ts'
 
 const [GZIP, SNAPPY, LZ4, ZSTD] = [1, 2, 3, 4]
 await loadCodec(ZSTD)
@@ -160,7 +160,7 @@ test('a batch that lies gets the error that Kafka gives', () => {
     for (const batch of batches) assert.throws(() => stored(batch), { code })
 })
 
-test('a damaged batch with a right checksum is refused, or stored so that every reader can decode it', () => {
+test('a damaged batch with a right checksum is refused, or stored so that every reader can decode it @long', () => {
   const plain = recordBatch([
     {
       key: 'k',
