@@ -2,28 +2,33 @@ import type { Checkpoint } from '../../../consensus/paxos/state.ts'
 import { machineFailure } from '../../../replication/replica/state-machine.ts'
 import type { RecordMachine } from './record-machine.ts'
 
+/** The bounds reach the replica through its partition, because the replica is created after them. */
+interface ReplicaOwner {
+  readonly replica: { readonly paxos: { readonly logStart: Checkpoint } }
+}
+
 /**
  * Where the parts of one replica's log begin and end (../DESIGN.md#the-bounds-of-a-log). The machine says which records have been
  * removed, and is the same on all replicas. `stored` says how much of that this replica has freed.
  */
 export class LogBounds {
   readonly #machine: RecordMachine
-  readonly #stored: () => Checkpoint
+  readonly #partition: ReplicaOwner
 
-  constructor(machine: RecordMachine, stored: () => Checkpoint) {
+  constructor(machine: RecordMachine, partition: ReplicaOwner) {
     this.#machine = machine
-    this.#stored = stored
+    this.#partition = partition
   }
 
   /** Where this replica's Paxos log begins. */
   get stored(): Checkpoint {
-    return this.#stored()
+    return this.#partition.replica.paxos.logStart
   }
 
   /** `logStart`, or the start of its batch. A TRIM entry may name this offset. */
   get trimmedBelow(): number {
     const { shownFrom, rounds } = this.#machine
-    return rounds.hasBegun ? shownFrom : Math.max(this.#stored().offset, shownFrom)
+    return rounds.hasBegun ? shownFrom : Math.max(this.#partition.replica.paxos.logStart.offset, shownFrom)
   }
 
   /** The first readable offset. Older records may still be on disk. */
@@ -43,12 +48,18 @@ export class LogBounds {
 
   /** Whether this replica has yet to free records that were trimmed. */
   get holdsTrimmed(): boolean {
-    return this.#stored().offset < this.#machine.shownFrom
+    return this.#partition.replica.paxos.logStart.offset < this.#machine.shownFrom
   }
 
   /** Whether this replica has yet to free the entries that the last round has replaced. Until then it holds the survivors twice. */
   get holdsReplaced(): boolean {
-    return this.#stored().slot <= this.#machine.rounds.state.freeThrough
+    return this.#partition.replica.paxos.logStart.slot <= this.#machine.rounds.state.freeThrough
+  }
+
+  /** `holdsTrimmed` or `holdsReplaced`, in one call, because every turn of the replica asks. */
+  get holdsRemoved(): boolean {
+    const { offset, slot } = this.#partition.replica.paxos.logStart
+    return offset < this.#machine.shownFrom || slot <= this.#machine.rounds.state.freeThrough
   }
 
   /** Whether a trim has hidden only the first records of an appended batch. They stay on disk until a round, or the next trim. */
@@ -61,7 +72,7 @@ export class LogBounds {
   get lacksRecords(): boolean {
     const { rounds } = this.#machine
     if (!rounds.hasBegun) return false
-    const { offset, slot } = this.#stored()
+    const { offset, slot } = this.#partition.replica.paxos.logStart
     const first = rounds.survivors[rounds.indexAt(this.logStart)]
     return this.appendedFrom < offset || (first !== undefined && first.slot < slot)
   }

@@ -85,7 +85,7 @@ export class Partition implements HostedGroup, Participant {
     this.#shared = { host, time, configureKeys: options.configureKeys }
     this.#config = config
     const machine = (this.#machine = new RecordMachine(config))
-    this.#bounds = new LogBounds(machine, () => this.replica.paxos.logStart)
+    this.#bounds = new LogBounds(machine, this)
     const parts = { machine, bounds: this.#bounds, host, time }
     this.#records = new CommittedRecords(this.group, batches, { ...parts, replica: () => this.replica })
     this.#batches = this.#records.batches

@@ -56,8 +56,8 @@ export class LateCheckpoints {
   }
 
   #nextStep(): Promise<void> | undefined {
-    const { replica, host, replays } = this.#parts
-    if (!this.#hasSurplus || replica.isMarking) {
+    const { replica, host, replays, bounds } = this.#parts
+    if (!bounds.holdsRemoved || replica.isMarking) {
       this.dueMs = Infinity
       return undefined
     }
@@ -73,16 +73,11 @@ export class LateCheckpoints {
       })
   }
 
-  get #hasSurplus(): boolean {
-    const { bounds } = this.#parts
-    return bounds.holdsTrimmed || bounds.holdsReplaced
-  }
-
   async #step(): Promise<void> {
     const { replica, host, bounds } = this.#parts
     const { shownFrom, rounds } = this.#parts.machine
     const { freeThrough } = rounds.state
-    if (this.#chore.isStopped || !this.#hasSurplus) return
+    if (this.#chore.isStopped || !bounds.holdsRemoved) return
     const base = replica.paxos.checkpoints.findLast((each) => bounds.mayBeginAt(each)) ?? bounds.stored
     const machine = await this.#restore(base)
     const end = machine && (await this.#replay(machine, base, shownFrom, freeThrough))

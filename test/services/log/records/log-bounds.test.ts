@@ -19,7 +19,8 @@ function open() {
     const progress = { compactedBelow, tombstonesBelow: 0, tombstonesSinceMs: 0, dropped: [] }
     step({ kind: 'activate', round: machine.appliedSlot, batchCount: 0, ...progress })
   }
-  return { machine, stored, step, round, bounds: new LogBounds(machine, () => stored as Checkpoint) }
+  const bounds = new LogBounds(machine, { replica: { paxos: { logStart: stored as Checkpoint } } })
+  return { machine, stored, step, round, bounds }
 }
 
 test('a trim hides records at once, and the replica holds them until its log begins behind them', () => {
