@@ -97,10 +97,13 @@ function entryOf(name: string, files: readonly string[]): string {
 const waiting = [...filesByProcess].filter(([, files]) => files.length > 0)
 const report = new Report({ processCount: waiting.length, listsEachTest: tier === undefined })
 
+/** Ends a process that hangs. In CI, the simulators get only idle CPU time until all other sections have ended. */
+const timeoutMsOf = (name: string): number => (name.startsWith('sim/') ? 60 : 30) * 60_000
+
 /** One `run` for all processes would hold back the events of each until the earlier ones have ended. */
 async function runWaiting(): Promise<void> {
   for (let next = waiting.shift(); next !== undefined; next = waiting.shift())
-    await report.follow(next[0], run({ files: [entryOf(...next)], timeout: 1_800_000 }))
+    await report.follow(next[0], run({ files: [entryOf(...next)], timeout: timeoutMsOf(next[0]) }))
 }
 
 // The test processes inherit this. A larger young generation saves them about a tenth of their CPU time.

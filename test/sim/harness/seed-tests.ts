@@ -8,8 +8,6 @@ type Simulate = (seed: number, options?: RunOptions<SharedMutant>) => Promise<Ru
 
 /** The quick tier runs one seed in 400. Other runs take about a tenth, or with `all` every seed. */
 const { SIM_SEEDS } = process.env
-/** In CI, the simulators get only idle CPU time until the other tests have ended. */
-const timeout = 1_800_000
 
 export function seedsFrom(first: number, count: number): number[] {
   return Array.from({ length: count }, (_, index) => first + index)
@@ -27,31 +25,26 @@ export async function assertPasses(simulate: Simulate, seeds: readonly number[])
 export function testSeeds(simulate: Simulate, count: number): void {
   const some = Math.min(count, Math.max(40, Math.ceil(count / 10)))
   const seeds = seedsFrom(1, IS_QUICK_TIER ? Math.ceil(count / 400) : SIM_SEEDS === 'all' ? count : some)
-  test(`seeds 1 to ${seeds.at(-1)} violate no rule`, { timeout }, () => assertPasses(simulate, seeds))
+  test(`seeds 1 to ${seeds.at(-1)} violate no rule`, () => assertPasses(simulate, seeds))
 }
 
 /** `path` is relative to the repository root, because the build does not copy text files. */
 export function testRegressionSeeds(simulate: Simulate, path: string): void {
-  test('seeds that failed in the past violate no rule @long', { timeout }, () =>
-    assertPasses(simulate, readFileSync(path, 'utf8').match(/^\d+/gm)!.map(Number)),
-  )
+  test('seeds that failed in the past violate no rule @long', () =>
+    assertPasses(simulate, readFileSync(path, 'utf8').match(/^\d+/gm)!.map(Number)))
 }
 
 export function testDeterminism(simulate: Simulate, seedCount = 5): void {
-  test(
-    'the same seed gives the same trace, and a different seed a different one @long',
-    { timeout },
-    async () => {
-      for (const seed of seedsFrom(1, seedCount)) {
-        const first = await simulate(seed)
-        const second = await simulate(seed)
-        const other = await simulate(seed + 1000)
-        assert.equal(second.hash, first.hash, `seed ${seed}`)
-        assert.equal(second.eventCount, first.eventCount)
-        assert.notEqual(other.hash, first.hash)
-      }
-    },
-  )
+  test('the same seed gives the same trace, and a different seed a different one @long', async () => {
+    for (const seed of seedsFrom(1, seedCount)) {
+      const first = await simulate(seed)
+      const second = await simulate(seed)
+      const other = await simulate(seed + 1000)
+      assert.equal(second.hash, first.hash, `seed ${seed}`)
+      assert.equal(second.eventCount, first.eventCount)
+      assert.notEqual(other.hash, first.hash)
+    }
+  })
 }
 
 /** Any change to the code changes which seeds catch a mutant, so `seedsMax` must be far above the usual need. */
@@ -62,7 +55,7 @@ export function testMutants(
   cleanCount = 20,
 ): void {
   for (const mutant of mutants) {
-    test(`catches ${mutant.name}: ${mutant.about} @long`, { timeout }, async (t) => {
+    test(`catches ${mutant.name}: ${mutant.about} @long`, async (t) => {
       for (const seed of seedsFrom(1, seedsMax)) {
         const { violation } = await simulate(seed, { mutant })
         // An exception ends the run even if its rule is disabled, but then it does not count.
@@ -72,7 +65,6 @@ export function testMutants(
       assert.fail(`None of ${seedsMax} seeds catches ${mutant.name}.`)
     })
   }
-  test('the first seeds pass after the mutants are removed @long', { timeout }, () =>
-    assertPasses(simulate, seedsFrom(1, cleanCount)),
-  )
+  test('the first seeds pass after the mutants are removed @long', () =>
+    assertPasses(simulate, seedsFrom(1, cleanCount)))
 }
