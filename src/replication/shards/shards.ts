@@ -35,7 +35,7 @@ interface Options<Coordinator> extends ShardSource<Coordinator> {
   /** What the service coordinates, such as 'group'. It appears in errors and in the names of pools. */
   readonly subject: string
   readonly timeoutMs: number
-  /** How many `limited` calls run at once, for all shards together. There is no limit by default. */
+  /** The maximum number of concurrent `limited` calls, divided equally among the shards. Default: unlimited. */
   readonly runningMax?: number
   /** Replaces errors of calls, because the router words them for producers. */
   readonly reword: Partial<Record<ErrorCode, (cause: SynodError) => SynodError>>

@@ -161,8 +161,8 @@ export class PartitionLog implements Log {
   }
 
   /**
-   * The batch with the first record at or after a committed offset. In a gap, it may instead be a later offset,
-   * up to which there is no record. It suits readers that take a few records at a time.
+   * Returns the batch with the first record at or after a committed offset. In a gap, it may instead return the offset
+   * at which the caller should continue. Batches are cached for readers that take a few records at a time.
    */
   batchAt(
     topic: Topic,

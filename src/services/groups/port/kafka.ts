@@ -71,7 +71,7 @@ export interface KafkaClaim extends KafkaMemberId {
 
 export interface KafkaOffset {
   readonly partition: number
-  /** A negative value means that there is no offset. */
+  /** Negative if the group has no committed offset in this partition. */
   readonly offset: number
   readonly metadata?: string | undefined
   readonly leaderEpoch?: number | undefined
