@@ -5,6 +5,7 @@ import { resolve } from 'node:path'
 import { run } from 'node:test'
 import { pathToFileURL } from 'node:url'
 import { parseArgs } from 'node:util'
+import { sideBySide } from '../src/cli/process/side-by-side.ts'
 import { Report } from './support/runner/report.ts'
 
 /** Tests that need processes of their own belong to the long tier, except for the smoke tests and the table of rights. */
@@ -94,17 +95,11 @@ function entryOf(name: string, files: readonly string[]): string {
   return entry
 }
 
-const waiting = [...filesByProcess].filter(([, files]) => files.length > 0)
-const report = new Report({ processCount: waiting.length, listsEachTest: tier === undefined })
+const processes = [...filesByProcess].filter(([, files]) => files.length > 0)
+const report = new Report({ processCount: processes.length, listsEachTest: tier === undefined })
 
 /** Ends a process that hangs. In CI, the simulators get only idle CPU time until all other sections have ended. */
 const timeoutMsOf = (name: string): number => (name.startsWith('sim/') ? 60 : 30) * 60_000
-
-/** One `run` for all processes would hold back the events of each until the earlier ones have ended. */
-async function runWaiting(): Promise<void> {
-  for (let next = waiting.shift(); next !== undefined; next = waiting.shift())
-    await report.follow(next[0], run({ files: [entryOf(...next)], timeout: timeoutMsOf(next[0]) }))
-}
 
 // The test processes inherit this. A larger young generation saves them about a tenth of their CPU time.
 if (tier === 'quick') process.execArgv.push('--min-semi-space-size=32', '--max-semi-space-size=32')
@@ -112,5 +107,8 @@ if (tier === 'quick') process.execArgv.push('--min-semi-space-size=32', '--max-s
 process.setMaxListeners(0)
 // Many tests wait for timers, so two cores can run more than two processes. A long test starts several more.
 const concurrency = Number(options.concurrency ?? (tier === 'quick' ? 6 : 3))
-await Promise.all(Array.from({ length: concurrency }, runWaiting))
+// One `run` for all processes would hold back the events of each until the earlier ones have ended.
+await sideBySide(processes, concurrency, ([name, files]) =>
+  report.follow(name, run({ files: [entryOf(name, files)], timeout: timeoutMsOf(name) })),
+)
 process.exitCode = report.end() ? 0 : 1
