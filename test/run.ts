@@ -5,7 +5,7 @@ import { resolve } from 'node:path'
 import { run } from 'node:test'
 import { pathToFileURL } from 'node:url'
 import { parseArgs } from 'node:util'
-import { sideBySide } from '../src/cli/process/side-by-side.ts'
+import { mapConcurrently } from '../src/base/collections.ts'
 import { Report } from './support/runner/report.ts'
 
 /** Tests that need processes of their own belong to the long tier, except for the smoke tests and the table of rights. */
@@ -108,7 +108,7 @@ process.setMaxListeners(0)
 // Many tests wait for timers, so two cores can run more than two processes. A long test starts several more.
 const concurrency = Number(options.concurrency ?? (tier === 'quick' ? 6 : 3))
 // One `run` for all processes would hold back the events of each until the earlier ones have ended.
-await sideBySide(processes, concurrency, ([name, files]) =>
+await mapConcurrently(processes, concurrency, ([name, files]) =>
   report.follow(name, run({ files: [entryOf(name, files)], timeout: timeoutMsOf(name) })),
 )
 process.exitCode = report.end() ? 0 : 1

@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
 import { postBatch } from '../../src/cli/client/calls.ts'
-import { sideBySide } from '../../src/cli/process/side-by-side.ts'
+import { mapConcurrently } from '../../src/base/collections.ts'
 import { clusterAt } from '../../test/cli/run-command.ts'
 import { MAIN } from '../../test/support/dev-cluster.ts'
 import { upTo } from '../../test/support/lists.ts'
@@ -24,7 +24,7 @@ const PER_BATCH = Math.min(1_000, Math.ceil(2 ** 19 / value))
 async function fill(url: string, wantedBytes: number): Promise<number> {
   const batchCount = Math.ceil(wantedBytes / value / PER_BATCH)
   const cluster = clusterAt(url)
-  await sideBySide(upTo(batchCount), 4, (batch) => {
+  await mapConcurrently(upTo(batchCount), 4, (batch) => {
     const text = (): string =>
       randomBytes(Math.ceil(value / 4))
         .toString('hex')

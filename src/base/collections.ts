@@ -16,19 +16,32 @@ export function inParts<Item>(items: readonly Item[], size: number): Item[][] {
   )
 }
 
-const CONCURRENT_MAX = 16
-
-/** Runs a task for each item, a few at a time. */
-export async function eachOf<Item>(
+/**
+ * Maps the items, at most `countMax` at a time. After a failure it starts no more, and throws only when the running ones have ended,
+ * so that nothing changes after the caller has reported the failure.
+ */
+export async function mapConcurrently<Item, Result>(
   items: Iterable<Item>,
-  task: (item: Item) => Promise<void>,
-): Promise<void> {
+  countMax: number,
+  work: (item: Item) => Promise<Result>,
+): Promise<Result[]> {
+  const results: Result[] = []
+  const failures: unknown[] = []
   const all = [...items]
-  const shared = all.values()
-  const work = async () => {
-    for (const item of shared) await task(item)
+  const waiting = all.entries()
+  const runWorker = async (): Promise<void> => {
+    for (const [index, item] of waiting) {
+      if (failures.length > 0) return
+      try {
+        results[index] = await work(item)
+      } catch (error) {
+        failures.push(error)
+      }
+    }
   }
-  await Promise.all(all.slice(0, CONCURRENT_MAX).map(work))
+  await Promise.all(all.slice(0, countMax).map(runWorker))
+  if (failures.length > 0) throw failures[0]
+  return results
 }
 
 /** Changes the sum of one key. A sum of 0 leaves the map, so the map does not grow with keys that are no longer used. */

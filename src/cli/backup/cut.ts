@@ -6,7 +6,7 @@ import { listTopics } from '../client/calls.ts'
 import { dataOf, type ClusterClient } from '../client/cluster-client.ts'
 import { isProblemWith } from '../client/errors.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
-import { sideBySide } from '../process/side-by-side.ts'
+import { mapConcurrently } from '../../base/collections.ts'
 import { isTopicChosen } from './catalog.ts'
 import type { OmittedTopic, SavedPartition, SavedTopic } from './format.ts'
 import { BLOCKS_AT_ONCE, type SavingJob } from './job.ts'
@@ -169,14 +169,16 @@ class Cut {
   }
 
   async #ofEach<List>(topics: readonly LiveTopic[], save: (job: SavingJob, topic: string) => Promise<List>) {
-    const lists = await sideBySide(topics, LOOKUPS_MAX, (topic) =>
+    const lists = await mapConcurrently(topics, LOOKUPS_MAX, (topic) =>
       this.#unlessDeleted(topic, () => save(this.#job, topic.name)),
     )
     return new Map(topics.map(({ id }, index) => [id, lists[index]]))
   }
 
   async #each(places: readonly Place[], countMax: number, step: (saver: PartitionSaver) => Promise<void>) {
-    await sideBySide(places, countMax, ({ topic, saver }) => this.#unlessDeleted(topic, () => step(saver)))
+    await mapConcurrently(places, countMax, ({ topic, saver }) =>
+      this.#unlessDeleted(topic, () => step(saver)),
+    )
   }
 
   async #unlessDeleted<Result>({ id }: LiveTopic, work: () => Promise<Result>): Promise<Result | undefined> {

@@ -1,5 +1,5 @@
 // Deletes old backups and unused blocks, without harming a backup that is running. DESIGN.md gives the argument.
-import { sideBySide } from '../process/side-by-side.ts'
+import { mapConcurrently } from '../../base/collections.ts'
 import { readCatalog, type BackupSummary } from './catalog.ts'
 import { BLOCK_FILE, blocksOf, manifestFile, MARK_FILE } from './format.ts'
 import { BLOCKS_AT_ONCE, type BackupJob } from './job.ts'
@@ -73,7 +73,7 @@ async function deleteUnusedBlocks({ store, reporter }: BackupJob, ownId: string)
   })
   const unused = blocks.filter(({ name }) => !used.has(name))
   if (running === undefined && damaged.length === 0) {
-    await sideBySide([...unused, ...foreign], BLOCKS_AT_ONCE, ({ name }) => store.remove(name))
+    await mapConcurrently([...unused, ...foreign], BLOCKS_AT_ONCE, ({ name }) => store.remove(name))
     return unused.reduce((sum, { bytes }) => sum + bytes, 0)
   }
   if (unused.length > 0)

@@ -9,7 +9,7 @@ import { isInternalTopic, REPLICATION_FACTOR_DEFAULT } from '../../base/topic.ts
 import { checkedSegment, listTopics } from '../client/calls.ts'
 import { dataOf } from '../client/cluster-client.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
-import { sideBySide } from '../process/side-by-side.ts'
+import { mapConcurrently } from '../../base/collections.ts'
 import { namesText } from '../process/text.ts'
 import { contentsOf, isTopicChosen } from './catalog.ts'
 import { readList, topicProblem } from './checks.ts'
@@ -92,7 +92,7 @@ export async function planRestore(
       hint: 'Lower --replication-factor, or leave it out.',
     })
   const isStored = await storedBlocks(job.store)
-  const errors = await sideBySide(saved, BLOCKS_AT_ONCE, async (topic) =>
+  const errors = await mapConcurrently(saved, BLOCKS_AT_ONCE, async (topic) =>
     planned.has(topic.name) ? errorOf(job, topic, isStored) : takenError(existing.get(nameOf(topic.name))!),
   )
   checkRetention(

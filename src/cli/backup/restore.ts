@@ -3,7 +3,7 @@ import { durationText } from '../../base/time/duration.ts'
 import { resolveOffset } from '../client/calls.ts'
 import { isWorthRetrying } from '../client/errors.ts'
 import { CommandError } from '../process/errors.ts'
-import { sideBySide } from '../process/side-by-side.ts'
+import { mapConcurrently } from '../../base/collections.ts'
 import { contentsOf, type TopicContents } from './catalog.ts'
 import { totalOf } from './format.ts'
 import { BLOCKS_AT_ONCE, type BackupJob, type RestoringJob } from './job.ts'
@@ -66,13 +66,13 @@ export async function restoreTopics(job: RestoringJob, plan: RestorePlan): Promi
   const failures = new TopicFailures()
   const unfinished = plan.topics.filter(({ state }) => state !== 'finished')
   // All names are taken first, so that no producer creates a topic of its own under one of them.
-  await sideBySide(
+  await mapConcurrently(
     unfinished.filter(({ state }) => state === 'missing'),
     BLOCKS_AT_ONCE,
     (topic) => failures.attempt(topic, () => createReadOnly(job, topic)),
   )
   const storedCounts = await restoreRecords(job, unfinished, plan.until, failures)
-  const restored = await sideBySide(unfinished, BLOCKS_AT_ONCE, (topic) =>
+  const restored = await mapConcurrently(unfinished, BLOCKS_AT_ONCE, (topic) =>
     failures.attempt(topic, () => complete(job, topic, storedCounts.get(topic.name)!, plan.until)),
   )
   return {
@@ -152,7 +152,7 @@ async function restoreRecords(
     ),
   )
   const counts = new Map<string, number>()
-  await sideBySide(tasks, BLOCKS_AT_ONCE, async ({ topic, path, saved }) => {
+  await mapConcurrently(tasks, BLOCKS_AT_ONCE, async ({ topic, path, saved }) => {
     const count = await failures.attempt(topic, () => restorePartition(job, path, saved, until))
     counts.set(path.topic, (count ?? 0) + (counts.get(path.topic) ?? 0))
   })

@@ -5,7 +5,7 @@ import { plural } from '../../base/display/words.ts'
 import { isWebhookGroup, webhookGroup } from '../../services/groups/port/name.ts'
 import { dataOf, given } from '../client/cluster-client.ts'
 import { withHint } from '../client/errors.ts'
-import { sideBySide } from '../process/side-by-side.ts'
+import { mapConcurrently } from '../../base/collections.ts'
 import { namesText } from '../process/text.ts'
 import { readList, type ListItems } from './checks.ts'
 import type { ListName } from './format.ts'
@@ -60,7 +60,7 @@ async function restoreSchedules(job: RestoringJob, planned: PlannedTopic): Promi
       if (!byTime.has(dueMs)) byTime.set(dueMs, [])
       byTime.get(dueMs)!.push(schedule)
     }
-    await sideBySide([...byTime], SCHEDULE_REQUESTS_MAX, async ([dueMs, simultaneous]) => {
+    await mapConcurrently([...byTime], SCHEDULE_REQUESTS_MAX, async ([dueMs, simultaneous]) => {
       for (const schedule of simultaneous) {
         if (!(await putSchedule(job, planned.name, schedule))) continue
         if (!isOwnerKept(job, schedule)) formerOwners.add(schedule.owner)

@@ -2,7 +2,7 @@
 import type { TransactionSpan } from '../../services/log/port/copy.ts'
 import { recordsOfSegment } from '../../services/log/records/segments.ts'
 import { TRANSACTION_LIMITS, TRANSACTION_SHARDS } from '../../services/transactions/port/transactions.ts'
-import { sideBySide } from '../process/side-by-side.ts'
+import { mapConcurrently } from '../../base/collections.ts'
 import { namesText } from '../process/text.ts'
 import { readList, readRecordBlock, readSpans } from './checks.ts'
 import {
@@ -99,7 +99,7 @@ async function straddlingTransactions(job: Job, { topics }: Manifest, untilMs: n
   const cuts = topics.flatMap(({ name, partitions }) => partitions.map(({ blocks }) => ({ name, blocks })))
   const unreadable = new Set<string>()
   const eachSpan = (isEarly: boolean, visit: (shard: number, serial: number) => void) =>
-    sideBySide(cuts, BLOCKS_AT_ONCE, async ({ name, blocks }) => {
+    mapConcurrently(cuts, BLOCKS_AT_ONCE, async ({ name, blocks }) => {
       const at = blocks.findIndex(({ latestMs }) => latestMs >= untilMs)
       const cut = blocks[at]
       try {
@@ -155,7 +155,7 @@ async function warnOfGroupsAhead(
   former: SavedTopic | undefined,
 ): Promise<void> {
   const namesIn = async (blocks: readonly Block[] = []) => {
-    const pages = await sideBySide(
+    const pages = await mapConcurrently(
       blocks,
       1,
       async (block) =>

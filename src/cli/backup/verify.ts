@@ -1,4 +1,4 @@
-import { sideBySide } from '../process/side-by-side.ts'
+import { mapConcurrently } from '../../base/collections.ts'
 import { readList, readRecordBlock, readSpans, topicProblem } from './checks.ts'
 import {
   blocksOf,
@@ -47,7 +47,7 @@ export async function verifyBackups(
         'bytes',
       ),
     )
-    await sideBySide(unread, BLOCKS_AT_ONCE, check)
+    await mapConcurrently(unread, BLOCKS_AT_ONCE, check)
     const damage = manifest.topics.flatMap((topic) => {
       const own = topicProblem(topic)
       return [

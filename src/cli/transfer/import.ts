@@ -13,7 +13,7 @@ import { CommandError, EXIT } from '../process/errors.ts'
 import { BATCH_LIMITS, LineSource } from '../process/line-source.ts'
 import type { Output } from '../process/output.ts'
 import { recordProgressBar } from '../process/progress-bar.ts'
-import { sideBySide } from '../process/side-by-side.ts'
+import { mapConcurrently } from '../../base/collections.ts'
 import { postRecords, recordOfLine, type ImportedRecord, type ImportPlacement } from './record-line.ts'
 
 export interface ImportOptions {
@@ -109,7 +109,7 @@ class Loader {
 
   /** Sends partitions concurrently, each in order. */
   async store(records: readonly ImportedRecord[]): Promise<void> {
-    await sideBySide(batchesByPartition(records), Infinity, async (batches) => {
+    await mapConcurrently(batchesByPartition(records), Infinity, async (batches) => {
       for (const batch of batches)
         await this.#send(batch).catch((error: unknown) => {
           throw atLines(error, batch, this.#resumeHint)

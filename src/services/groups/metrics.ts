@@ -1,10 +1,11 @@
-import { eachOf } from '../../base/collections.ts'
+import { mapConcurrently } from '../../base/collections.ts'
 import type { Metrics, Sample } from '../../base/observability/metrics.ts'
 import { yieldTurn } from '../../base/time/clock.ts'
 import type { Topic } from '../../base/topic.ts'
 import type { Coordinator } from './coordinator/coordinator.ts'
 import { measure, partitionViews, totalLag } from './coordinator/reports/status.ts'
 import type { ConsumerGroup } from './machine/state.ts'
+import { CONCURRENT_CALLS_MAX } from './consumed/log-ends.ts'
 
 /** A broker reports only the groups with the most lag, because clients can create any number of groups. */
 const REPORTED_GROUPS_MAX = 1_000
@@ -67,7 +68,7 @@ async function report(coordinators: readonly Coordinator[]): Promise<Reported[]>
   const ranked: Reported[] = []
   for (const coordinator of coordinators) {
     const { machine, host, clock } = coordinator.leadership
-    await eachOf(machine.topicIds(), (id) => host.ends.of(id).refreshIfStale())
+    await mapConcurrently(machine.topicIds(), CONCURRENT_CALLS_MAX, (id) => host.ends.of(id).refreshIfStale())
     for (const group of machine.groups()) {
       const topic = host.topics.byId(group.topicId)
       if (topic === undefined) continue
@@ -86,7 +87,7 @@ async function report(coordinators: readonly Coordinator[]): Promise<Reported[]>
 async function addAges(reported: readonly Reported[]): Promise<void> {
   const clock = reported[0]?.coordinator.leadership.clock
   let isLate = false
-  const reading = eachOf(reported, async (each) => {
+  const reading = mapConcurrently(reported, CONCURRENT_CALLS_MAX, async (each) => {
     if (isLate) return
     const { summary, partitions } = await measure(each.coordinator, each.group, each.topic)
     each.lag = summary.lag

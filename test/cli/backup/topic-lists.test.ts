@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { getGroup } from '../../../src/cli/client/calls.ts'
 import { dataOf } from '../../../src/cli/client/cluster-client.ts'
-import { sideBySide } from '../../../src/cli/process/side-by-side.ts'
+import { mapConcurrently } from '../../../src/base/collections.ts'
 import { within } from '../../support/eventually.ts'
 import { startHttpServer } from '../../support/http-server.ts'
 import { pluck, upTo } from '../../support/lists.ts'
@@ -27,7 +27,9 @@ test('schedules return, and one that came due fires once, also if the restore is
     value: { a: 1 },
     headers: { b: 'c' },
   })
-  await sideBySide(upTo(20), 20, (index) => put(`later-${index}`, { delay: '7d', text: `mail ${index}` }))
+  await mapConcurrently(upTo(20), 20, (index) =>
+    put(`later-${index}`, { delay: '7d', text: `mail ${index}` }),
+  )
   await put('soon', { delay: '7d', text: 'due' })
   // A schedule that is due waits while its topic is closed.
   await source.direct('topic set mails closed=true')

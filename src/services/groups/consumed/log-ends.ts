@@ -8,6 +8,9 @@ import type { ConsumedTopics } from './consumed-topics.ts'
 import type { RangeSources } from './range-sources.ts'
 import { TopicRanges } from './topic-ranges.ts'
 
+/** How many topics, groups or partitions one task of a coordinator asks other brokers about at a time. */
+export const CONCURRENT_CALLS_MAX = 16
+
 interface Parts {
   readonly topics: ConsumedTopics
   readonly sources: RangeSources

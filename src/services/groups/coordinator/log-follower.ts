@@ -1,10 +1,11 @@
-import { eachOf } from '../../../base/collections.ts'
+import { mapConcurrently } from '../../../base/collections.ts'
 import { SynodError } from '../../../base/errors.ts'
 import type { Chore } from '../../../base/time/chore.ts'
 import { sleep } from '../../../base/time/clock.ts'
 import type { ConsumerGroup } from '../machine/state.ts'
 import type { Coordinator } from './coordinator.ts'
 import type { CoordinatorHost } from './leadership.ts'
+import { CONCURRENT_CALLS_MAX } from '../consumed/log-ends.ts'
 
 /** A group that keeps changing is checked this often. */
 const CHECK_MS = 1_000
@@ -72,7 +73,7 @@ export class LogFollower {
     const topicIds = [...this.#stale]
     this.#stale.clear()
     let hasFailed = false
-    await eachOf(topicIds, async (id) => {
+    await mapConcurrently(topicIds, CONCURRENT_CALLS_MAX, async (id) => {
       if (groupsOf(id).length === 0) return
       const ranges = ends.of(id)
       await ranges.refresh()

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process'
 import { join } from 'node:path'
 import { AwsClient } from 'aws4fetch'
 import { freePorts } from '../../../../src/cli/dev/ports.ts'
-import { sideBySide } from '../../../../src/cli/process/side-by-side.ts'
+import { mapConcurrently } from '../../../../src/base/collections.ts'
 import { runSynod } from '../../../cli/run-synod.ts'
 import { within } from '../../../support/eventually.ts'
 import { upTo } from '../../../support/lists.ts'
@@ -81,7 +81,7 @@ async function backUpAndRestore(scope: Scope, port: number): Promise<void> {
   await synod(0, create)
 
   // The blocks of a backup that was killed long ago fill the first page of the listing.
-  await sideBySide(upTo(1_001), 8, (index) => put(`blocks/2020-01-01-000000-abcdef/${index}.gz`, 'x'))
+  await mapConcurrently(upTo(1_001), 8, (index) => put(`blocks/2020-01-01-000000-abcdef/${index}.gz`, 'x'))
   const second = JSON.parse(await synod(0, create)) as { writtenBytes: number; freedBytes: number }
   assert.deepEqual([second.writtenBytes, second.freedBytes], [0, 1_001])
   await produce(source, 'orders', 'one more')

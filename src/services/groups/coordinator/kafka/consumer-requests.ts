@@ -1,4 +1,4 @@
-import { eachOf } from '../../../../base/collections.ts'
+import { mapConcurrently } from '../../../../base/collections.ts'
 import type {
   ConsumerGroupDescription,
   ConsumerLookup,
@@ -24,6 +24,7 @@ import type { Coordinator } from '../coordinator.ts'
 import type { ShardLeadership } from '../leadership.ts'
 import { partitionViews } from '../reports/status.ts'
 import { groupsNamed } from './reports.ts'
+import { CONCURRENT_CALLS_MAX } from '../../consumed/log-ends.ts'
 
 export async function lookUpConsumer(
   leadership: ShardLeadership,
@@ -108,19 +109,23 @@ export async function readShareProgress(
   await leadership.flush()
   const wanted = new Set(topics)
   const progress: ShareProgress[] = []
-  await eachOf(await groupsNamed(leadership, name), async ({ group, topic }) => {
-    if (group.mode !== 'queue' || !wanted.has(topic)) return
-    await host.ends.of(group.topicId).refresh()
-    const current = host.topics.byId(group.topicId)
-    if (current === undefined) return
-    const views = partitionViews(coordinator, group, current)
-    progress.push({
-      topic,
-      partitions: views.map(({ oldestOffset, nextOffset, lag }) => ({
-        start: oldestOffset ?? nextOffset,
-        lag,
-      })),
-    })
-  })
+  await mapConcurrently(
+    await groupsNamed(leadership, name),
+    CONCURRENT_CALLS_MAX,
+    async ({ group, topic }) => {
+      if (group.mode !== 'queue' || !wanted.has(topic)) return
+      await host.ends.of(group.topicId).refresh()
+      const current = host.topics.byId(group.topicId)
+      if (current === undefined) return
+      const views = partitionViews(coordinator, group, current)
+      progress.push({
+        topic,
+        partitions: views.map(({ oldestOffset, nextOffset, lag }) => ({
+          start: oldestOffset ?? nextOffset,
+          lag,
+        })),
+      })
+    },
+  )
   return progress
 }

@@ -1,5 +1,5 @@
 // Combines the state of a group with the logs that it consumes.
-import { eachOf } from '../../../../base/collections.ts'
+import { mapConcurrently } from '../../../../base/collections.ts'
 import { ignoreExpected } from '../../../../base/errors.ts'
 import { yieldTurn } from '../../../../base/time/clock.ts'
 import type { GroupPartitionStatus, GroupStatus, GroupSummary, UnfinishedRecord } from '../../port/status.ts'
@@ -15,6 +15,7 @@ import type { GroupKey, ShardLeadership } from '../leadership.ts'
 import { CALL_SCAN_BYTES } from '../lookahead.ts'
 import { momentOf } from './record-list.ts'
 import { verdictOf } from './verdict.ts'
+import { CONCURRENT_CALLS_MAX } from '../../consumed/log-ends.ts'
 
 /** A report yields to the event loop after this many groups, so that heartbeats get through. */
 const GROUPS_PER_TURN = 200
@@ -59,10 +60,12 @@ export async function summarizeGroups(
 ): Promise<GroupSummary[]> {
   const { machine, host, clock } = coordinator.leadership
   const groups = ids.flatMap((id) => machine.group(id) ?? [])
-  await eachOf(new Set(groups.map(({ topicId }) => topicId)), (id) => host.ends.of(id).refresh())
+  await mapConcurrently(new Set(groups.map(({ topicId }) => topicId)), CONCURRENT_CALLS_MAX, (id) =>
+    host.ends.of(id).refresh(),
+  )
   const summaries: GroupSummary[] = []
   let turn: Promise<void> | undefined
-  await eachOf(groups, async (group) => {
+  await mapConcurrently(groups, CONCURRENT_CALLS_MAX, async (group) => {
     await turn
     const topic = host.topics.byId(group.topicId)
     if (topic !== undefined) summaries.push((await measure(coordinator, group, topic)).summary)
@@ -78,7 +81,7 @@ export async function measure(coordinator: Coordinator, group: ConsumerGroup, to
   const { name, mode, paused, parked, usedAtMs } = group
   const views = partitionViews(coordinator, group, topic)
   const partitions: GroupPartitionStatus[] = []
-  await eachOf(views, async ({ oldestOffset, ...view }) => {
+  await mapConcurrently(views, CONCURRENT_CALLS_MAX, async ({ oldestOffset, ...view }) => {
     const own = group.partitions[view.partition]
     const isReadable = own !== undefined && oldestOffset !== undefined && view.highWatermark !== undefined
     const oldestAtMs = isReadable ? await appendedAtMs(leadership, topic, own, oldestOffset) : undefined
@@ -221,19 +224,25 @@ async function unreadAgeMs(
 ): Promise<number | undefined> {
   const ranges = leadership.host.ends.of(topic.id)
   let ageMs: number | undefined
-  await eachOf(views, async ({ partition, oldestOffset, nextOffset, highWatermark = 0, leased, owner }) => {
-    const own = group.partitions[partition]
-    if (oldestOffset === undefined || own?.retryAt !== undefined) return
-    const running = group.mode === 'queue' ? 0 : Math.max(leased, Number(owner !== undefined))
-    const ahead = lookahead.of(group, ranges.of(partition))
-    const offset = ahead ? (ahead.offsets[running] ?? ahead.to) : Math.max(oldestOffset, nextOffset + running)
-    if (offset >= highWatermark) return
-    const atMs =
-      offset === oldestOffset
-        ? statuses[partition]!.oldestAtMs
-        : own && (await appendedAtMs(leadership, topic, own, offset, unreadRecords))
-    ageMs = Math.max(ageMs ?? 0, leadership.host.wallMs() - (atMs ?? -Infinity))
-  })
+  await mapConcurrently(
+    views,
+    CONCURRENT_CALLS_MAX,
+    async ({ partition, oldestOffset, nextOffset, highWatermark = 0, leased, owner }) => {
+      const own = group.partitions[partition]
+      if (oldestOffset === undefined || own?.retryAt !== undefined) return
+      const running = group.mode === 'queue' ? 0 : Math.max(leased, Number(owner !== undefined))
+      const ahead = lookahead.of(group, ranges.of(partition))
+      const offset = ahead
+        ? (ahead.offsets[running] ?? ahead.to)
+        : Math.max(oldestOffset, nextOffset + running)
+      if (offset >= highWatermark) return
+      const atMs =
+        offset === oldestOffset
+          ? statuses[partition]!.oldestAtMs
+          : own && (await appendedAtMs(leadership, topic, own, offset, unreadRecords))
+      ageMs = Math.max(ageMs ?? 0, leadership.host.wallMs() - (atMs ?? -Infinity))
+    },
+  )
   return ageMs
 }
 
