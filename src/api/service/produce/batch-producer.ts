@@ -34,6 +34,7 @@ export interface PackedBatch {
   readonly byteCount: number
   /** If so, `unpack` may produce up to `BATCH_BYTES_MAX`. */
   readonly isCompressed: boolean
+  readonly isIdempotent: boolean
   /** As in `AppendRequest`, if a topic setting of the protocol refuses the batch. */
   readonly refusal: SynodError | undefined
   unpack(): RecordSpans
@@ -87,6 +88,8 @@ export class BatchProducer {
     const attempt = async (): Promise<AdmittedBatch> => {
       const records = await unpackInTurn(request, batch, byteCount)
       const refusal = batch.refusal ?? refusalOf(topic, records)
+      // A refused idempotent batch still goes to the log, which may have a receipt from an earlier attempt.
+      if (refusal !== undefined && !batch.isIdempotent) throw refusal
       byteCount = memoryOf(records)
       const leave = caller.service.admission.enter(caller.meter.writer, byteCount)
       this.#storingBytes += byteCount
