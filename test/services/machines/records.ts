@@ -14,6 +14,7 @@ import {
   STEP_KINDS,
   type CompactionStep,
 } from '../../../src/services/log/records/compaction-steps.ts'
+import { LogBounds } from '../../../src/services/log/records/log-bounds.ts'
 import {
   encodeBatch,
   encodeMarker,
@@ -49,10 +50,11 @@ export const RECORDS: Subject<RecordMachine, AppliedBatch> = {
     machine.rounds.survivors,
   ],
   checkBounds(machine) {
-    const { shownFrom, hiddenBelow, stableOffset, nextOffset, restoredBelow, transactions } = machine
+    const { stableOffset, nextOffset } = machine
     assert.ok(Number.isSafeInteger(nextOffset))
-    assert.ok(Math.max(shownFrom, hiddenBelow) <= stableOffset)
-    assert.ok(Math.max(stableOffset, restoredBelow, transactions.gapsBelow) <= nextOffset)
+    assert.ok(stableOffset <= nextOffset)
+    // The order of the bounds depends only on the machine, so no replica is needed.
+    new LogBounds(machine, undefined as never).assertOrder()
     assert.ok(machine.keyCount <= WINDOW.dedupWindowCount)
     const stretches = machine.stretches.upTo(nextOffset, machine.lastAppendedAtMs)
     assert.ok(stretches.length <= STRETCHES_MAX + 1)

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url'
 
 /** Where the compiled tests and clients are. */
 const ROOT = fileURLToPath(new URL('../../../../', import.meta.url))
-const MODULE = /^\/(clients\/typescript|test\/outside\/browser\/page)\/[\w/-]+\.js$/
+const MODULE = /^\/(clients\/typescript|test\/stress\/outside\/browser\/page)\/[\w/-]+\.js$/
 const PAGE = '/test/stress/outside/browser/page'
 
 /** Browser replacements for the Node-only modules that the conformance cases import. */
