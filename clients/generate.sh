@@ -19,8 +19,8 @@ for language in "$@"; do
   case "$language" in
   typescript)
     file=typescript/src/generated/schema.ts
-    generator=typescript/node_modules/.bin/openapi-typescript
-    [ -x "$generator" ] || npm ci --silent --prefix typescript
+    generator=typescript/tools/node_modules/.bin/openapi-typescript
+    [ -x "$generator" ] || npm ci --silent --prefix typescript/tools
     "$generator" "$document" --default-non-nullable=false >"$fresh"
     ;;
   go)

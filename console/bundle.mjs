@@ -11,6 +11,7 @@ const BLOCK_BYTES = 1_000_000
 const OPTIONS = {
   bundle: true,
   minify: true,
+  conditions: ['synod-source', 'module'],
   target: ['es2023', 'chrome123', 'firefox120', 'safari17.5'],
   outdir: 'console',
   entryNames: '[name]-[hash]',

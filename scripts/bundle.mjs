@@ -66,6 +66,7 @@ const brokerBuild = build({
   format: 'esm',
   platform: 'node',
   target: 'node20',
+  conditions: ['synod-source', 'module'],
   metafile: true,
   plugins: [nativeLibraries, englishOnly],
   // Some libraries are CommonJS, and ask for modules of Node.

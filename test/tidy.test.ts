@@ -288,7 +288,8 @@ const PLANTED: readonly (readonly [path: string, rule: string, source: string])[
     'services/groups/machine': '../service.ts',
     'api/service': 'hono',
     'api/http': '../../services/log/partition.ts',
-    broker: '../../clients/typescript/src/client.ts',
+    broker: 'synod-client',
+    'cli/client': '../../../clients/typescript/src/client.ts',
     cli: '../replication/errors.ts',
   }).map(
     ([folder, target]) => [`src/${folder}/planted.ts`, 'layers', `export { a } from '${target}'\n`] as const,

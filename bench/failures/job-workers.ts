@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { WebSocket } from 'ws'
-import { createSynodClient, type SynodClient } from '../../clients/typescript/src/client.ts'
+import { createSynodClient, type SynodClient } from 'synod-client'
 import { call, createTopic, json } from '../../test/system/api.ts'
 
 const DEAD_LETTERS = 'dead-letters'

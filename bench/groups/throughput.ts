@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import { WebSocket } from 'ws'
-import { createSynodClient } from '../../clients/typescript/src/client.ts'
+import { createSynodClient } from 'synod-client'
 import type { DevCluster } from '../../test/support/dev-cluster.ts'
 import { call } from '../../test/system/api.ts'
 import { cpuSeconds, pidsOf } from '../support/processes.ts'

@@ -1,5 +1,5 @@
 import { computed, effect, signal } from '@preact/signals'
-import { SynodProblem } from '../../clients/typescript/src/problem.ts'
+import { SynodProblem } from 'synod-client'
 import { missingGrants, type Requirement, type Target } from '../../src/services/access/requirements.ts'
 import { api, body, rejections, token } from './client.ts'
 import { problemIn } from './problem.ts'

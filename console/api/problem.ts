@@ -1,4 +1,4 @@
-import { SynodProblem } from '../../clients/typescript/src/problem.ts'
+import { SynodProblem } from 'synod-client'
 import type { Problem } from './types.ts'
 
 /** Describes any error as a problem. */

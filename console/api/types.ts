@@ -1,5 +1,5 @@
-import type { components } from '../../clients/typescript/src/generated/schema.ts'
+import type { components } from 'synod-client/api'
 
 /** The schemas of the OpenAPI document, such as `Schemas['Topic']`. */
 export type Schemas = components['schemas']
-export type { Problem } from '../../clients/typescript/src/problem.ts'
+export type { Problem } from 'synod-client'

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import { SynodProblem } from '../../clients/typescript/src/problem.ts'
+import { SynodProblem } from 'synod-client'
 import { listText } from '../../src/base/display/words.ts'
 import { WEBHOOK_NAME, WEBHOOK_NAME_HINT } from '../../src/services/metadata/port/webhook.ts'
 import { SECRET_GRACE_MS } from '../../src/services/webhooks/port/webhooks.ts'

@@ -1,4 +1,4 @@
-import type { components } from '../../clients/typescript/src/generated/schema.ts'
+import type { components } from 'synod-client/api'
 import type { TraceEvent } from '../../src/consensus/trace/event.ts'
 import { majority } from '../../src/base/majority.ts'
 

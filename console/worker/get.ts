@@ -1,4 +1,4 @@
-import { problemOf, SynodProblem } from '../../clients/typescript/src/problem.ts'
+import { problemOf, SynodProblem } from 'synod-client/internal/problem'
 import { problemIn } from '../api/problem.ts'
 import type { SocketTarget } from '../api/stream-protocol.ts'
 

@@ -75,7 +75,8 @@ const PORTS = [
   'src/consensus/trace',
 ]
 const SERVED = 'src/api/http/docs/served.ts'
-const CLIENT = 'clients/typescript/src'
+/** The workspace in clients/typescript. It is imported only by this name. */
+export const CLIENT = 'synod-client'
 
 /** The console calls brokers only through the public API, but it bundles these pure modules instead of repeating them. */
 const IN_BROWSER = [

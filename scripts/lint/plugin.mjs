@@ -1,7 +1,7 @@
 // An oxlint rule for the tables in layers.mjs. The built-in `no-restricted-imports` matches the text of an import and not
 // the file it resolves to, so it would need one copy of each rule for every folder depth.
 import { dirname, join, relative } from 'node:path'
-import { BANNED_NAMES, BANNED_PACKAGES, ONLY, ORDER } from './layers.mjs'
+import { BANNED_NAMES, BANNED_PACKAGES, CLIENT, ONLY, ORDER } from './layers.mjs'
 import { publicInterfaces } from './public-interfaces.mjs'
 import { suggestedCommands } from './suggested-commands.mjs'
 
@@ -20,13 +20,14 @@ function place(folder, path) {
 
 /** Why `file` must not import the module `name`, or undefined if it may. */
 function objection(file, name) {
-  if (!name.startsWith('.')) {
+  const isClient = contains(CLIENT, name)
+  if (!name.startsWith('.') && !isClient) {
     const part = nearest(BANNED_PACKAGES, file)
     return part !== undefined && BANNED_PACKAGES[part].test(name)
       ? `${part} must not import ${name}`
       : undefined
   }
-  const target = join(dirname(file), name)
+  const target = isClient ? name : join(dirname(file), name)
   for (const folder of Object.keys(ORDER).filter((each) => contains(each, file) && contains(each, target))) {
     const [from, to] = [place(folder, file), place(folder, target)]
     if (from.part !== to.part && from.row <= to.row)

@@ -4,7 +4,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { test, type TestContext } from 'node:test'
 import { WebSocket, WebSocketServer } from 'ws'
-import { subscribe } from '../../clients/typescript/src/client.ts'
+import { subscribe } from 'synod-client'
 import { CLOSE_CODE } from '../../src/api/http/ws/socket/close-code.ts'
 
 const RECORD = { topic: 't', partition: 0, offset: 0, timestamp: '2026-01-31T12:00:00.000Z' }

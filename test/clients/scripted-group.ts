@@ -1,12 +1,7 @@
 import type { TestContext } from 'node:test'
 import { setImmediate as turn } from 'node:timers/promises'
-import {
-  createSynodClient,
-  type ClientOptions,
-  type GroupMode,
-  type GroupRecord,
-} from '../../clients/typescript/src/client.ts'
-import { encodeFrame } from '../../clients/typescript/src/frames.ts'
+import { createSynodClient, type ClientOptions, type GroupMode, type GroupRecord } from 'synod-client'
+import { encodeFrame } from 'synod-client/internal/frames'
 
 export const LEASE_MS = 6_000
 

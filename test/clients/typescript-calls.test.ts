@@ -1,12 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  bytesOf,
-  createSynodClient,
-  NoResponse,
-  SynodProblem,
-  type SynodRecord,
-} from '../../clients/typescript/src/client.ts'
+import { bytesOf, createSynodClient, NoResponse, SynodProblem, type SynodRecord } from 'synod-client'
 
 const URL_OF_NOBODY = 'http://127.0.0.1:1'
 const PROBLEM = {

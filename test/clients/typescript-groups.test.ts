@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
-import { LeaseLost, PermanentFailure, type ClientOptions } from '../../clients/typescript/src/client.ts'
-import { failureOf, reasonFor } from '../../clients/typescript/src/groups/failure.ts'
+import { LeaseLost, PermanentFailure, type ClientOptions } from 'synod-client'
+import { failureOf, reasonFor } from 'synod-client/internal/groups/failure'
 import { LEASE_MS, scriptedGroup } from './scripted-group.ts'
 
 const CLAIM = { partition: 0, fence: 1 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { WebSocket } from 'ws'
 
-import { createSynodClient, type SynodRecord } from '../../clients/typescript/src/client.ts'
+import { createSynodClient, type SynodRecord } from 'synod-client'
 import { openGateway } from '../api/http/support/open-gateway.ts'
 import { eventually } from '../support/eventually.ts'
 import { BY_OPERATOR } from '../support/operator.ts'

@@ -2,12 +2,7 @@ import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
 import { WebSocket } from 'ws'
 
-import {
-  createSynodClient,
-  subscribe,
-  type RecordBatch,
-  type SynodClient,
-} from '../../clients/typescript/src/client.ts'
+import { createSynodClient, subscribe, type RecordBatch, type SynodClient } from 'synod-client'
 import { openGateway } from '../api/http/support/open-gateway.ts'
 import { eventually } from '../support/eventually.ts'
 import { BY_OPERATOR } from '../support/operator.ts'

@@ -12,8 +12,8 @@ import {
   type SubscribeOptions,
   type SynodRecord,
   type WebSocketLike,
-} from '../../clients/typescript/src/client.ts'
-import { decodeFrame } from '../../clients/typescript/src/frames.ts'
+} from 'synod-client'
+import { decodeFrame } from 'synod-client/internal/frames'
 import { SynodError } from '../../src/base/errors.ts'
 import { Gateway } from '../../src/api/http/gateway.ts'
 import type { Topic } from '../../src/base/topic.ts'

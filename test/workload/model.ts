@@ -1,4 +1,4 @@
-import { bytesOf, type SynodRecord } from '../../clients/typescript/src/client.ts'
+import { bytesOf, type SynodRecord } from 'synod-client'
 import { Violation, type Rule } from '../sim/harness/judge.ts'
 import type { Feature } from './plan.ts'
 

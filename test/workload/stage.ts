@@ -1,13 +1,7 @@
 import { setMaxListeners } from 'node:events'
 import { WebSocket } from 'ws'
-import { createApi } from '../../clients/typescript/src/api.ts'
-import {
-  createSynodClient,
-  NoResponse,
-  SynodProblem,
-  type Problem,
-  type SynodClient,
-} from '../../clients/typescript/src/client.ts'
+import { createApi } from 'synod-client/api'
+import { createSynodClient, NoResponse, SynodProblem, type Problem, type SynodClient } from 'synod-client'
 import { hashPartition } from '../../src/services/log/port/partitioner.ts'
 import { KafkaLink } from '../api/kafka/support/link.ts'
 import { Violation } from '../sim/harness/judge.ts'

@@ -1,4 +1,4 @@
-import type { Schemas } from '../../clients/typescript/src/api.ts'
+import type { Schemas } from 'synod-client/api'
 import type { Random } from '../support/random.ts'
 import { startCopiers } from './actors/copiers.ts'
 import { deleteKafkaGroup, startKafka } from './actors/kafka.ts'

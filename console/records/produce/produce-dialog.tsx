@@ -1,5 +1,5 @@
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
-import { SynodProblem } from '../../../clients/typescript/src/problem.ts'
+import { SynodProblem } from 'synod-client'
 import { given, headerOf, urlOf, type Call } from '../../snippets/call.ts'
 import { curlOf } from '../../snippets/curl.ts'
 import { LANGUAGES, produceSnippet, type Language } from '../../snippets/languages.ts'

@@ -1,5 +1,5 @@
 // The keys and issuers of a backup.
-import { pages, type Schemas } from '../../../clients/typescript/src/api.ts'
+import { pages, type Schemas } from 'synod-client/api'
 import { dataOf, type ClusterClient } from '../client/cluster-client.ts'
 import { isProblemWith, withHint } from '../client/errors.ts'
 import { namesText } from '../process/text.ts'

@@ -1,5 +1,5 @@
 // The checks that a saved topic must pass to be restored. Shared by the restore, its dry run and `verify`.
-import type { Schemas } from '../../../clients/typescript/src/api.ts'
+import type { Schemas } from 'synod-client/api'
 import { hasCode } from '../../base/errors.ts'
 import { topicSettings } from '../../base/topic-settings.ts'
 import { isInternalTopic } from '../../base/topic.ts'

@@ -1,5 +1,5 @@
 // Reads the topics of a running cluster in the order that makes them a consistent cut. DESIGN.md gives the reason for each step.
-import type { Schemas } from '../../../clients/typescript/src/api.ts'
+import type { Schemas } from 'synod-client/api'
 import { isInternalTopic } from '../../base/topic.ts'
 import { TRANSACTION_SHARDS } from '../../services/transactions/port/transactions.ts'
 import { listTopics } from '../client/calls.ts'

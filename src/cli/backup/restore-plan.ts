@@ -1,6 +1,6 @@
 // Decides what a restore does, and finds every foreseeable problem before anything is written.
 import { sh } from '../../base/codec/shell-word.ts'
-import type { Schemas } from '../../../clients/typescript/src/api.ts'
+import type { Schemas } from 'synod-client/api'
 import { plural } from '../../base/display/words.ts'
 import { majority } from '../../base/majority.ts'
 import { durationText } from '../../base/time/duration.ts'

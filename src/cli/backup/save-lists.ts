@@ -1,5 +1,5 @@
 // Saves what belongs to a topic besides its records. Each page of such a list becomes a block, so memory stays bounded.
-import { pages } from '../../../clients/typescript/src/api.ts'
+import { pages } from 'synod-client/api'
 import { dataOf } from '../client/cluster-client.ts'
 import type { Block } from './format.ts'
 import type { SavingJob } from './job.ts'

@@ -1,6 +1,6 @@
 // Copies the records of one partition into blocks, as far as they belong to the cut (DESIGN.md).
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Schemas } from '../../../clients/typescript/src/api.ts'
+import type { Schemas } from 'synod-client/api'
 import { durationText } from '../../base/time/duration.ts'
 import { isCompacted } from '../../base/topic-settings.ts'
 import { segmentsOf, type Segment, type TransactionSpan } from '../../services/log/port/copy.ts'

@@ -1,7 +1,7 @@
 // The calls that several commands make.
 import { GROUP_NAME_HINT, isGroupName } from '../../services/groups/port/name.ts'
-import { pages, type Schemas } from '../../../clients/typescript/src/api.ts'
-import type { RecordLine, SynodRecord } from '../../../clients/typescript/src/client.ts'
+import { pages, type Schemas } from 'synod-client/api'
+import type { RecordLine, SynodRecord } from 'synod-client'
 import { itemSources, memberSources } from '../../base/codec/json-syntax.ts'
 import { TOPIC_NAME, TOPIC_NAME_HINT } from '../../base/topic.ts'
 import { latestTerm, survivingEnd } from '../../base/terms.ts'

@@ -1,4 +1,4 @@
-import { createApi } from '../../../clients/typescript/src/api.ts'
+import { createApi } from 'synod-client/api'
 import {
   createSynodClient,
   NoResponse,
@@ -7,7 +7,7 @@ import {
   type SendOptions,
   type StreamOptions,
   type SynodClient,
-} from '../../../clients/typescript/src/client.ts'
+} from 'synod-client'
 import { COPY_TYPE } from '../../services/log/port/copy.ts'
 import { CommandError } from '../process/errors.ts'
 import type { ClientCredentials } from './credentials.ts'

@@ -1,7 +1,7 @@
 // A command that deletes something first counts all that it would delete, and does so only with --yes.
 import { setTimeout as sleep } from 'node:timers/promises'
 
-import type { Schemas } from '../../../clients/typescript/src/api.ts'
+import type { Schemas } from 'synod-client/api'
 import {
   countLoss,
   hasGapsIn,

@@ -1,7 +1,7 @@
 // Turns the errors of the client library into messages, hints and exit codes.
 import { sh } from '../../base/codec/shell-word.ts'
-import { NoResponse, SynodProblem, type Problem } from '../../../clients/typescript/src/client.ts'
-import { reasonOf } from '../../../clients/typescript/src/reachability.ts'
+import { NoResponse, SynodProblem, type Problem } from 'synod-client'
+import { reasonOf } from 'synod-client/internal/reachability'
 import { ERRORS } from '../../base/error-codes.ts'
 import { isLoopbackUrl } from '../../base/loopback.ts'
 import { codeOf, CommandError, EXIT } from '../process/errors.ts'

@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises'
-import { backoffMs } from '../../../clients/typescript/src/brokers.ts'
+import { backoffMs } from 'synod-client/internal/brokers'
 import { keyFromEnvironment } from './credentials.ts'
 import { isProblemWith, isWorthRetrying, isUnauthenticated, UnreachableError } from './errors.ts'
 

@@ -1,6 +1,6 @@
 // Checks whether individual brokers are running. Unlike in API calls, a 503 is a valid answer here, and the headers matter.
-import { Access } from '../../../clients/typescript/src/access.ts'
-import type { Schemas } from '../../../clients/typescript/src/api.ts'
+import { Access } from 'synod-client/internal/access'
+import type { Schemas } from 'synod-client/api'
 import { NO_CREDENTIALS, type ClientCredentials } from './credentials.ts'
 import { handshakeError } from './errors.ts'
 

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import { sh } from '../../base/codec/shell-word.ts'
-import type { Schemas } from '../../../clients/typescript/src/api.ts'
+import type { Schemas } from 'synod-client/api'
 import { durationText } from '../../base/time/duration.ts'
 import { SCHEDULE_NAME } from '../../services/schedules/port/name.ts'
 import { CommandError, EXIT } from '../process/errors.ts'

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { InvalidArgumentError, type Command } from 'commander'
 import { sh } from '../../base/codec/shell-word.ts'
-import type { Schemas } from '../../../clients/typescript/src/api.ts'
+import type { Schemas } from 'synod-client/api'
 import { plural } from '../../base/display/words.ts'
 import { dataOf, type ClusterClient } from '../client/cluster-client.ts'
 import { isDowngrade } from '../client/credentials.ts'

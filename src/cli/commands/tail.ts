@@ -1,6 +1,6 @@
 import { Option, type Command } from 'commander'
-import type { Schemas } from '../../../clients/typescript/src/api.ts'
-import type { BatchOptions, RecordLine } from '../../../clients/typescript/src/client.ts'
+import type { Schemas } from 'synod-client/api'
+import type { BatchOptions, RecordLine } from 'synod-client'
 import { escapeLineSeparators } from '../../base/json-line.ts'
 import { isCompacted } from '../../base/topic-settings.ts'
 import type { GroupMode } from '../../services/groups/port/settings.ts'

@@ -1,6 +1,6 @@
 import { hostname, userInfo } from 'node:os'
 import type { Command } from 'commander'
-import type { Schemas } from '../../../clients/typescript/src/api.ts'
+import type { Schemas } from 'synod-client/api'
 import { SynodError } from '../../base/errors.ts'
 import { brokerId } from '../../base/ids.ts'
 import { loadConfig } from '../../broker/config/config.ts'

@@ -1,5 +1,5 @@
 import { sh } from '../../base/codec/shell-word.ts'
-import type { Schemas } from '../../../clients/typescript/src/api.ts'
+import type { Schemas } from 'synod-client/api'
 import { EXPIRY_WARNING_MS, loadCertificates, type TlsFiles } from '../../base/listener/certificates.ts'
 import { durationText } from '../../base/time/duration.ts'
 import { may } from '../../services/access/grants.ts'

@@ -1,5 +1,5 @@
 // Formats numbers, tables and records for display.
-import type { SynodRecord } from '../../../clients/typescript/src/client.ts'
+import type { SynodRecord } from 'synod-client'
 import { memberSources } from '../../base/codec/json-syntax.ts'
 import { listText } from '../../base/display/words.ts'
 import { outColors } from './output.ts'

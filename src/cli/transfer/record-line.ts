@@ -1,4 +1,4 @@
-import type { Schemas } from '../../../clients/typescript/src/api.ts'
+import type { Schemas } from 'synod-client/api'
 import { memberSources } from '../../base/codec/json-syntax.ts'
 import { hasKeyIndex, isCompacted, type TopicConfig } from '../../base/topic-settings.ts'
 import { hashPartition } from '../../services/log/port/partitioner.ts'

@@ -1,10 +1,5 @@
-import {
-  keyBytesOf,
-  type GroupBatch,
-  type GroupRecord,
-  type SynodRecord,
-} from '../../../clients/typescript/src/client.ts'
-import { traceIn } from '../../../clients/typescript/src/trace.ts'
+import { keyBytesOf, type GroupBatch, type GroupRecord, type SynodRecord } from 'synod-client'
+import { traceIn } from 'synod-client/internal/trace'
 import { escapeLineSeparators, onOneLine } from '../../base/json-line.ts'
 
 /** Linux starts no command with a variable above 128 KiB. Only a Kafka producer can store a key and headers of this size. */

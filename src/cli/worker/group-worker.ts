@@ -2,14 +2,14 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { Option } from 'commander'
 import { WebSocket } from 'ws'
 import { sh } from '../../base/codec/shell-word.ts'
-import type { Schemas } from '../../../clients/typescript/src/api.ts'
+import type { Schemas } from 'synod-client/api'
 import {
   createSynodClient,
   SynodProblem,
   type GroupBatch,
   type SynodClient,
   type WorkOptions,
-} from '../../../clients/typescript/src/client.ts'
+} from 'synod-client'
 import { plural } from '../../base/display/words.ts'
 import { durationText } from '../../base/time/duration.ts'
 import { GROUP_NAME_HINT, isGroupName } from '../../services/groups/port/name.ts'

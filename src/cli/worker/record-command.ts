@@ -1,6 +1,6 @@
 import { constants } from 'node:os'
 import { setTimeout as delay } from 'node:timers/promises'
-import type { GroupBatch, GroupRecord } from '../../../clients/typescript/src/client.ts'
+import type { GroupBatch, GroupRecord } from 'synod-client'
 import { codeOf, CommandError, EXIT } from '../process/errors.ts'
 import { innerProblem, setupProblem, startProblem } from './command-check.ts'
 import { batchInput, recordId, inheritedVariables, recordInput } from './command-input.ts'

@@ -1,5 +1,5 @@
 import { stripVTControlCharacters } from 'node:util'
-import type { GroupBatch, GroupRecord, LeaseLost } from '../../../clients/typescript/src/client.ts'
+import type { GroupBatch, GroupRecord, LeaseLost } from 'synod-client'
 import { jsonLine } from '../../base/json-line.ts'
 import { durationText, parseDuration } from '../../base/time/duration.ts'
 import { EXIT } from '../process/errors.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Schemas } from '../../../clients/typescript/src/api.ts'
+import type { Schemas } from 'synod-client/api'
 import type { Finding } from '../../../src/cli/doctor/finding.ts'
 import { checkCertificateFiles, checkSecrets } from '../../../src/cli/doctor/secrets.ts'
 import { tempDir } from '../../support/temp-dir.ts'

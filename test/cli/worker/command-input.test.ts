@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { GroupRecord } from '../../../clients/typescript/src/client.ts'
+import type { GroupRecord } from 'synod-client'
 import { recordInput } from '../../../src/cli/worker/command-input.ts'
 
 const variablesOf = (headers: GroupRecord['headers']) =>

@@ -2,11 +2,7 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
-import {
-  createSynodClient,
-  type RecordInput,
-  type SynodClient,
-} from '../../../clients/typescript/src/client.ts'
+import { createSynodClient, type RecordInput, type SynodClient } from 'synod-client'
 import type { GroupConfig, GroupMode } from '../../../src/services/groups/port/settings.ts'
 import type { GroupStatus } from '../../../src/services/groups/port/status.ts'
 import { within } from '../../support/eventually.ts'

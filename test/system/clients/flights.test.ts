@@ -4,12 +4,7 @@ import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
 import { test } from 'node:test'
 import { WebSocket } from 'ws'
-import {
-  createSynodClient,
-  type Receipt,
-  type SynodClient,
-  type SynodRecord,
-} from '../../../clients/typescript/src/client.ts'
+import { createSynodClient, type Receipt, type SynodClient, type SynodRecord } from 'synod-client'
 import { startDev, type DevCluster } from '../../support/dev-cluster.ts'
 import { within } from '../../support/eventually.ts'
 import { busiestLeader, topicOf } from '../api.ts'

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { WebSocket } from 'ws'
-import { createSynodClient, type Receipt } from '../../../clients/typescript/src/client.ts'
+import { createSynodClient, type Receipt } from 'synod-client'
 import { GROUP_MODES } from '../../../src/services/groups/port/settings.ts'
 import { launchBroker } from '../../support/served-broker.ts'
 import { tempDir } from '../../support/temp-dir.ts'

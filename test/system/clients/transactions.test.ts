@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { WebSocket } from 'ws'
-import { createSynodClient, type GroupBatch } from '../../../clients/typescript/src/client.ts'
+import { createSynodClient, type GroupBatch } from 'synod-client'
 import { GROUP_MODES } from '../../../src/services/groups/port/settings.ts'
 import { startDev } from '../../support/dev-cluster.ts'
 import { within } from '../../support/eventually.ts'

@@ -1,4 +1,4 @@
-import type { SynodRecord } from '../../../clients/typescript/src/client.ts'
+import type { SynodRecord } from 'synod-client'
 import { KAFKA_ERROR } from '../../../src/api/kafka/wire/errors.ts'
 import type { ApiName, Decoded, Request, Sparse } from '../../../src/api/kafka/wire/messages.ts'
 import { RETRIED, type KafkaLink } from '../../api/kafka/support/link.ts'

@@ -1,4 +1,4 @@
-import { createApi, pages } from '../../../clients/typescript/src/api.ts'
+import { createApi, pages } from 'synod-client/api'
 import { Failure, type Client, type Stage } from '../stage.ts'
 import { draftScheduled } from './schedules.ts'
 

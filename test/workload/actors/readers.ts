@@ -1,4 +1,4 @@
-import type { SynodRecord } from '../../../clients/typescript/src/client.ts'
+import type { SynodRecord } from 'synod-client'
 import { recordsIn } from '../../api/kafka/support/record-batches.ts'
 import type { Entry } from '../model.ts'
 import { Failure, type Client, type Stage } from '../stage.ts'

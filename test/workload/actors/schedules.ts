@@ -1,4 +1,4 @@
-import type { Timing } from '../../../clients/typescript/src/client.ts'
+import type { Timing } from 'synod-client'
 import type { Entry } from '../model.ts'
 import { Failure, sleep, type Client, type Stage } from '../stage.ts'
 

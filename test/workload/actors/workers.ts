@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
-import type { GroupBatch } from '../../../clients/typescript/src/client.ts'
+import type { GroupBatch } from 'synod-client'
 import type { Entry } from '../model.ts'
 import { Failure, sleep, type Client, type Stage } from '../stage.ts'
 

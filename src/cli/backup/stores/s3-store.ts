@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { AwsClient } from 'aws4fetch'
-import { reasonOf } from '../../../../clients/typescript/src/reachability.ts'
+import { reasonOf } from 'synod-client/internal/reachability'
 import { variable } from '../../client/credentials.ts'
 import { keepTrying, type RetryPolicy } from '../../client/patience.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'

@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
 import { parse, stringify } from 'yaml'
-import type { Schemas } from '../../../../clients/typescript/src/api.ts'
+import type { Schemas } from 'synod-client/api'
 import { dataOf } from '../../client/cluster-client.ts'
 import { readNamedFile } from '../../client/credentials.ts'
 import { CommandError, EXIT, messageOf } from '../../process/errors.ts'

@@ -1,6 +1,6 @@
 // `synod key` and `synod token`.
 import { InvalidArgumentError, Option, type Command } from 'commander'
-import type { Schemas } from '../../../../clients/typescript/src/api.ts'
+import type { Schemas } from 'synod-client/api'
 import { DURATION_SYNTAX, parseDuration } from '../../../base/time/duration.ts'
 import { GRANT, GRANT_HINT, withEncodedKey } from '../../../services/access/grants.ts'
 import { KEY_ID, KEY_PREFIX } from '../../../services/access/keys.ts'

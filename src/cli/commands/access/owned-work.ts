@@ -1,6 +1,6 @@
 // Describes the work that a key or an issuer owns, such as schedules and webhooks.
 import { sh } from '../../../base/codec/shell-word.ts'
-import type { Schemas } from '../../../../clients/typescript/src/api.ts'
+import type { Schemas } from 'synod-client/api'
 import { plural } from '../../../base/display/words.ts'
 import { dataOf, type ClusterClient } from '../../client/cluster-client.ts'
 import type { Output } from '../../process/output.ts'

@@ -1,5 +1,5 @@
 // Helpers shared by the commands for keys, issuers and callers.
-import { pages, type Schemas } from '../../../../clients/typescript/src/api.ts'
+import { pages, type Schemas } from 'synod-client/api'
 import { durationText } from '../../../base/time/duration.ts'
 import { ANONYMOUS } from '../../../services/access/principal.ts'
 import { dataOf, type ClusterClient } from '../../client/cluster-client.ts'

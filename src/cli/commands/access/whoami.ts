@@ -1,5 +1,5 @@
 import type { Command } from 'commander'
-import type { Schemas } from '../../../../clients/typescript/src/api.ts'
+import type { Schemas } from 'synod-client/api'
 import { ANONYMOUS, CLUSTER_SECRET } from '../../../services/access/principal.ts'
 import { dataOf } from '../../client/cluster-client.ts'
 import { outColors, type Output } from '../../process/output.ts'

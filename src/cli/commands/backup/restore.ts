@@ -1,4 +1,4 @@
-import { pages } from '../../../../clients/typescript/src/api.ts'
+import { pages } from 'synod-client/api'
 import { sh } from '../../../base/codec/shell-word.ts'
 import { NO_ACCESS, restoreAccess } from '../../backup/access.ts'
 import {

@@ -1,6 +1,6 @@
 import { Option, type Command } from 'commander'
 import { sh } from '../../../base/codec/shell-word.ts'
-import { pages, type Schemas } from '../../../../clients/typescript/src/api.ts'
+import { pages, type Schemas } from 'synod-client/api'
 import { GROUP_MODES, GROUP_SETTINGS, groupSettings } from '../../../services/groups/port/settings.ts'
 import { checkedSegment, getGroup, groupPath } from '../../client/calls.ts'
 import { dataOf, given } from '../../client/cluster-client.ts'

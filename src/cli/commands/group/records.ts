@@ -1,7 +1,7 @@
 // The commands that list the running, waiting and parked records of a group, and act on them.
 import { Option } from 'commander'
 import { sh } from '../../../base/codec/shell-word.ts'
-import { pages, type Schemas } from '../../../../clients/typescript/src/api.ts'
+import { pages, type Schemas } from 'synod-client/api'
 import { itemSources, memberSources } from '../../../base/codec/json-syntax.ts'
 import { listText, plural } from '../../../base/display/words.ts'
 import { durationText } from '../../../base/time/duration.ts'

@@ -1,6 +1,6 @@
 // Copies the dead letters of a group back to its topic. An ordered group on the dead-letter topic remembers how far that got.
 import { sh } from '../../../base/codec/shell-word.ts'
-import type { Schemas } from '../../../../clients/typescript/src/api.ts'
+import type { Schemas } from 'synod-client/api'
 import { itemSources, memberSources } from '../../../base/codec/json-syntax.ts'
 import { unredrivenText } from '../../../base/display/group-progress.ts'
 import { plural } from '../../../base/display/words.ts'

@@ -1,5 +1,5 @@
 import { sh } from '../../../base/codec/shell-word.ts'
-import type { Schemas } from '../../../../clients/typescript/src/api.ts'
+import type { Schemas } from 'synod-client/api'
 import { alsoSkipped } from '../../../base/display/group-progress.ts'
 import { plural, withCommas } from '../../../base/display/words.ts'
 import { durationText } from '../../../base/time/duration.ts'

@@ -1,6 +1,6 @@
 import { InvalidArgumentError, type Command } from 'commander'
 import { sh } from '../../../base/codec/shell-word.ts'
-import { pages, type Schemas } from '../../../../clients/typescript/src/api.ts'
+import { pages, type Schemas } from 'synod-client/api'
 import { plural } from '../../../base/display/words.ts'
 import { durationText, parseDuration } from '../../../base/time/duration.ts'
 import { webhookGroup } from '../../../services/groups/port/name.ts'

@@ -1,7 +1,7 @@
 import { text as readText } from 'node:stream/consumers'
 import type { Command } from 'commander'
 import { sh } from '../../../base/codec/shell-word.ts'
-import type { Schemas } from '../../../../clients/typescript/src/api.ts'
+import type { Schemas } from 'synod-client/api'
 import { itemSources, memberSources } from '../../../base/codec/json-syntax.ts'
 import { plural } from '../../../base/display/words.ts'
 import { checkedSegment } from '../../client/calls.ts'

@@ -1,6 +1,6 @@
 import { InvalidArgumentError, type Command } from 'commander'
 import { sh } from '../../../base/codec/shell-word.ts'
-import { pages, type Schemas } from '../../../../clients/typescript/src/api.ts'
+import { pages, type Schemas } from 'synod-client/api'
 import { durationText } from '../../../base/time/duration.ts'
 import { TRANSACTION_NAME } from '../../../services/log/port/transaction.ts'
 import { dataOf, given, type ClusterClient } from '../../client/cluster-client.ts'

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
 import { WebSocket } from 'ws'
 
-import { createSynodClient } from '../../../../clients/typescript/src/client.ts'
+import { createSynodClient } from 'synod-client'
 import { SynodError } from '../../../../src/base/errors.ts'
 import { GROUP_MODES } from '../../../../src/services/groups/port/settings.ts'
 import { eventually } from '../../../support/eventually.ts'

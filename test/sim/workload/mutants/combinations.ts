@@ -1,4 +1,4 @@
-import { Lease } from '../../../../clients/typescript/src/groups/lease.ts'
+import { Lease } from 'synod-client/internal/groups/lease'
 import { Lookahead } from '../../../../src/services/groups/coordinator/lookahead.ts'
 import { OrderedPartitions } from '../../../../src/services/groups/machine/ordered-partitions.ts'
 import { CopyLog } from '../../../../src/services/log/copies/copy-log.ts'

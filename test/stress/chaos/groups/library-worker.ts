@@ -1,8 +1,4 @@
-import {
-  createSynodClient,
-  type GroupRecord,
-  type SynodClient,
-} from '../../../../clients/typescript/src/client.ts'
+import { createSynodClient, type GroupRecord, type SynodClient } from 'synod-client'
 import { showPlace } from '../../../support/history/observed-log.ts'
 import type { Consumer, JobResult } from './consumer.ts'
 import { JOBS } from './plan.ts'

@@ -1,10 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises'
-import {
-  createSynodClient,
-  NoResponse,
-  SynodProblem,
-  type SynodClient,
-} from '../../../../clients/typescript/src/client.ts'
+import { createSynodClient, NoResponse, SynodProblem, type SynodClient } from 'synod-client'
 import type { Outcome, ProduceOperation } from '../../../support/history/operation.ts'
 import type { Random } from '../../../support/random.ts'
 import { isUnexpected, sendRecord, textOf, valueOf } from './sending.ts'

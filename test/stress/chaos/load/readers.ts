@@ -1,9 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises'
-import {
-  createSynodClient,
-  SynodProblem,
-  type SynodRecord,
-} from '../../../../clients/typescript/src/client.ts'
+import { createSynodClient, SynodProblem, type SynodRecord } from 'synod-client'
 import type { Operation, SeenRecord } from '../../../support/history/operation.ts'
 import { firstOffsets } from './first-offsets.ts'
 import { isUnexpected, valueOf } from './sending.ts'
