@@ -321,6 +321,7 @@ const PLANTED: readonly (readonly [path: string, rule: string, source: string])[
   ],
   ...[
     'void socket._handle',
+    "import { setFlagsFromString } from 'node:v8'",
     'export const { parser } = socket',
     "Reflect.get(server, '_sharedCreds')",
     'Object.assign(server, { httpAllowHalfOpen: true })',

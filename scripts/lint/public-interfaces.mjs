@@ -1,6 +1,7 @@
 // An oxlint rule: only one file may use undocumented parts of Node, or patch Node's objects.
 
 const ADVICE = 'Use a public interface, or add a guarded function to src/base/listener/node-internals.ts.'
+const V8_FLAGS = 'Changing a V8 flag at run time can crash Node. Add it to src/cli/process/broker-process.ts.'
 
 /** Names with an underscore are private, except for the one that zod documents for libraries. */
 const PRIVATE = /^_(?!zod$)[a-z]/
@@ -18,6 +19,7 @@ const memberOf = (node) => (node.type === 'MemberExpression' ? nameOf(node.prope
 function create(context) {
   const report = (node, problem) => context.report({ node, message: `${problem}. ${ADVICE}` })
   const checkUse = (node, name) => {
+    if (name === 'setFlagsFromString') context.report({ node, message: V8_FLAGS })
     if (PRIVATE.test(name) || UNDOCUMENTED.test(name)) report(node, `${name} is not public`)
   }
   const checkPatch = (node, name) => {

@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 import { runProgram } from './commands/program.ts'
-import { becomeBrokerProcess } from './process/broker-process.ts'
+import { disableProto } from './process/broker-process.ts'
 import { processOutput } from './process/output.ts'
 import { ignoreReloadSignals, keepDebuggerClosed, stopWithNpx } from './process/signals.ts'
 
@@ -8,7 +8,7 @@ const args = process.argv.slice(2)
 /** These commands keep running when their output cannot be written. */
 const isServer = args[0] === 'dev' || args[0] === 'serve'
 
-if (args[0] === 'serve') becomeBrokerProcess()
+if (args[0] === 'serve') disableProto()
 keepDebuggerClosed()
 stopWithNpx()
 if (isServer) ignoreReloadSignals()

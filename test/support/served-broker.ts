@@ -1,6 +1,8 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
+import { bytesOfSize, DEFAULT_MEMORY } from '../../src/broker/config/memory.ts'
+import { brokerProcess } from '../../src/cli/process/broker-process.ts'
 import { MAIN } from './dev-cluster.ts'
 
 /** How a process ended. */
@@ -22,12 +24,18 @@ export interface ServedBroker {
   stop(): Promise<Ending>
 }
 
+/** The flags of Node and the variables with which `synod serve ARGS` would restart itself. On Node 20 it cannot. */
+export function processOptionsFor(args: readonly string[]): ReturnType<typeof brokerProcess> {
+  const memory = args.find((_, at) => args[at - 1] === '--memory') ?? DEFAULT_MEMORY
+  return brokerProcess({ execArgv: [], env: {} }, bytesOfSize(memory)!)
+}
+
 /** Starts a broker on free ports with this data folder. The caller must stop it. */
 export async function launchBroker(folder: string, args: readonly string[] = []): Promise<ServedBroker> {
   const settings = ['--broker-id', '1', '--data-folder', folder, '--public-port', '0', '--internal-port', '0']
   const child = spawn(
     process.execPath,
-    ['--disable-proto=delete', MAIN, 'serve', '--ready-json', ...settings, ...args],
+    [...processOptionsFor(args).execArgv, MAIN, 'serve', '--ready-json', ...settings, ...args],
     { stdio: ['pipe', 'pipe', 'pipe'] },
   )
   let stderr = ''

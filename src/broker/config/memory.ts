@@ -1,5 +1,6 @@
 const MIB = 2 ** 20
 
+export const DEFAULT_MEMORY = '1GiB'
 /** Node itself needs about 80 MiB, and LevelDB's buffers 40 MiB. */
 export const MEMORY_BYTES_MIN = 128 * MIB
 /** Twice the largest batch, so that smaller batches cannot starve it. */

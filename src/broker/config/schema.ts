@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { PROCESSES_MAX } from '../../base/ids.ts'
 import { PARTITIONS_PER_TOPIC_MAX } from '../../base/topic.ts'
+import { DEFAULT_MEMORY } from './memory.ts'
 
 /** One setting, with its names in a file, on the command line and in the environment. */
 export interface ConfigField {
@@ -230,7 +231,7 @@ export const SCHEMA = z.strictObject({
     .prefault({}),
   memory: z
     .string()
-    .default('1GiB')
+    .default(DEFAULT_MEMORY)
     .describe(
       'Memory budget, at least 128MiB. It sizes caches, queues and buffers. In a container, at most 80 % of the limit.',
     ),

@@ -1,10 +1,11 @@
+import { statSync } from 'node:fs'
 import { Option, type Command } from 'commander'
 import { createLogger } from '../../base/observability/logger.ts'
 import { loadConfig, type BrokerConfig, type ConfigInput } from '../../broker/config/config.ts'
 import { planProcesses, processConfig } from '../../broker/config/processes.ts'
 import { configFields, type ConfigField } from '../../broker/config/schema.ts'
 import { listenerUrl } from '../client/probe.ts'
-import { paceGarbageCollection } from '../process/garbage-collection.ts'
+import { restartAsBrokerProcess } from '../process/broker-process.ts'
 import { asCommandError, EXIT } from '../process/errors.ts'
 import type { Output } from '../process/output.ts'
 import { STOP_SIGNALS } from '../process/signals.ts'
@@ -79,9 +80,12 @@ function docOf(field: ConfigField): string {
 }
 
 async function serve(options: ServeOptions, flags: ConfigFlags, output: Output): Promise<void> {
-  const stopRequested = stopRequest(options.readyJson === true)
   try {
     const { config, warnings } = loadConfig({ file: options.config, env: process.env, flags })
+    // The restarted program reads the settings again, which it could not do from a pipe.
+    if (options.config === undefined || statSync(options.config).isFile())
+      restartAsBrokerProcess(config.memory.budgetBytes)
+    const stopRequested = stopRequest(options.readyJson === true)
     if (options.process !== undefined) {
       const [index = 0, count = 1] = options.process.split('/').map(Number)
       const link = new SupervisorLink(config.public.port)
@@ -145,7 +149,6 @@ async function run(
   process.umask(0o077)
   // Imported late, so that other commands do not load the broker's code.
   const { startBroker } = await import('../../broker/broker.ts')
-  const collection = paceGarbageCollection(config.memory.budgetBytes)
   // `synod dev` reads this output. As the parent of all brokers, it can kill even one that hangs.
   const kill = (id: string) => output.line(JSON.stringify({ kill: id }))
   const dev = devRestart === undefined ? undefined : { restartAfterMs: Number(devRestart) || undefined, kill }
@@ -153,7 +156,6 @@ async function run(
   // A stop request must also work while the start hangs.
   const broker = await Promise.race([starting, stopRequested.then(() => undefined)])
   if (broker === undefined) return stopWithin(async () => (await starting).stop())
-  collection.started()
   machine?.serve(broker)
   const isStopRequested = await Promise.race([
     broker.ready.then(() => false),

@@ -2,6 +2,13 @@ import { mkdirSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
 import { isLoopback } from '../../base/loopback.ts'
+import {
+  budgetWithin,
+  bytesOfSize,
+  DEFAULT_MEMORY,
+  MEMORY_BYTES_MIN,
+  memoryLimitBytes,
+} from '../../broker/config/memory.ts'
 import { localUrl } from '../client/probe.ts'
 import { brokerProcess } from '../process/broker-process.ts'
 import type { BrokerSpec } from '../supervisor/supervisor.ts'
@@ -27,7 +34,10 @@ export function brokerSpecs(
   restartDelayMs: number | undefined,
 ): BrokerSpec[] {
   const seeds = cluster.brokers.map(({ id, internalPort }) => `${id}=127.0.0.1:${internalPort}`).join(',')
-  const { execArgv, env } = brokerProcess([], brokerEnvironment(cluster.clusterSecret))
+  // The brokers themselves report a `memory` that is invalid or too small.
+  const wantedBytes = Math.min(bytesOfSize(memory ?? DEFAULT_MEMORY) ?? 0, budgetWithin(memoryLimitBytes()))
+  const given = { execArgv: [], env: brokerEnvironment(cluster.clusterSecret) }
+  const { execArgv, env } = brokerProcess(given, Math.max(wantedBytes, MEMORY_BYTES_MIN))
   return cluster.brokers.map(({ id, publicPort, internalPort, kafkaPort = 0 }) => {
     const dataFolder = join(folder, `broker-${id}`)
     mkdirSync(dataFolder, { recursive: true, mode: 0o700 })

@@ -69,7 +69,12 @@ export async function runMachine(options: MachineOptions): Promise<'stopped' | '
 
 /** Each process gets this command line and environment, and derives its own settings from them. */
 function processSpecs(config: BrokerConfig, count: number): BrokerSpec[] {
-  const { execArgv, env } = brokerProcess([], process.env, memoryLimitBytes() / count)
+  const given = { execArgv: [], env: process.env }
+  const { execArgv, env } = brokerProcess(
+    given,
+    config.memory.budgetBytes / count,
+    memoryLimitBytes() / count,
+  )
   return Array.from({ length: count }, (_, index) => ({
     id: String(processConfig(config, index, count).brokerId),
     command: process.execPath,

@@ -2,24 +2,40 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { brokerProcess } from '../../../src/cli/process/broker-process.ts'
 
+const MIB = 2 ** 20
+const NOTHING = { execArgv: [], env: {} }
+
 test('a second pass adds nothing, so a broker restarts itself only once', () => {
-  const first = brokerProcess(['--cpu-prof'], { HOME: '/home/ada' }, Infinity)
-  assert.deepEqual(first.execArgv, ['--disable-proto=delete', '--cpu-prof'])
+  const first = brokerProcess({ execArgv: ['--cpu-prof'], env: { HOME: '/home/ada' } }, 160 * MIB, 200 * MIB)
+  assert.deepEqual([first.execArgv[0], first.execArgv.at(-1)], ['--disable-proto=delete', '--cpu-prof'])
   assert.deepEqual(first.env, { HOME: '/home/ada', UV_THREADPOOL_SIZE: '8', MALLOC_ARENA_MAX: '2' })
-  assert.deepEqual(brokerProcess(first.execArgv, first.env, Infinity), first)
+  assert.deepEqual(brokerProcess(first, 160 * MIB, 200 * MIB), first)
 })
 
 test("the user's own values take precedence", () => {
-  const env = { NODE_OPTIONS: '--max_old_space_size=64', MALLOC_ARENA_MAX: '8' }
-  assert.deepEqual(brokerProcess(['--disable-proto=throw'], env, 200 * 2 ** 20), {
-    execArgv: ['--disable-proto=throw'],
+  const env = { NODE_OPTIONS: '--max_old_space_size=64 --max-semi-space-size=1', MALLOC_ARENA_MAX: '8' }
+  const execArgv = ['--disable-proto=throw', '--heap-growing-percent=5']
+  assert.deepEqual(brokerProcess({ execArgv, env }, 160 * MIB, 200 * MIB), {
+    execArgv,
     env: { ...env, UV_THREADPOOL_SIZE: '8' },
   })
 })
 
+test('a smaller budget leaves less memory to garbage', () => {
+  const flagsFor = (mib: number) =>
+    brokerProcess(NOTHING, mib * MIB, Infinity)
+      .execArgv.slice(1)
+      .join(' ')
+  assert.deepEqual([128, 400, 1_024, 8_192].map(flagsFor), [
+    '--max-semi-space-size=2 --heap-growing-percent=25',
+    '--max-semi-space-size=4 --heap-growing-percent=80',
+    '--max-semi-space-size=16 --heap-growing-percent=200',
+    '--max-semi-space-size=16 --heap-growing-percent=200',
+  ])
+})
+
 test('in a small container, the heap gets half of the limit', () => {
-  const small = brokerProcess([], {}, 200 * 2 ** 20)
-  assert.ok(small.execArgv.includes('--max-old-space-size=100'))
-  assert.deepEqual(brokerProcess(small.execArgv, small.env, 200 * 2 ** 20), small)
-  assert.deepEqual(brokerProcess([], {}, 512 * 2 ** 20), brokerProcess([], {}, Infinity))
+  const within = (limitMib: number) => brokerProcess(NOTHING, 160 * MIB, limitMib * MIB)
+  assert.ok(within(200).execArgv.includes('--max-old-space-size=100'))
+  assert.deepEqual(within(512), within(Infinity))
 })

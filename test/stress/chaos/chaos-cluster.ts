@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { closeSync, mkdirSync, openSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { brokerProcess } from '../../../src/cli/process/broker-process.ts'
+import { processOptionsFor } from '../../support/served-broker.ts'
 import { freePorts } from '../../../src/cli/dev/ports.ts'
 import { invariant } from '../../../src/base/invariant.ts'
 import { MAIN } from '../../support/dev-cluster.ts'
@@ -122,7 +122,7 @@ export class ChaosCluster {
         url: `${tls ? 'https' : 'http'}://127.0.0.1:${port(id, 0)}`,
         kafkaAddress: `127.0.0.1:${port(id, 3)}`,
         args: [
-          ...brokerProcess([], {}).execArgv,
+          ...processOptionsFor(Object.entries(settings).flat()).execArgv,
           MAIN,
           'serve',
           '--ready-json',
@@ -178,7 +178,7 @@ export class ChaosCluster {
     const log = openSync(broker.logFile, 'a')
     const child = spawn(process.execPath, broker.args, {
       env: {
-        ...brokerProcess([], {}).env,
+        ...processOptionsFor(broker.args).env,
         ...Object.fromEntries(others),
         ...broker.disk?.environment,
         SYNOD_CLUSTER_SECRET: this.#secret,

@@ -49,10 +49,9 @@ const REPORTER = `process.on('SIGUSR2', () => {
   console.log(JSON.stringify({ pid: process.pid, hasProto: '__proto__' in {}, youngMib }))
 })`
 
-test('A broker that is started without options has a small young generation and no __proto__', async (t) => {
+test('A broker that is started without options has no __proto__, and since Node 22.15 a small young generation', async (t) => {
   const reporter = join(tempDir(t), 'reporter.cjs')
   writeFileSync(reporter, REPORTER)
-  // With this budget, not even a slow machine lets the young generation grow.
   const { port, child } = await serve(t, `export SYNOD_MEMORY=128MiB NODE_OPTIONS='--require ${reporter}'`)
   let output = ''
   child.stdout?.on('data', (data: Buffer) => (output += data.toString()))
@@ -61,7 +60,7 @@ test('A broker that is started without options has a small young generation and 
   const [line] = await eventually(() => /^\{"pid".*\}$/m.exec(output) ?? assert.fail(output))
   const { youngMib, ...facts } = JSON.parse(line) as { readonly youngMib: number }
   assert.deepEqual(facts, { pid: child.pid, hasProto: false })
-  assert.ok(youngMib <= 4, line)
+  if ('execve' in process) assert.ok(youngMib <= 4, line)
 })
 
 const withoutLimits = process.platform === 'win32' ? 'Windows has no such limit.' : false
