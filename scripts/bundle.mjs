@@ -55,28 +55,55 @@ const englishOnly = {
   },
 }
 
-const brokerBuild = build({
-  entryPoints: ['src/cli/main.ts', 'src/replication/storage/leveldb/journal-reading.ts'],
-  entryNames: '[name]',
-  outbase: '.',
-  outdir: OUT,
+const FOR_NODE = {
   bundle: true,
-  // Each command stays apart, so that none waits for another's code.
-  splitting: true,
   format: 'esm',
   platform: 'node',
   target: 'node20',
   conditions: ['synod-source', 'module'],
   metafile: true,
-  plugins: [nativeLibraries, englishOnly],
   // Some libraries are CommonJS, and ask for modules of Node.
   banner: {
     js: "import { createRequire } from 'node:module'; const bundleUrl = import.meta.url, require = createRequire(bundleUrl);",
   },
   logLevel: 'warning',
+}
+
+/** Amazon's SDK becomes one minified file. Built with the rest, it would be twice as large, and twenty files. */
+const AWS = { name: '@aws-sdk/credential-provider-node', file: 'aws-credentials.js' }
+const awsBuild = build({
+  ...FOR_NODE,
+  entryPoints: [AWS.name],
+  outfile: `${OUT}/${AWS.file}`,
+  mainFields: ['module', 'main'],
+  minify: true,
+})
+const awsApart = {
+  name: 'AWS apart',
+  setup(bundler) {
+    bundler.onResolve({ filter: new RegExp(`^${AWS.name}$`) }, () => ({
+      path: `./${AWS.file}`,
+      external: true,
+    }))
+  },
+}
+
+const brokerBuild = build({
+  ...FOR_NODE,
+  entryPoints: ['src/cli/main.ts', 'src/replication/storage/leveldb/journal-reading.ts'],
+  entryNames: '[name]',
+  outbase: '.',
+  outdir: OUT,
+  // Each command stays apart, so that none waits for another's code.
+  splitting: true,
+  plugins: [nativeLibraries, englishOnly, awsApart],
 })
 
-const [{ metafile }, consoleSources] = await Promise.all([brokerBuild, bundleConsole(`${OUT}/console.json`)])
+const [{ metafile }, aws, consoleSources] = await Promise.all([
+  brokerBuild,
+  awsBuild,
+  bundleConsole(`${OUT}/console.json`),
+])
 // Comments are a tenth of the compressed code, and esbuild drops them only with the whitespace. The second pass brings the lines
 // back, which stack traces need. LICENSES.txt has the licences.
 const withoutComments = async (code) =>
@@ -90,7 +117,10 @@ await Promise.all(
   }),
 )
 // The packages list the licences of these files.
-writeFileSync('dist/bundled.json', JSON.stringify([...Object.keys(metafile.inputs), ...consoleSources]))
+writeFileSync(
+  'dist/bundled.json',
+  JSON.stringify([...Object.keys({ ...metafile.inputs, ...aws.metafile.inputs }), ...consoleSources]),
+)
 
 // Removed first, because overwriting a binary would crash the brokers that have loaded it.
 rmSync(`${OUT}/native`, { recursive: true, force: true })

@@ -44,6 +44,8 @@ backup:
   keep: 30
   # A Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and perhaps AWS_REGION and AWS_ENDPOINT_URL.
   existingSecret: ''
+  # Instead of keys: an existing ServiceAccount that has a role for the bucket.
+  serviceAccountName: ''
   # For a folder: a PersistentVolumeClaim, which is mounted at the target.
   existingClaim: ''
   podAnnotations: {}

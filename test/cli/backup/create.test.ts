@@ -222,8 +222,6 @@ test('a target that cannot be used is explained @long', async (t) => {
   const { folder, backUp } = await startBackupScene(t)
   for (const target of ['', 'gs://bucket', 's3:/bucket', 's3://', 's3://bucket/../other'])
     assert.equal((await runHere(['backup', 'list', target])).code, 64, target)
-  const noKey = await runHere(['backup', 'list', 's3://bucket'], { AWS_ACCESS_KEY_ID: '' })
-  assert.match(noKey.err, /needs AWS_ACCESS_KEY_ID/)
   mkdirSync(folder)
   writeFileSync(join(folder, 'running'), '')
   await assert.rejects(backUp(), { exitCode: 73, message: /cannot be written/ })

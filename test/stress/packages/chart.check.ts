@@ -105,6 +105,8 @@ check('the CronJob for backups exists only with a target, and needs its credenti
   assert.doesNotMatch(render(t, ...IMAGE), /CronJob/)
   assert.throws(() => render(t, ...IMAGE, '--set', 'backup.target=s3://bucket'), /backup\.existingSecret/)
   assert.throws(() => render(t, ...IMAGE, '--set', 'backup.target=/backup'), /backup\.existingClaim/)
+  const withRole = render(t, ...IMAGE, '--set', 'backup.target=s3://bucket,backup.serviceAccountName=saver')
+  assert.match(withRole, /serviceAccountName: "saver"/)
   const { template } = resourcesOf(t, ...OTHER_VALUES).find(({ kind }) => kind === 'CronJob')!.spec
     .jobTemplate.spec
   for (const text of [

@@ -23,6 +23,9 @@ spec:
           {{- with (.Values.affinity).nodeAffinity }}
           affinity: { nodeAffinity: {{ toJson . }} }
           {{- end }}
+          {{- with $backup.serviceAccountName }}
+          serviceAccountName: {{ quote . }}
+          {{- end }}
           automountServiceAccountToken: false
           restartPolicy: Never
           # A backup can be killed at any moment.
@@ -41,9 +44,9 @@ spec:
                 - --url=https://{{ $.Release.Name }}-{{ . }}.{{ include "synod.domain" $ }}:8080
                 {{- end }}
               env: [{ name: SYNOD_CA_FILE, value: /etc/synod/ca.crt }]
-              {{- if not $isFolder }}
+              {{- if and (not $isFolder) (or $backup.existingSecret (not $backup.serviceAccountName)) }}
               envFrom:
-                - secretRef: { name: {{ required "A backup to S3 needs backup.existingSecret." $backup.existingSecret | quote }} }
+                - secretRef: { name: {{ required "A backup to S3 needs backup.existingSecret or backup.serviceAccountName." $backup.existingSecret | quote }} }
               {{- end }}
               resources: {{ toJson $backup.resources }}
               volumeMounts:

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto'
+import type { defaultProvider } from '@aws-sdk/credential-provider-node'
 import { AwsClient } from 'aws4fetch'
 import { reasonOf } from 'synod-client/internal/reachability'
 import { variable } from '../../client/credentials.ts'
@@ -24,27 +25,23 @@ const HINTS: Readonly<Record<string, string>> = {
 export class S3Store implements BackupStore {
   readonly target: string
   readonly #retry: RetryPolicy
-  readonly #signer: AwsClient
+  readonly #region: string
   readonly #bucketUrl: string
   /** Empty, or with a slash at the end. */
   readonly #prefix: string
+  /** Caches the credentials, and renews those of a role before they expire. */
+  #provider: ReturnType<typeof defaultProvider> | undefined
+  #hadCredentials = false
 
   /** Errors: `usage`. */
   constructor(target: string, retry: RetryPolicy) {
     const [bucket = '', ...folders] = target.slice('s3://'.length).split('/')
     if (!/^\w[\w.-]+$/.test(bucket) || folders.includes('.') || folders.includes('..'))
       throw new CommandError(EXIT.usage, `${target} is not of the form s3://bucket/prefix.`)
-    const [accessKeyId, secretAccessKey] = ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY'].map(variable)
-    if (accessKeyId === undefined || secretAccessKey === undefined)
-      throw new CommandError(EXIT.usage, `${target} needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.`, {
-        hint: 'For a profile or a role, run this first: eval "$(aws configure export-credentials --format env)"',
-      })
     const region = variable('AWS_REGION') ?? variable('AWS_DEFAULT_REGION') ?? 'us-east-1'
-    const sessionToken = variable('AWS_SESSION_TOKEN')
-    const session = sessionToken === undefined ? {} : { sessionToken }
     this.target = target
     this.#retry = retry
-    this.#signer = new AwsClient({ accessKeyId, secretAccessKey, ...session, region, service: 's3' })
+    this.#region = region
     this.#bucketUrl = bucketUrl(bucket, region)
     this.#prefix = folders.map((folder) => (folder === '' ? '' : `${folder}/`)).join('')
   }
@@ -85,6 +82,22 @@ export class S3Store implements BackupStore {
     return (this.#prefix + name).split('/').map(encodeURIComponent).join('/')
   }
 
+  async #signer(): Promise<AwsClient> {
+    const region = this.#region
+    // Amazon's SDK is large, so only commands that use S3 load it.
+    const sdk = await import('@aws-sdk/credential-provider-node')
+    this.#provider ??= sdk.defaultProvider({ clientConfig: { region } })
+    const credentials = await this.#provider().catch((cause: unknown) => {
+      const message = `${this.target} needs credentials: ${printable(reasonOf(cause)).replace(/\.$/, '')}.`
+      throw new CommandError(this.#hadCredentials ? EXIT.tryAgain : EXIT.usage, message, {
+        hint: 'Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE, or give this machine a role.',
+        cause,
+      })
+    })
+    this.#hadCredentials = true
+    return new AwsClient({ ...credentials, region, service: 's3' })
+  }
+
   /** The body of the response, or undefined if the object does not exist. */
   #send(method: string, path: string, body?: Uint8Array<ArrayBuffer>): Promise<Buffer | undefined> {
     // The server checks the body against this hash.
@@ -92,7 +105,7 @@ export class S3Store implements BackupStore {
     const init = { method, body: body ?? null, headers: { 'x-amz-content-sha256': hash.digest('hex') } }
     // The library's own retries do not cover broken connections.
     return keepTrying(this.#retry, async () => {
-      const request = await this.#signer.sign(`${this.#bucketUrl}/${path}`, init)
+      const request = await (await this.#signer()).sign(`${this.#bucketUrl}/${path}`, init)
       const { status, bytes } = await exchange(request)
       if (status < 300) return bytes
       const xml = bytes.toString()

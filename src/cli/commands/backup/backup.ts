@@ -24,7 +24,8 @@ Examples:
   synod backup restore ./backups --backup yesterday
 
 Variables for S3:
-  AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN, AWS_REGION
+  AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, or AWS_PROFILE; none with a role
+  AWS_REGION
   AWS_ENDPOINT_URL for another provider than Amazon`
 
 const CREATE_HELP = `
