@@ -71,7 +71,7 @@ export function Access({ params: [tab = ''] }: ScreenProps) {
               </a>
             ))}
           </nav>
-          {/* A request without the right would only add a refusal to the audit log, again and again. */}
+          {/* Check the user's rights first. Polling without them would fill the audit log with refusals. */}
           {tab === 'audit' ? (
             may('read', { topic: AUDIT_TOPIC }) ? (
               <AuditLog />

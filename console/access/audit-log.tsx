@@ -40,7 +40,7 @@ function useEvents(depth: number) {
         }),
       )
     const end = await read('latest', 1).catch((error: unknown) => {
-      // The topic appears a moment after the first key.
+      // Treat a missing audit topic as empty. It is created a moment after the cluster's first access key.
       if (problemIn(error).code === 'topic-not-found') return { nextOffset: 0, logStart: 0 }
       throw error
     })

@@ -25,7 +25,7 @@ const LIFETIMES = [
 const NAME_HINT = 'A name has up to 64 letters, digits and . _ @ -, and begins with a letter or a digit.'
 
 export function CreateKey({ names, onClose }: { names: readonly string[]; onClose: () => void }) {
-  // The first key closes the cluster. With any other grant, it would lock its creator out.
+  // The first key turns on access control, so it always gets `admin`. Any other grant would lock its creator out.
   const [isFirst] = useState(caller.value?.isOpen === true)
   const [name, setName] = useState(isFirst ? 'ops' : '')
   const [permissions, setPermissions] = useState<readonly Permission[]>([NEW_PERMISSION])
@@ -38,7 +38,7 @@ export function CreateKey({ names, onClose }: { names: readonly string[]; onClos
   const create = async (): Promise<void> => {
     const created = await body(api.POST('/v1/keys', { body: spec }))
     lastingDialog.value = <Secret created={created} />
-    // If the login fails, the page asks for the key, which is on the screen.
+    // A failed login can be ignored: the page then asks for a key, and the new key is still on the screen.
     if (isFirst) await logIn(created.key).catch(() => {})
   }
   return (

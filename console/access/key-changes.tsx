@@ -16,7 +16,7 @@ import { behindText, lockoutText } from './sentences.ts'
 
 type Key = Schemas['Key']
 
-/** Only this call knows when a key was last used, because it asks every broker. */
+/** Loads one access key. Unlike the list of keys, this request asks every broker, and so reports when the key was last used. */
 export function useKey(id: string, everyMs?: number) {
   const load = async (signal: AbortSignal) => {
     const { data, response } = await api.GET('/v1/keys/{key}', { params: { path: { key: id } }, signal })
@@ -35,7 +35,7 @@ export function agoText(time: string): string {
 interface KeyChangeProps {
   subject: Key
   all: readonly Key[]
-  /** Gets the outcome in words. */
+  /** Called with a sentence that describes the result of the change. */
   onDone: (text: string) => void
   onClose: () => void
 }
@@ -82,7 +82,7 @@ export function RevokeKey({ subject, all, onDone, onClose }: KeyChangeProps) {
 
 export function ChangeKey({ subject, all, onDone, onClose }: KeyChangeProps) {
   const { id, name } = subject
-  // The form and If-Match come from one response, so that it cannot undo a change that the user has not seen.
+  // The form's values and the If-Match ETag come from one response, so saving cannot undo a change that the user has not seen.
   const { data: current, problem } = useKey(id)
   const [edited, setEdited] = useState<{ permissions: readonly Permission[]; etag: string }>()
   const { permissions, etag } = edited ?? {

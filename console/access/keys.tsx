@@ -19,7 +19,7 @@ type Key = Schemas['Key']
 type Change = typeof RevokeKey
 
 const REFRESH_MS = 15_000
-/** Each row asks all brokers for the key's last use. */
+/** Keys per page. It is small, because each row asks all brokers for its key's last use. */
 const PAGE_SIZE = 20
 
 /** All keys, the newest first. The broker sorts them by id, which means nothing to people. */

@@ -3,7 +3,7 @@ import { api, body } from '../api/client.ts'
 import { useQuery } from '../api/hooks.ts'
 import { docsLink } from '../ui/links.ts'
 
-/** Says what ends when this owner loses its rights. It is empty only if that is known to be nothing. */
+/** Warns of the transactions, schedules and webhooks that stop when `owner` loses its rights. Hidden only if there surely are none. */
 export function EndingWork({ owner }: { owner: string }) {
   const { data } = useQuery(owner, (signal) =>
     body(api.GET('/v1/owners/{owner}', { params: { path: { owner } }, signal })),

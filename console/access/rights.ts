@@ -6,7 +6,7 @@ import {
   type KeyPattern,
 } from '../../src/services/access/key-patterns.ts'
 
-/** What a key can be for, in the words of its user. `work` takes two grants, which are easy to get wrong. */
+/** The purposes that the form offers for a key, with their labels. `work` combines `read` and `join`, which are easy to get wrong. */
 export const PURPOSES = {
   produce: 'Produce to',
   read: 'Read from',
@@ -20,13 +20,13 @@ export const PURPOSES = {
 
 export type Purpose = keyof typeof PURPOSES
 
-/** One line of the form. */
+/** One row of the form that edits the grants of a key. */
 export interface Permission {
   readonly purpose: Purpose
   /** A name, or a prefix and `*`. */
   readonly topics: string
   readonly groups: string
-  /** Empty for all records. */
+  /** Limits the permission to these record keys. Empty means all records. */
   readonly keys?: KeyPattern
 }
 
@@ -51,7 +51,7 @@ export function grantsOf(permissions: readonly Permission[]): Grant[] {
   return [...new Set(grants)]
 }
 
-/** The reverse of `grantsOf`. A `join` applies to every topic that the key may read, so any of them can go with it. */
+/** Converts grants to form rows. A `join` applies to every readable topic, so its row may show any of the `read` grants' topics. */
 export function permissionsOf(grants: readonly Grant[]): Permission[] {
   const parts = grants.map(partsOfGrant)
   const read = parts.find(({ right, keys }) => right === 'read' && keys === undefined)

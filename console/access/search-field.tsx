@@ -1,9 +1,9 @@
 import { setView, view } from '../ui/router.ts'
 
-/** Someone who has found a leaked key pastes it here. Only its id may get into the address, and so into the history. */
+/** Matches a pasted secret key, which is replaced by its id so that the secret stays out of the URL and the browser's history. */
 const SECRET = /synod_key_(\w{12})_\w*/g
 
-/** Keeps its text in the view's `search`. */
+/** A search box that keeps its text in the `search` parameter of the URL fragment. */
 export function SearchField({ label, placeholder }: { label: string; placeholder: string }) {
   return (
     <input

@@ -29,7 +29,7 @@ export function keysText(all: readonly Key[], nowMs: number): string {
     .join(' ')
 }
 
-/** What it means for the whole cluster if `key` is left with `grants`. Without them, it is revoked. */
+/** A warning if the change removes the cluster's last key or last admin key. `grants` are the new grants, or undefined to revoke. */
 export function lockoutText(
   key: Key,
   all: readonly Key[],
@@ -52,7 +52,7 @@ export function behindText(
   return `${upperFirst(brokersText(brokersBehind))} did not confirm the change. A broker that is down catches up when it starts. One that runs but is cut off ${effect} until it reconnects.`
 }
 
-/** A command that succeeds with these grants. It changes nothing, because the topics may be in production. */
+/** A sample curl command for trying a key with these grants. It only reads, because the topics may be in production. */
 export function firstCommand(
   grants: readonly Grant[],
   baseUrl: string,
@@ -72,11 +72,11 @@ export function actionText({ event }: AuditEvent): string {
   return upperFirst(event.replaceAll(/-|:|(?=[A-Z])/g, ' ').toLowerCase())
 }
 
-/** What the event concerns: `orders/groups/mailer` for that path, and a key by its name. */
+/** The target of an audit event for display: a shortened API path such as `orders/groups/mailer`, or the name of a key or cluster. */
 export function targetText({ event, target, changes }: AuditEvent): string {
   const name = changes?.['name']
   if (/Key$|Cluster$/.test(event) && typeof name === 'string') return name
-  // The action already names the first part of the path.
+  // Drop a prefix such as /v1/topics/, because the event's action already names the kind of resource.
   return target.replace(/^\/v1\/[^/]+\/?/, '')
 }
 

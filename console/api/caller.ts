@@ -7,7 +7,7 @@ import { currentBroker, HOME } from './connection.ts'
 import { SERVED } from './served.ts'
 import type { Schemas } from './types.ts'
 
-/** Renews the token, which lasts ten minutes, and notices changed grants. */
+/** How often the page reloads the user's grants and renews its token, which lasts ten minutes. */
 const REFRESH_MS = 60_000
 const RETRY_MS = 1_000
 
@@ -19,9 +19,9 @@ export const callerId = computed(
 )
 export const isLoggedIn = computed(() => (caller.value?.principal ?? 'anonymous') !== 'anonymous')
 export const needsLogin = computed(() => !isLoggedIn.value && caller.value?.grants.length === 0)
-/** The user was logged in, and has not logged out on this page. */
+/** True if the user's login has ended without a logout on this page. */
 export const hasLoginEnded = signal(false)
-/** What the issuer's rules gave to the last JWT. The cookie keeps too little of it for the broker to say that again. */
+/** The results of the issuer's rules for the JWT of the last login. Kept here, because the broker cannot derive them from the cookie. */
 export const ruleOutcomes = signal<Schemas['Caller']['rules']>(undefined)
 
 /** What an operation requires, as its route declares it. */
@@ -49,7 +49,7 @@ export async function logIn(credential: string): Promise<void> {
       `It knows you as ${name}, but no rule of that issuer gives you a grant.`,
       'Show this page to an administrator.',
     )
-  // A refresh that has found an old cookie would remove the new one.
+  // Wait for a running refresh. If it finds the old cookie invalid, it logs out, which would remove the new cookie.
   await refreshing
   await api.POST('/v1/login', { headers })
   await reloadCaller()
@@ -59,7 +59,7 @@ export function loginProblem(title: string, detail: string, hint: string): Synod
   return new SynodProblem({ ...problemIn(''), code: 'unauthenticated', title, detail, hint })
 }
 
-/** Other tabs have records and a token in memory too. */
+/** Announces a logout to the other tabs, which reload to clear their records and token from memory. */
 const logouts = new BroadcastChannel('synod.logout')
 logouts.addEventListener('message', () => location.reload())
 // The Back button restores a page from memory, possibly after a logout.
@@ -75,7 +75,7 @@ export async function logOut(): Promise<void> {
 let timer: number | undefined
 let refreshing: Promise<void> | undefined
 
-/** A refresh that is already running may have asked before the cookie changed. */
+/** Loads the user's identity again. It does not reuse a running refresh, which may have started before the login cookie changed. */
 export async function reloadCaller(): Promise<void> {
   await refreshing
   await refresh()
@@ -101,7 +101,7 @@ async function identify(): Promise<void> {
   const wasLoggedIn = isLoggedIn.peek()
   caller.value = await body(api.GET('/v1/whoami')).catch(async (error: unknown) => {
     if (rejections.peek() === before) throw error
-    // The login has ended. The broker would reject every request that still carries it.
+    // The login has ended. Drop the token and the cookie, because the broker would reject every request that carries them.
     token.value = undefined
     if (isHome) await api.POST('/v1/logout')
     return body(api.GET('/v1/whoami'))

@@ -6,15 +6,15 @@ import { WEBHOOK_GROUP_CONFIG } from '../../src/services/webhooks/port/webhooks.
 import { currentBroker, findBroker, HOME, isOffline } from './connection.ts'
 import { problemIn } from './problem.ts'
 
-/** Longer than a broker needs to report that the outcome of a write is unknown. */
+/** The request timeout. It is longer than a broker needs to report that the outcome of a write is unknown. */
 const TIMEOUT_MS = 10_000
-/** The test of a webhook also waits for the receiver. */
+/** Testing a webhook gets a longer timeout, because the broker waits for the webhook's receiver. */
 const WEBHOOK_TEST = {
   path: /\/webhooks\/[^/]+\/test$/,
   timeoutMs: TIMEOUT_MS + WEBHOOK_GROUP_CONFIG.timeoutMs,
 }
 
-/** Stands in for the login cookie at other brokers. It exists only in memory. */
+/** The bearer token for other brokers, since only the page's own broker accepts the login cookie. It exists only in memory. */
 export const token = signal<string | undefined>(undefined)
 /** Counts the responses that asked for credentials, which may mean that the login has ended. */
 export const rejections = signal(0)
@@ -27,12 +27,12 @@ export async function body<Data>(call: Promise<{ data?: Data }>): Promise<Data> 
   return (await call).data as Data
 }
 
-/** For `If-Match`. A proxy that compresses the response marks its ETag as weak. */
+/** The ETag to send in `If-Match`, without the weak marker `W/` that a compressing proxy adds. */
 export function etagOf(response: Response): string {
   return response.headers.get('ETag')?.replace(/^W\//, '') ?? '*'
 }
 
-/** Sends a request below `HOME.url` to the current broker. If that is gone, a request that is safe to repeat goes to the next one. */
+/** Sends an API request to the current broker. If that broker is down, a request that is safe to repeat goes to another one. */
 export async function send(request: Request): Promise<Response> {
   const { method, headers, signal: caller } = request
   const path = request.url.slice(HOME.url.length)
@@ -48,7 +48,7 @@ export async function send(request: Request): Promise<Response> {
     const response = await fetchWhole(broker.url + path, init).catch(() => caller.throwIfAborted())
     if (response?.ok === true) return response
     let error = response ? await problemOf(response) : noResponse(broker.id, content !== null)
-    // The rejection of a repeat says nothing about the first attempt.
+    // If the first attempt may have taken effect, keep reporting that, even if the retry is rejected.
     mayHaveChanged ||= error.problem.sideEffects === 'possible'
     if (mayHaveChanged) error = new SynodProblem({ ...error.problem, sideEffects: 'possible' })
     if (error.problem.status === 401 && !headers.has('Authorization')) rejections.value++
@@ -58,7 +58,7 @@ export async function send(request: Request): Promise<Response> {
   }
 }
 
-/** A response that breaks off counts as none, so that the request is repeated like any other. */
+/** Fetches and buffers a response. A truncated body thus fails like a missing response, and is retried in the same way. */
 async function fetchWhole(url: string, init: RequestInit): Promise<Response> {
   const response = await fetch(url, init)
   const bytes = await response.arrayBuffer()

@@ -6,7 +6,7 @@ import { SERVED } from './served.ts'
 
 const REFRESH_MS = 30_000
 
-/** The page comes with the name, so that a user knows the cluster before entering a key. */
+/** The cluster's name. It is embedded in the page, so that users see which cluster this is before they enter a key. */
 export const clusterName = signal(SERVED.clusterName)
 
 /** Notices when someone else renames the cluster. */

@@ -1,6 +1,6 @@
 import type { Schemas } from './types.ts'
 
-/** Enough for the history that a broker keeps. */
+/** The most cluster events that the page keeps. It is enough for the whole history that a broker keeps. */
 const EVENTS_MAX = 2_000
 
 export type Snapshot = Schemas['SnapshotEvent']

@@ -11,7 +11,7 @@ export const clusterProblem = signal<Problem | undefined>(undefined)
 /** How far the cluster's clock is ahead of the browser's. */
 export const clockOffsetMs = signal(0)
 
-/** A string, so that its readers render again only when it changes. */
+/** The ids of the dead brokers, joined into a string so that components render again only when the set changes. */
 const downIds = computed(() =>
   (cluster.value?.brokers ?? []).flatMap(({ id, state }) => (state === 'dead' ? id : [])).join(' '),
 )

@@ -21,7 +21,7 @@ document.addEventListener('visibilitychange', () => (isVisible.value = !document
 let search: Promise<void> | undefined
 let retry: number | undefined
 
-/** Call this when the current broker fails. It picks the best broker, and keeps trying to return home. */
+/** Call this when the current broker fails. It picks the best broker, and keeps trying to return to the one that served the page. */
 export function findBroker(): Promise<void> {
   return (search ??= pickBroker().then((broker) => {
     search = undefined
@@ -32,7 +32,7 @@ export function findBroker(): Promise<void> {
   }))
 }
 
-/** Prefers a ready broker to one that merely responds, and the home and current brokers to the others. */
+/** Prefers a ready broker to one that merely responds. It tries the page's own broker first, then the current one, then the rest. */
 async function pickBroker(): Promise<Broker | undefined> {
   const responding = new Set<Broker>()
   const ifReady = async (broker: Broker): Promise<Broker> => {
@@ -40,7 +40,7 @@ async function pickBroker(): Promise<Broker | undefined> {
     // Through a tunnel, a member's URL can lead to another cluster, which must get neither the token nor changes.
     if (broker !== HOME && headers.get('Synod-Cluster') !== SERVED.cluster)
       throw new Error('This is another cluster.')
-    // A proxy responds even if the broker behind it is down.
+    // Check for the broker's own header, because a proxy responds even if the broker behind it is down.
     if (headers.has('Synod-Broker')) responding.add(broker)
     if (!ok) throw new Error('The broker is not ready.')
     return broker

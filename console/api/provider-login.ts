@@ -8,7 +8,7 @@ const TIMEOUT_MS = 10_000
 const RENEW_MS = { retry: 20_000, max: 3_600_000 }
 const JWT = /^e[\w-]+\.[\w-]+\.[\w-]+$/
 const CLIENT_HINT = 'An administrator must register the console there as a public client without a secret.'
-/** By the error codes of RFC 6749 and RFC 8707. */
+/** Advice for each OAuth error code (RFC 6749 and RFC 8707). */
 const HINTS: Readonly<Record<string, string>> = {
   access_denied: 'Try again, or ask an administrator to give you access to this application.',
   invalid_grant: 'Try again.',
@@ -18,7 +18,7 @@ const HINTS: Readonly<Record<string, string>> = {
   invalid_target: 'An administrator must correct login.parameters of the issuer.',
 }
 
-/** What a tab remembers while its user is at the provider. */
+/** The state of an OAuth login, which the tab stores while its user is at the identity provider. */
 export interface Attempt {
   readonly provider: string
   readonly state: string
@@ -59,7 +59,7 @@ export async function startLogin(provider: Provider, wanted: string): Promise<vo
   location.assign(url)
 }
 
-/** Each attempt counts once. */
+/** Returns the stored login attempt and deletes it, so that it can be used only once. */
 export function takeAttempt(): Attempt | undefined {
   const stored = sessionStorage.getItem(STORAGE_KEY)
   sessionStorage.removeItem(STORAGE_KEY)
@@ -73,7 +73,7 @@ export async function finishLogin(
   attempt: Attempt | undefined,
 ): Promise<void> {
   const provider = SERVED.providers.find((each) => each.name === name)
-  // Otherwise a link could log the user in as someone else, or one provider could obtain the code of another.
+  // Accept only this tab's login. Otherwise a link could log the user in as someone else, or a provider could obtain another's code.
   if (provider === undefined || attempt?.provider !== name || attempt.state !== response.get('state'))
     throw loginProblem('This login did not start in this tab', 'The console has ignored it.', 'Log in again.')
   const code = response.get('code')
@@ -89,7 +89,7 @@ export async function finishLogin(
   renewLater(provider, tokens)
 }
 
-/** Many JWTs last only minutes. The refresh token stays in memory, so it ends with the page. */
+/** Schedules the renewal of the JWT, which often lasts only minutes. The refresh token is kept only in this page's memory. */
 function renewLater(provider: Provider, tokens: Tokens, delayMs = (tokens.expires_in ?? 300) * 500): void {
   const { refresh_token: refreshToken } = tokens
   if (refreshToken === undefined) return
@@ -151,7 +151,7 @@ function refusal({ name }: Provider, { error = 'no code', error_description: des
   )
 }
 
-/** Each provider has its own, which tells the page who has responded (RFC 9700, section 4.4.2.2). */
+/** Each provider has its own redirect URI, which tells the page which provider has responded (RFC 9700, section 4.4.2.2). */
 function redirectUri({ name }: Provider): string {
   return `${HOME.url}/console/login/${name}`
 }

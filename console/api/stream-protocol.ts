@@ -35,7 +35,7 @@ export interface StreamLink<Update> {
 
 /** One subscription on the shared socket. */
 export interface Stream<Command> {
-  /** Called for each new socket. The stream subscribes, from where it was. */
+  /** Called for each new socket. The stream must subscribe again, from its last position. */
   start(): void
   /** `values` holds the concatenated values of a `records` frame. */
   onFrame(frame: Frame, values: Uint8Array, part: number): void

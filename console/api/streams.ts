@@ -21,7 +21,7 @@ const post = (message: ToWorker): void => worker.postMessage(message)
 const listeners = new Map<string, (update: never) => void>()
 let streamCount = 0
 
-/** A failover takes less than this. */
+/** How long the socket may be disconnected before the page reports it as down. A failover takes less time. */
 const SOCKET_DOWN_MS = 3_000
 /** The socket has been down for a while, so whatever it has delivered is old. */
 export const isSocketDown = signal(false)
@@ -43,7 +43,7 @@ function forgetOutage(): void {
 
 effect(() => {
   const broker = currentBroker.value
-  // While no broker responds, the probes do the retrying, so the socket opens as soon as one is back.
+  // No socket is opened while all brokers are down. `findBroker` keeps probing them, and the socket opens as soon as one is back.
   const isWanted = isVisible.value && !isOffline.value && callerId.value !== undefined && !needsLogin.value
   if (!isWanted) forgetOutage()
   const target = { url: broker.url, caller: callerId.value, token: broker === HOME ? undefined : token.value }

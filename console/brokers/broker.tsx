@@ -29,7 +29,7 @@ export function Broker({ params: [id = ''] }: ScreenProps) {
   const operations = useOperations()
   const broker = query.data?.find((each) => each.id === id)
   const params = { path: { broker: id } }
-  // The result of an earlier state of the cluster must not outlive it, so the states are part of the key.
+  // The brokers' states are part of the query key, so that the safe-to-stop result is dropped when any state changes.
   const states = cluster.value?.brokers.map(({ state }) => state).join()
   const check = useQuery(
     broker && may('observe') ? `${id} ${states}` : undefined,
@@ -175,7 +175,7 @@ function Rates({ id }: { id: string }) {
   )
 }
 
-/** An old result could say that a stop is safe when it no longer is. */
+/** Returns the result of the stop check only if it is recent. An old result could say that a stop is safe when it no longer is. */
 function freshResult({ data, problem, loadedAtMs = 0 }: Query<Schemas['StopCheck']>) {
   const ageMs = Math.max(nowMs.value, Date.now()) - loadedAtMs
   return problem === undefined && ageMs < 3 * REFRESH_MS ? data : undefined

@@ -7,7 +7,7 @@ import { bytesText, durationText, UNKNOWN } from '../ui/format.ts'
 import { Section } from '../ui/layout.tsx'
 import { stateOf } from './verdict.ts'
 
-/** In the order in which a record passes them. */
+/** The stages whose latency is measured, in the order in which a record passes them. */
 const STAGES: Record<keyof Schemas['StageLatencies'], readonly [name: string, meaning: string]> = {
   append: ['Append', 'the whole way, from request to receipt'],
   queue: ['Queue', 'waiting to be proposed'],

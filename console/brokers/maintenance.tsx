@@ -13,7 +13,7 @@ interface Task {
   readonly title: string
   readonly effect: string
   readonly request: string
-  /** It cannot be undone. */
+  /** Set if the task cannot be undone. */
   readonly isFinal?: true
   readonly act: () => Promise<unknown>
 }
@@ -59,7 +59,7 @@ interface MaintenanceProps {
 }
 
 export function Maintenance({ broker, operations, onChanged }: MaintenanceProps) {
-  // The dialog keeps its task, so a broker that dies meanwhile is not removed by force.
+  // The task is fixed when its dialog opens, so a normal removal does not become a forced one if the broker dies meanwhile.
   const [open, setOpen] = useState<Task>()
   const running = operations.find((each) => each.state === 'running' && each.broker === broker.id)
   const onClose = (): void => {

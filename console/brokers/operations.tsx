@@ -24,7 +24,7 @@ export type Operation = Schemas['Operation']
 export function useOperations(): Query<Operation[]> {
   const load = async (signal: AbortSignal) => {
     const { items } = await body(api.GET('/v1/operations', { params: { query: { limit: 200 } }, signal }))
-    // The cluster's feed also has the running operations that are too old for this page.
+    // Add the running operations that are too old for this page of results. The live cluster state still lists them.
     const older = cluster.peek()?.operations.filter(({ id }) => !items.some((item) => item.id === id)) ?? []
     return [...items, ...older].sort(
       (one, other) => Number(other.state === 'running') - Number(one.state === 'running'),

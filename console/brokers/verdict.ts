@@ -14,7 +14,7 @@ export interface Verdict {
   readonly text: string
 }
 
-/** May this broker be stopped? `check` is undefined if the user may not run it, or if it has failed. */
+/** Says whether this broker can be stopped safely. `check` is undefined if the stop check failed, or the user may not run it. */
 export function verdictOn(
   broker: Broker,
   check: Check | undefined,
@@ -50,7 +50,7 @@ export function verdictOn(
   }
 }
 
-/** The parts of the cluster on which a stop has one of these impacts. */
+/** Lists what stopping the broker affects in one of the given ways, such as "3 partitions and the metadata". */
 function affected(
   { partitions, metadata, internalTopics }: Check,
   ...impacts: ('stops' | 'unknown')[]
@@ -64,7 +64,7 @@ function affected(
   ])
 }
 
-/** A check says only that a stop makes nothing worse. It is also safe where full disks have stopped the writes already. */
+/** Warns of full disks. The stop check only says that a stop makes nothing worse, so it passes even if they already block writes. */
 function fullDisksText(all: readonly Broker[]): string | undefined {
   const alive = all.filter(({ state, disk }) => state === 'alive' && disk !== 'stalled')
   const full = alive.filter(({ disk }) => disk === 'full').map(({ id }) => id)
@@ -119,7 +119,7 @@ function remedy({ id }: Broker, { examples, partitions }: Check, all: readonly B
     : 'Wait until the other replicas are in sync.'
 }
 
-/** Only a majority can restore the broker's votes. Without one, a restart could discard the newest remaining copy. */
+/** Says when to restart a fenced broker. Only a majority can restore it; without one, a restart could discard the newest copy. */
 function fencedAdvice({ pendingStore }: Broker, hasController: boolean, check: Check | undefined): string {
   if (!hasController) return 'Do not restart it until the other brokers have a majority.'
   return pendingStore === undefined
@@ -127,7 +127,7 @@ function fencedAdvice({ pendingStore }: Broker, hasController: boolean, check: C
     : 'Leave it running. It votes again when it has caught up.'
 }
 
-/** A few words for a table. */
+/** The broker's state as a short label for a table, such as "Down" or "Draining". */
 export function stateOf({ state, disk, membership, replicaCount }: Broker): Omit<Verdict, 'text'> {
   if (state === 'dead' || state === 'fenced')
     return { title: state === 'dead' ? 'Down' : 'Fenced', tone: 'trouble' }
@@ -137,7 +137,7 @@ export function stateOf({ state, disk, membership, replicaCount }: Broker): Omit
   return { title: membership === 'active' ? 'Up' : replicaCount > 0 ? 'Draining' : 'Drained', tone: '' }
 }
 
-/** Broker 2 is down. Brokers 3 and 4 are drained. */
+/** Summarizes the brokers' states, such as "Broker 2 is down. Brokers 3 and 4 are drained." */
 export function listSummary(all: readonly Broker[]): string {
   const titles = new Set(all.map((broker) => stateOf(broker).title))
   titles.delete('Up')

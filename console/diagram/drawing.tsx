@@ -76,9 +76,9 @@ function Backdrop({ layout, hue }: DrawingProps) {
   )
 }
 
-/** Only one item is a tab stop. The arrow keys reach the others. */
+/** Draws the diagram's arrows, disk writes and markers. Only one of them is a tab stop; the arrow keys reach the rest. */
 function Items({ layout: { shapes, isVertical }, replay, hue, explained, point }: DrawingProps) {
-  // An arrow passes behind the writes of the lanes that it crosses, and marks are on top.
+  // The drawing order, from back to front: message arrows, disk writes, then event markers.
   const layers = [['arrow'], ['sync'], ['note', 'up', 'milestone', 'down']].flatMap((kinds) =>
     shapes.flatMap((shape, index) => (kinds.includes(shape.item.kind) ? [{ shape, index }] : [])),
   )

@@ -6,11 +6,11 @@ interface Annotations {
   readonly values?: readonly string[]
   /** The message is known to be lost. */
   readonly isLost?: boolean
-  /** With these chosen slots, the broker answers a producer. */
+  /** Set on a `chosen` event if the broker then sends a receipt to the producer. */
   readonly isAnswered?: boolean
 }
 
-/** Something that was done to the cluster from outside. Without a broker, it is drawn across all lanes. */
+/** An outside action on the cluster, such as cutting a link. Without `broker`, it is drawn across all brokers' timelines. */
 export interface Note {
   readonly kind: 'note'
   readonly atMs: number

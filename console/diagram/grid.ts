@@ -3,20 +3,20 @@ import type { Phase } from './phases.ts'
 import { groupSiblings, type Arrow, type LaneSpan, type Scene } from './scene.ts'
 import { timeScale, type TimeScale } from './time-scale.ts'
 
-/** Below this width, time runs down. */
+/** Below this width in pixels, the diagram is vertical: time runs down instead of to the right. */
 const VERTICAL_BELOW = 560
-/** The room that the lanes' badges take beside a horizontal diagram. */
+/** The width in pixels of the column of broker badges beside a horizontal diagram. */
 const HEAD_SIZE = 36
 const MARGIN = 24
 /** Room for the label of the last arrow. */
 const END_MARGIN = 44
 
-/** Turns positions along the time axis and across the lanes into points. */
+/** Converts diagram coordinates to x and y. `along` follows the time axis, and `across` crosses the lanes (one line per broker). */
 export class Grid {
   readonly isVertical: boolean
   readonly scale: TimeScale
   readonly length: number
-  /** Where the area of the lanes begins and ends, across them. */
+  /** The two edges of the area with the brokers' timelines, measured at a right angle to the time axis. */
   readonly near: number
   readonly far: number
   readonly laneGap: number
@@ -51,7 +51,7 @@ export class Grid {
     return MARGIN + this.scale.at(ms)
   }
 
-  /** `shift` moves the position by that part of the way to the next lane. */
+  /** The position of a broker's timeline, at a right angle to the time axis. A `shift` of 0.5 is halfway to the next broker's. */
   across(broker: number, shift = 0): number {
     return this.#firstLane + (Math.max(0, this.#brokers.indexOf(broker)) + shift) * this.laneGap
   }
@@ -73,7 +73,7 @@ export class Grid {
   }
 }
 
-/** Room for the title, and for the labels of the phase's messages side by side. */
+/** The width that a phase needs for its title, and for the labels of its messages side by side. */
 function widthOfPhase({ title, fromMs, toMs }: Phase, { items }: Scene): number {
   const arrows = items.filter(
     (item): item is Arrow => item.kind === 'arrow' && item.fromMs >= fromMs && item.fromMs < toMs,

@@ -8,7 +8,7 @@ export interface Box extends Point {
   readonly height: number
 }
 
-/** Room for a label. The text is usually narrower, and `anchor` says which side of the room it keeps to. */
+/** A box that can hold a label. The text is usually narrower, and `anchor` aligns it within the box. */
 export interface Place extends Box {
   readonly anchor?: 'start' | 'middle' | 'end'
 }
@@ -16,10 +16,10 @@ export interface Place extends Box {
 export type Line = readonly [Point, Point]
 
 export const LINE_HEIGHT = 14
-/** A line that is closer than this to a label could be mistaken for the one that it names. */
+/** A line within this many pixels of a label could be mistaken for the line that the label describes. */
 const NEAR = 18
 
-/** An estimate for 12 px type that is generous enough for the usual system fonts. */
+/** Estimates the width of 12 px text, generously enough for the usual system fonts. */
 export function textWidth(text: string, isBold = false): number {
   let width = 0
   for (const letter of text) width += /[ijlftr .,:]/.test(letter) ? 4.2 : /[mw…]/.test(letter) ? 11 : 7.4
@@ -56,13 +56,13 @@ export function pointOn([a, b]: Line, part: number): Point {
 function crosses([a, b]: Line, { x, y, width, height }: Box): boolean {
   if (Math.max(a.x, b.x) < x || Math.min(a.x, b.x) > x + width) return false
   if (Math.max(a.y, b.y) < y || Math.min(a.y, b.y) > y + height) return false
-  // Measured at a right angle to the line, the middle of the box is within half the box's extent.
+  // The line crosses the box if its distance from the box's centre is at most half the box's extent in that direction.
   const [dx, dy] = [b.x - a.x, b.y - a.y]
   const offset = dx * (y + height / 2 - a.y) - dy * (x + width / 2 - a.x)
   return 2 * Math.abs(offset) <= Math.abs(dx) * height + Math.abs(dy) * width
 }
 
-/** Places for a label that touch a line without covering it, the best ones first. */
+/** Candidate positions for a label right beside a line, best first. */
 export function placesBeside(line: Line, width: number): Place[] {
   const [a, b] = line
   const length = Math.hypot(b.x - a.x, b.y - a.y) || 1
@@ -91,7 +91,7 @@ export function placesOn(line: Line, width: number): Place[] {
   )
 }
 
-/** Hands out room for labels. A label never covers another label or a solid shape, and avoids lines where it can. */
+/** Allocates positions for labels. A label never covers another label or a solid shape, and avoids lines where it can. */
 export class LabelSpace {
   readonly #bounds: Box
   readonly #solids: Box[]
@@ -104,8 +104,8 @@ export class LabelSpace {
   }
 
   /**
-   * Takes the earliest of the places that the fewest lines cross, at most `crossingsMax`. Among those, it prefers one
-   * that is near few lines, so that the reader sees which line the label belongs to.
+   * Reserves the candidate position that the fewest lines cross, at most `crossingsMax`. Ties go to the position with the fewest lines
+   * nearby, so that it is clear which line the label belongs to, and then to the first in the list.
    */
   take(places: readonly Place[], crossingsMax: number): Place | undefined {
     const reach = boundsOf(places.map((place) => grown(place, NEAR)))

@@ -19,7 +19,7 @@ export interface Label extends Place {
   readonly item?: Item
 }
 
-/** An item and where it is. Both ends of a mark's line are equal, unless it runs across all lanes. */
+/** A diagram item and its position. An event marker's line is a single point, unless it spans all brokers' timelines. */
 export interface Shape {
   readonly item: Item
   readonly line: Line
@@ -63,7 +63,7 @@ export function layoutOf(scene: Scene, width: number): Layout {
     { x: 0, y: 0, width: size.x, height: size.y },
     [
       ...shapes.flatMap((shape) => solidOf(shape, isVertical)),
-      // A label may cross a vertical lane, because the lanes of a phone are closer than a label is wide.
+      // Labels may cross the brokers' timelines only in a vertical diagram, because on a phone they do not fit between them.
       ...(isVertical ? [] : lanes.map(({ line }) => boxAround(line, 3))),
     ],
     [...shapes.map(({ line }) => line), ...(isVertical ? lanes.map(({ line }) => line) : []), ...splits],
@@ -105,7 +105,7 @@ function lineOf(item: Item, grid: Grid, splits: readonly LaneSpan[]): Line {
     grid.point(grid.along(item.toMs), to - clearance),
   ]
   if (!item.isLost) return line
-  // The cross goes on the split that stopped the message, or else into the last gap before the receiver.
+  // A lost message ends in a cross: at the network split that stopped it, or else just before the receiver's timeline.
   const split = splits.find(
     ({ broker, fromMs, toMs }) =>
       fromMs <= item.toMs &&
@@ -114,13 +114,13 @@ function lineOf(item: Item, grid: Grid, splits: readonly LaneSpan[]): Line {
       broker < Math.max(item.from, item.to),
   )
   if (split === undefined) return [line[0], pointOn(line, 1 - (0.3 * grid.laneGap) / Math.abs(to - from))]
-  // Messages to brokers that are farther beyond the split end earlier, so that their crosses stay apart.
+  // The farther the receiver is beyond the network split, the earlier the arrow ends, so that the lost-message crosses stay apart.
   const stop = grid.across(split.broker, 0.5)
   const along = grid.along(item.toMs) - 11 * Math.floor(Math.abs(to - stop) / grid.laneGap)
   return [line[0], grid.point(Math.max(along, grid.along(item.fromMs)), stop)]
 }
 
-/** The rectangle of a write. */
+/** The rectangle that represents a disk write. */
 export function blockOf(line: Line, isVertical: boolean): Box {
   const { x, y, width, height } = boxAround(line, 0)
   return isVertical
@@ -187,13 +187,13 @@ function arrowLabels(shapes: readonly Shape[], { isVertical }: Grid, space: Labe
   const lines = new Map(shapes.map(({ item, line }) => [item, line]))
   const labels: Label[] = []
   let open = groupSiblings(shapes.map(({ item }) => item).filter((item) => item.kind === 'arrow'))
-  // Wide labels have the fewest places, so they choose first. Where lanes do not get in the way, those that can stay
-  // clear of all lines choose before the others.
+  // Place the widest labels first, because they fit in the fewest positions. In a horizontal diagram, a first pass places the labels that
+  // can avoid all lines, and a second pass places the rest.
   open.sort(([a], [b]) => b.label.length - a.label.length)
   for (const crossingsMax of isVertical ? [5] : [0, 5]) {
     open = open.filter((group) => {
       const [first] = group
-      // If a line has to cross the label, its own arrow is the one that misleads least.
+      // Prefer positions on the label's own arrow: if some line has to cross the label, that one misleads least.
       const places = [placesOn, placesBeside].flatMap((placesOf) =>
         group.flatMap((arrow) => placesOf(lines.get(arrow)!, textWidth(first.label))),
       )
@@ -205,7 +205,7 @@ function arrowLabels(shapes: readonly Shape[], { isVertical }: Grid, space: Labe
   return labels
 }
 
-/** The times of phases and milestones, below the lanes. A phone has no room for these. */
+/** The labels of the time axis, at phases and milestones. A vertical diagram (on a phone) has no space for them. */
 function timeLabels(scene: Scene, grid: Grid, space: LabelSpace): Label[] {
   if (grid.isVertical) return []
   const originMs = scene.originMs ?? Math.min(scene.toMs, ...scene.items.map((item) => item.fromMs))

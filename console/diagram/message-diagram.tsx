@@ -17,11 +17,11 @@ interface MessageDiagramProps {
   label: string
   /** The class with a broker's hue, if the brokers are not those of this cluster. */
   hue?: (broker: number) => string
-  /** The page explains the steps itself. */
+  /** Hides the caption of each replay step, for a page that explains the steps itself. */
   isQuiet?: boolean
 }
 
-/** Brokers as lanes, and their messages over time. */
+/** A sequence diagram: one timeline per broker, with arrows for the messages between them. */
 export function MessageDiagram({ scene, replay, label, hue = hueOf, isQuiet = false }: MessageDiagramProps) {
   const [ref, width] = useWidth()
   const layout = useMemo(() => (width > 0 ? layoutOf(scene, width) : undefined), [scene, width])
@@ -58,7 +58,7 @@ export function MessageDiagram({ scene, replay, label, hue = hueOf, isQuiet = fa
   )
 }
 
-/** Keeps the moment of the replay in view. */
+/** Scrolls the diagram to keep the replay's current position in view. */
 function Scroller({
   layout,
   replay,
@@ -72,7 +72,7 @@ function Scroller({
   const wasReplaying = useRef(false)
   useEffect(() => {
     const element = ref.current
-    // A new scene opens at its start, but a replay is followed to its end.
+    // Scroll only during a replay, including its last step. A newly opened diagram stays at its start.
     const isFollowing = wasReplaying.current || replay.atMs !== Infinity
     wasReplaying.current = replay.atMs !== Infinity
     if (element === null || !isFollowing) return

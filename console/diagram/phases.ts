@@ -25,7 +25,7 @@ export function phasesOf(events: readonly DiagramEvent[], leads: Leads, toMs: nu
     const begun = phaseBegunBy(event, events, leads)
     if (begun === undefined || event.atMs >= toMs) continue
     const [title, detail] = begun
-    // A leader that is cut off does not stop, so only the pause before the pre-vote shows the silence.
+    // A leader that is cut off causes no `down` event, so the Silence phase is inferred from the pause before the pre-vote.
     const pauseFromMs = happenings[index - 1]?.atMs ?? event.atMs
     if (
       title === 'Pre-vote' &&
@@ -47,7 +47,7 @@ export function phasesOf(events: readonly DiagramEvent[], leads: Leads, toMs: nu
   })
 }
 
-/** The title and the detail. Without a detail, the phase shows its duration. */
+/** The title and subtitle of the phase that this event begins, if any. An empty subtitle is replaced by the phase's duration. */
 function phaseBegunBy(
   event: DiagramEvent,
   events: readonly DiagramEvent[],
@@ -82,7 +82,7 @@ function acceptOf(slots: Parameters<typeof shortEntries>[0]): [Title, string] {
   return ['Accept', `${slots.values ? 'record ' : ''}${shortEntries(slots)}`]
 }
 
-/** The events of a leader from before the trace may be gone, because they were in its memory. */
+/** Whether the trace has any `sent` event of this broker. A former leader's events may be gone, as they were only in its memory. */
 function isTraced(events: readonly DiagramEvent[], broker: number): boolean {
   return events.some((event) => event.kind === 'sent' && event.broker === broker)
 }

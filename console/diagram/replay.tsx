@@ -6,7 +6,7 @@ import { stepsOf, type Scene } from './scene.ts'
 /** 'slow' leaves time to glance at the sentence of each step. 'quick' is just enough to follow the arrows. */
 type Pace = 'slow' | 'quick'
 
-/** More brokers take more steps for the same round, so a quick replay takes them faster. */
+/** The duration of one replay step. A quick replay speeds up with more brokers, because each round then has more steps. */
 function stepMs(pace: Pace, { brokers }: Scene): number {
   return pace === 'slow' ? 1200 : 750 / Math.max(3, brokers.length)
 }

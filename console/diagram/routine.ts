@@ -22,7 +22,7 @@ export function withoutRoutine(
     if (end.message === 'learn' && end.commit <= (heardCommits.get(link) ?? 0))
       routine.add(sent).add(received)
     if (received) heardCommits.set(link, end.commit)
-    // A leader answers a pre-vote with a Learn, and that answer matters.
+    // Keep the Learn with which a leader answers a pre-vote, even if it repeats a commit index that the receiver knows.
     if (end.message === 'preVote') heardCommits.set(back, -1)
     if (end.message === 'syncRequest') openRequests.set(link, [sent, received])
     if (end.message === 'syncChunk' && end.firstSlot > end.lastSlot)

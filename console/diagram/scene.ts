@@ -27,7 +27,7 @@ export interface Sync extends LaneSpan, Words {
   readonly kind: 'sync'
 }
 
-/** Something that takes no time, so both ends of its span are equal. */
+/** A marker for an instantaneous event, so `fromMs` equals `toMs`. */
 export interface Mark extends Span, Words {
   readonly kind: 'milestone' | 'down' | 'up' | 'note'
   readonly broker: number | undefined
@@ -38,12 +38,12 @@ export type Item = Arrow | Sync | Mark
 /** What a diagram shows, without any geometry. */
 export interface Scene extends Span {
   readonly brokers: readonly number[]
-  /** In the order in which they end. */
+  /** The messages, disk writes and event markers, sorted by end time. */
   readonly items: readonly Item[]
   readonly leads: readonly LaneSpan[]
   readonly outages: readonly LaneSpan[]
   readonly phases: readonly Phase[]
-  /** While the network is split between this broker's lane and the next one. Only a simulation knows that. */
+  /** The periods in which a network split separates `broker` from the next broker in the diagram. Only simulations have them. */
   readonly splits?: readonly LaneSpan[]
   /** The time that is labelled 0. By default, the first item's. */
   readonly originMs?: number | undefined
@@ -52,7 +52,7 @@ export interface Scene extends Span {
 const FROM_LEADER = new Set(['accept', 'acceptSync', 'learn', 'syncRequired', 'transferNow'])
 const ORDER = { sync: 0, arrow: 1, milestone: 2, note: 3, down: 3, up: 3 }
 
-/** `trace` is in the order of time. Its events before `fromMs` only say which brokers lead or are down at the start. */
+/** Builds the diagram's contents from a trace sorted by time. Events before `fromMs` only show which brokers lead or are down. */
 export function sceneOf(
   brokers: readonly number[],
   trace: readonly DiagramEvent[],
@@ -88,7 +88,7 @@ function covers(spans: readonly LaneSpan[], broker: number, atMs: number): boole
   return spans.some((span) => span.broker === broker && span.fromMs <= atMs && atMs <= span.toMs)
 }
 
-/** The spans in which a state holds. `change` says whether an event begins it, ends it, or does neither. */
+/** The periods in which a broker is in some state. `change` returns true if an event begins the state, and false if it ends it. */
 function spansOf(
   broker: number,
   events: readonly DiagramEvent[],
@@ -143,7 +143,7 @@ function arrowsOf(events: readonly DiagramEvent[], outages: readonly LaneSpan[])
     const fromMs = sent?.atMs ?? end.atMs - usualMs
     // The clocks of two brokers differ a little, but an arrow must not point into the past.
     const toMs = Math.max(fromMs, received?.atMs ?? fromMs + usualMs)
-    // Without later events of the receiver, its part of the trace may simply be missing.
+    // A message counts as lost only if its receiver was down or has later events. Otherwise the trace may just be incomplete.
     const isMissed = covers(outages, to, toMs) || (lastSeenMs.get(to) ?? -Infinity) > toMs
     const isLost = !received && (end.isLost ?? isMissed)
     return [
@@ -226,7 +226,7 @@ export function stepsOf({ fromMs, items }: Scene): number[] {
   return [...new Set([fromMs, ...items.map((item) => item.toMs)])]
 }
 
-/** What to say about the step at `atMs`, if there is one: the message or write that ends there, and all that follows from it. */
+/** The items that the caption explains at `atMs`: one message or disk write that ends then, and the event markers at that time. */
 export function itemsAt({ items }: Scene, atMs: number): Item[] {
   const ending = items.filter((item) => item.toMs === atMs)
   const cause = ending.find((item) => item.kind === 'arrow') ?? ending.find((item) => item.kind === 'sync')

@@ -1,10 +1,10 @@
 import type { Span } from './scene.ts'
 
-/** The length of a folded stretch, in pixels. */
+/** The length in pixels of a fold: a long period that is collapsed on the time axis. */
 const FOLD_LENGTH = 40
-/** A stretch without activity is folded if it is longer than this, or than a quarter of all activity. */
+/** An idle period is collapsed on the time axis if it is longer than this, or than a quarter of the total busy time. */
 const IDLE_MAX_MS = 20
-/** A single write or message is folded if it takes longer than this. */
+/** A single disk write or message is collapsed on the time axis if it takes longer than this. */
 const BUSY_MAX_MS = 250
 
 export interface TimeScale {
@@ -15,11 +15,11 @@ export interface TimeScale {
 }
 
 export interface ScaleRequest {
-  /** Everything that is drawn. Time that none of them covers is idle. */
+  /** The time spans of everything that is drawn. Time outside all of them is idle. */
   readonly spans: readonly Span[]
-  /** Stretches that need room for a title. They must not overlap, and their ends must be ends of `spans`. */
+  /** Periods that need a minimum length to fit their title. They must not overlap, and must begin and end where some span does. */
   readonly minimums: readonly (Span & { readonly length: number })[]
-  /** The length to fill. The scale is longer only if the activity would get much less than `busyLengthMin`. */
+  /** The available length in pixels. The axis exceeds it only if the busy periods would get much less than `busyLengthMin`. */
   readonly length: number
   readonly busyLengthMin: number
 }

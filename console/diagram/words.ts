@@ -10,7 +10,7 @@ export interface Words {
   readonly sentence: string
 }
 
-/** The entries for a label, or '' if there are none. */
+/** Names log entries briefly for a label, such as "slots 3–5". Returns '' if there are none. */
 export function shortEntries({ firstSlot, lastSlot, values }: Slots): string {
   if (firstSlot > lastSlot) return ''
   if (values === undefined)
@@ -18,7 +18,7 @@ export function shortEntries({ firstSlot, lastSlot, values }: Slots): string {
   return values.length > 3 ? `${values[0]} … ${values.at(-1)}` : values.join(' ')
 }
 
-/** The entries for a sentence, or '' if there are none. */
+/** Names log entries for use in a sentence, by their quoted values or their slots. Returns '' if there are none. */
 function entriesOf(slots: Slots): string {
   return slots.values === undefined
     ? shortEntries(slots)

@@ -8,7 +8,7 @@ const CONTENT_TYPE: ApiParameter = { name: 'Content-Type', in: 'header', schema:
 
 interface CallFieldsProps {
   operation: Operation
-  /** Parameters that this call leaves out are folded away. */
+  /** The example call. Parameters that it omits are collapsed under "Optional parameters". */
   example: Call
   call: Call
   onChange: (call: Call) => void

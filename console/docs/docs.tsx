@@ -30,7 +30,7 @@ for (const tab of all<HTMLInputElement>('.snippets input')) {
 for (const place of all('[data-trial]'))
   render(<TryItButton trial={JSON.parse(place.dataset['trial'] ?? '') as Trial} />, place)
 
-// scrollIntoView would also scroll the page, and move the starting point of the Tab key.
+// Scroll the sidebar to the current page's link. scrollIntoView would also scroll the page, and move where the Tab key starts.
 for (const link of all('nav#sidebar [aria-current]')) {
   const sidebar = link.closest('nav')!
   if (link.offsetTop > sidebar.clientHeight - 80)

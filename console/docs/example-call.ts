@@ -1,7 +1,7 @@
 import type { Call, Scalar } from '../snippets/call.ts'
 import type { Operation } from './openapi.ts'
 
-/** Optional parameters that an example needs to show anything, or to show what the operation is for. */
+/** Optional query parameters for the example call of each operation, so that it returns something or shows its purpose. */
 const QUERIES: Readonly<Record<string, Call['query']>> = {
   produceRecord: { key: 'ada' },
   readTopic: { from: 'earliest', limit: 10 },
@@ -31,7 +31,7 @@ export function exampleCall(operation: Operation, baseUrl: string): Call {
     path,
     params: required('path'),
     query: { ...required('query'), ...QUERIES[operationId] },
-    // A record may have any type, and its example is text.
+    // A record's body may have any content type. The example record is text, so it is sent as text/plain.
     headers: { 'Content-Type': type === 'application/octet-stream' ? 'text/plain' : type },
     body: typeof example === 'string' ? example : JSON.stringify(example),
     isStream: STREAMS.includes(responseTypeOf(operation) ?? ''),

@@ -1,10 +1,10 @@
 import { given, urlOf, type Call } from '../snippets/call.ts'
 
-/** A response keeps its start, and a stream its end. */
+/** The most characters of a body that are shown: the first ones of an ordinary response, or the last ones of a stream. */
 const SHOWN_MAX = 64_000
 const UPDATE_MS = 100
 
-/** What has come back so far. */
+/** The part of a "Try it" call's response that has arrived so far. */
 export interface Progress {
   readonly isOpen: boolean
   readonly status?: number

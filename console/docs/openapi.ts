@@ -32,7 +32,7 @@ export interface ApiDocument {
     readonly schemas: Readonly<Record<string, Schema>>
     readonly parameters: Readonly<Record<string, ApiParameter>>
     readonly headers: NonNullable<ApiResponse['headers']>
-    /** Its codes are those that any request can cause. */
+    /** The shared error response. `x-problems` lists the error codes that any request can cause. */
     readonly responses: { readonly Problem: { readonly 'x-problems': readonly ErrorCode[] } }
   }
 }

@@ -22,7 +22,7 @@ export interface Trial {
   readonly needsKey: boolean
 }
 
-/** These only add something. Every other change asks first, so a new operation is safe by default. */
+/** The operations that run without confirmation, because they only add data. Any other change, including a future one, asks first. */
 const HARMLESS = [
   'produceRecord',
   'produceBatch',
@@ -138,7 +138,7 @@ function deletionBy(operationId: string, { params, body }: Call): Deletion | und
       return { kind: 'trim', partition: Number(params?.['partition']), beforeOffset }
     return operationId === 'alterTopic' && config ? { kind: 'settings', config } : undefined
   } catch {
-    // The broker rejects a body that is not JSON.
+    // A body that is not JSON deletes nothing, because the broker rejects it.
     return undefined
   }
 }

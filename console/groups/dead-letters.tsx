@@ -12,7 +12,7 @@ import type { LoadedGroup } from './use-group.ts'
 
 const REFRESH_MS = 5_000
 
-/** Where the failed records of a group go. It gives no count unless all partitions of that topic can be counted. */
+/** Shows a group's dead-letter topic. The number of dead letters appears only if all partitions of that topic can be counted. */
 export function DeadLetters({ group, topic }: { group: LoadedGroup; topic: string }) {
   const path = { topic, group: progressName(group) }
   const load = async (signal: AbortSignal): Promise<number | undefined> => {
@@ -27,7 +27,7 @@ export function DeadLetters({ group, topic }: { group: LoadedGroup; topic: strin
     }
   }
   const { data: count, problem } = useQuery(`${topic}/${path.group}`, load, REFRESH_MS)
-  // The verdict explains that the topic is gone.
+  // Show nothing, because the group's status message already says that the dead-letter topic is gone.
   if (problem?.code === 'topic-not-found') return null
   return (
     <div class="stack dead-letters">

@@ -60,7 +60,7 @@ export function GroupList() {
   )
 }
 
-/** The tab of a topic. */
+/** The tab of a topic's screen that lists its consumer groups. */
 export function TopicGroups({ topic: { name } }: { topic: { name: string } }) {
   return (
     <div class="topic-groups">
@@ -173,7 +173,7 @@ function GroupTable({ groups, showsTopic }: { groups: readonly Summary[]; showsT
   )
 }
 
-/** A webhook's own name is bold, but the prefix stays, because searches and commands need it. */
+/** Shows a group's name. The prefix of a webhook's group is toned down but kept, because searches and commands need it. */
 function GroupName({ name }: { name: string }) {
   const own = webhookNameOf(name) || name
   if (own === name) return <>{name}</>

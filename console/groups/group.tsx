@@ -24,7 +24,7 @@ import { Settings } from './settings.tsx'
 import { hasWorkers, memberEvents } from './state.ts'
 import { addressOf, useGroup, type LoadedGroup } from './use-group.ts'
 
-/** The last verdict could be "Up to date", which must not outlast the group's coordinator. */
+/** The status shown while the group cannot be loaded. Keeping the last one, such as "Up to date", would mislead. */
 const OUT_OF_DATE = {
   state: 'unknown',
   level: 'problem',
@@ -40,7 +40,7 @@ export function Group({ params: [topic = '', name = ''] }: ScreenProps) {
     query.reload()
     webhook?.reload()
   }
-  // A dialog keeps the revision that it was opened with, although the page goes on loading newer ones.
+  // A dialog keeps the version of the group (and its ETag) that it was opened with, while the page goes on loading newer ones.
   const [open, setOpen] = useState<{ change: Change; group: LoadedGroup }>()
   const [result, setResult] = useState<string>()
   const onChange = (change: Change): void => setOpen(group && { change, group })
@@ -115,7 +115,7 @@ function Progress({ group, onChange, onChanged }: ChangeProps & { onChanged: () 
 function Lead({ verdict }: Pick<LoadedGroup, 'verdict'>) {
   return (
     <>
-      {/* Only the state is announced, because the numbers change all the time. */}
+      {/* Screen readers announce only the state, because the numbers in the message change all the time. */}
       <b role="status">
         <StateName verdict={verdict} end="." />
       </b>{' '}
@@ -169,7 +169,7 @@ function LagChart({ group }: { group: LoadedGroup }) {
   )
 }
 
-/** Without members, the coordinator knows only the requests of the workers. */
+/** Describes the workers of a group that has no connected members. The coordinator knows them only from their requests. */
 function Workers({ group }: { group: LoadedGroup }) {
   const { topic, name, mode, fetches, leased } = group
   if (webhookNameOf(name) !== undefined)

@@ -33,7 +33,7 @@ const ACTIONS = {
   },
 }
 
-/** The named records, or else those with an error, or else all in the state. */
+/** The records that an action applies to: those in `records`, or else those that failed with `error`, or else all in `state`. */
 interface Target {
   readonly state: RecordState
   readonly count: number
@@ -48,7 +48,7 @@ export type Choice = Target & { readonly action: RecordAction }
 interface ButtonsProps {
   group: LoadedGroup
   target: Target
-  /** The buttons above the list, which say how many records they change. */
+  /** True for the buttons above the list, whose labels say how many records they change. */
   isMain?: boolean
   onChoose: (choice: Choice) => void
 }
@@ -57,7 +57,7 @@ export function ActionButtons({ group, target, isMain = false, onChoose }: Butto
   const { state, count, records, label } = target
   const actions = (Object.keys(ACTIONS) as RecordAction[])
     .filter((action) => (RECORD_ACTIONS[action] as readonly RecordState[]).includes(state))
-    // In an ordered group, a replayed record would arrive out of order.
+    // Only queues offer replay. In an ordered group, a replayed record would arrive out of order.
     .filter((action) => action !== 'replay' || group.mode === 'queue')
   const amount = !isMain || count === 1 ? '' : `${records ? '' : ' all'} ${countText(count)}`
   return (

@@ -19,7 +19,7 @@ export interface JobProps {
   state: RecordState
   /** The error that the list is narrowed to. */
   error: string | undefined
-  /** Grows with each action, after which the lists are out of date. */
+  /** Counts the user's actions on records, so that the lists reload after each one. */
   changeCount: number
   onChoose: (choice: Choice) => void
 }
@@ -50,7 +50,7 @@ export function JobTable({ group, state, error, changeCount, onChoose }: JobProp
   return (
     <Loaded query={query} lines={3}>
       {({ items, total, error: loadedError }) => {
-        // Only records in view count, so that no action reaches one that the user no longer sees.
+        // Only ticked records that are still on this page count as selected, so that no action affects a record that is out of view.
         const records = items.map(({ id }) => id).filter((id) => ticked.has(id))
         const tick = (ids: readonly string[], isOn: boolean) =>
           setTicked(new Set(isOn ? [...records, ...ids] : records.filter((id) => !ids.includes(id))))
@@ -91,7 +91,7 @@ export function JobTable({ group, state, error, changeCount, onChoose }: JobProp
 
 interface RowsProps extends Pick<JobProps, 'group' | 'state'> {
   items: readonly Job[]
-  /** The ids of the selected ones. */
+  /** The ids of the selected records. */
   records: readonly string[]
   tick: (ids: readonly string[], isOn: boolean) => void
 }

@@ -3,10 +3,10 @@ import type { GroupState, RecordState } from '../../src/services/groups/port/sta
 import type { Schemas } from '../api/types.ts'
 import { bytesText, durationText, UNKNOWN } from '../ui/format.ts'
 
-/** More does not fit into a cell. The record's own page shows all of it. */
+/** The most characters of a value that fit in a table cell. The record's own page shows all of it. */
 const PREVIEW_CHARS = 400
 
-/** `id` is the value of `tab` in the fragment, and `time` the title of the last column. */
+/** The tab for each record state. `id` names it in the URL fragment, and `time` is the title of its table's last column. */
 export const TABS = {
   leased: { id: 'running', title: 'Running', time: 'Running for', empty: 'No record is running.' },
   waiting: { id: 'waiting', title: 'Waiting', time: 'Next attempt', empty: 'No record waits for a retry.' },
@@ -23,14 +23,14 @@ const EXPLAINING_TABS: Readonly<Partial<Record<GroupState, readonly RecordState[
 }
 
 export type Job = Schemas['UnfinishedRecord'] & {
-  /** Such as 0@17. */
+  /** The record as `partition@offset`, such as 0@17. */
   readonly id: string
   readonly valueText: string | undefined
   /** Stands in for a value that cannot be shown as text. */
   readonly note: string | undefined
 }
 
-/** The tab that explains the verdict. One that is already `shown` stays while it has records, but Running gives way to trouble. */
+/** Picks the tab that best explains the group's status. `shown` stays while it has records, except Running in an unhealthy group. */
 export function firstTab(
   group: Pick<Schemas['GroupStatus'], RecordState | 'verdict'>,
   shown: RecordState | undefined,
@@ -41,12 +41,12 @@ export function firstTab(
   return order.find((each) => group[each] > 0) ?? shown ?? 'leased'
 }
 
-/** Takes each JSON value from the text of the response, because parsing would round long ids. */
+/** Parses a list of unfinished records. JSON values are cut from the response text, because parsing would round long numeric ids. */
 export function jobsOf(text: string): Omit<Schemas['UnfinishedRecordList'], 'items'> & { items: Job[] } {
   const list = JSON.parse(text) as Schemas['UnfinishedRecordList']
   const sources = itemSources(memberSources(text).get('items') ?? '[]')
   const items = list.items.map((item, index) => {
-    // Only the layout of JSON can contain line breaks.
+    // Put a JSON value on one line. That is safe, because raw line breaks can only occur between its tokens.
     const value =
       item.text ??
       memberSources(sources[index]!)
@@ -65,7 +65,7 @@ function noteOf({ trimmed, hidden, base64 }: Schemas['UnfinishedRecord'], value:
   return value === undefined ? 'tombstone' : undefined
 }
 
-/** The last column, and the time that it stands for. */
+/** The table's time column for a record: a relative text such as "in 5 s", and the exact time behind it. */
 export function timeOf({ leasedAt, nextAttemptAt, parkedAt }: Job, state: RecordState, nowMs: number) {
   const at = leasedAt ?? nextAttemptAt ?? parkedAt
   if (at === undefined) return { at, text: state === 'waiting' ? 'after its key' : UNKNOWN }

@@ -35,7 +35,7 @@ export function Jobs({ group, onChanged }: { group: LoadedGroup; onChanged: () =
   const error = view.value.get('error') ?? undefined
   const [choice, setChoice] = useState<Choice>()
   const [results, setResults] = useState<readonly { tab: string; text: string }[]>([])
-  // Once the user works in a tab, it must stay, even if an action empties it.
+  // Once the user clicks inside a tab, pin it in the URL, so that it stays open even if an action empties it.
   const keepTab = () => named === undefined && !isScheduled && setView({ tab }, { replace: true })
   const onDone = (text: string): void => {
     setResults([...results, { tab, text }])
@@ -98,11 +98,11 @@ function ErrorTable({ group, state, error: chosen, changeCount, onChoose }: JobP
   useEffect(() => void (changeCount > 0 && query.reload()), [changeCount])
   const { data } = query
   const [isAll, setAll] = useState(false)
-  // A single record says all that in its own row.
+  // Hide the summary of errors if there are none, or if there is only one record, whose own row shows its error.
   if (data === undefined || data.total < 2 || data.items.every(({ reason }) => reason === undefined))
     return null
   const { items, total } = data
-  // A button for one more row would take as much room as the row.
+  // If only one row would be hidden, show it: the "Show more" button would take as much space.
   const shownMax = isAll || items.length === ERRORS_SHOWN + 1 ? Infinity : ERRORS_SHOWN
   const rows = items.filter(({ error }, index) => index < shownMax || error === chosen)
   const rest = rows.reduce((left, { count }) => left - count, total)

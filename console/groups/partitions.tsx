@@ -11,12 +11,12 @@ import { partitionLink, recordLink } from '../ui/links.ts'
 import type { ChangeProps } from './changes.tsx'
 import { addressOf } from './use-group.ts'
 
-/** A group can have 1,000 partitions and as many members. */
+/** The most rows that a table shows at first. A group can have 1,000 partitions and as many members. */
 const ROWS_MAX = 16
 
 type Partition = Schemas['GroupPartition']
 
-/** Too many rows are cut to those that rank highest, until the user asks for all. */
+/** Limits a long table to its highest-ranked rows, until the user presses "Show all". */
 function useWorst<Row>(rows: readonly Row[], rank: (row: Row) => number) {
   const [isAll, setAll] = useState(false)
   if (isAll || rows.length <= ROWS_MAX) return { shown: rows, more: null }
@@ -71,7 +71,7 @@ export function Partitions({ group, onChange }: ChangeProps) {
                   </th>
                   <td class="number">{countText(lag)}</td>
                   <td class="wide-only">
-                    {/* The floor keeps a handful of records from filling the bar. */}
+                    {/* The scale is at least 100, so that a lag of a few records does not fill the bar. */}
                     <Meter share={(lag ?? 0) / Math.max(100, lagMax)} look={stuck ? 'trouble' : ''} />
                   </td>
                   <td class="number mono">{countText(nextOffset)}</td>
@@ -157,7 +157,7 @@ export function Members({ group, onChange }: ChangeProps) {
             <tr key={member}>
               <th scope="row">
                 <b>{member}</b>
-                {/* A healthy member is renewed three times per lease. */}
+                {/* Warn after half a lease of silence. A healthy member renews its lease three times per lease period. */}
                 {heardMs > group.config.leaseMs / 2 && (
                   <p class="small attention">Silent for {durationText(heardMs)}</p>
                 )}

@@ -1,4 +1,4 @@
-// What the screen of a group shows in addition if the group is a webhook's.
+// The extra section on the screen of a webhook's consumer group: the receiver's URL, and buttons to test and change it.
 import { useState } from 'preact/hooks'
 import { listText } from '../../src/base/display/words.ts'
 import { isWebhookGroup, webhookGroup } from '../../src/services/groups/port/name.ts'
@@ -17,7 +17,7 @@ const REFRESH_MS = 10_000
 
 type Webhook = Schemas['Webhook']
 
-/** Undefined for the name of an ordinary group. */
+/** The name of the webhook that a consumer group belongs to, or undefined for an ordinary group. */
 export function webhookNameOf(group: string): string | undefined {
   return isWebhookGroup(group) ? group.slice(webhookGroup('').length) : undefined
 }

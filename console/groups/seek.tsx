@@ -20,7 +20,7 @@ const TARGETS = [
 const OFFSETS = /^\d+@\d+(?:,\d+@\d+)*$/
 const HOUR_MS = 3_600_000
 const MOVES_MAX = 8
-/** The workers and producers move on while the dialog is open. */
+/** How often the preview of the seek is refreshed, because workers and producers keep running while the dialog is open. */
 const REFRESH_MS = 2_000
 
 interface SeekProps {
@@ -104,7 +104,7 @@ export function Seek({ group, offsets: given, onResult, onClose }: SeekProps) {
   )
 }
 
-/** After a successful retry, the offset of a skip would move the group backwards. */
+/** Whether the seek skips any records. If the failing record has succeeded meanwhile, a skip could move the group backwards. */
 function movesForward({ positions }: { positions: readonly Schemas['GroupSeekPosition'][] }): boolean {
   return positions.some(({ records }) => records > 0)
 }

@@ -13,7 +13,7 @@ const MODES = {
   queue: 'Each record goes to any one worker. A failing record is retried later, while the others continue.',
 }
 
-/** The group of a webhook is deleted with the webhook. */
+/** The settings of a group. `isDeletable` is false for a webhook's group, which is deleted together with the webhook. */
 export function Settings({ group, onChange, isDeletable }: ChangeProps & { isDeletable: boolean }) {
   const { mode, config, topic } = group
   const needs = addressOf(group).manage

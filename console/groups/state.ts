@@ -7,7 +7,7 @@ type Group = Pick<Schemas['GroupStatus'], 'mode'> & {
   readonly partitions?: readonly Schemas['GroupPartition'][]
 }
 
-/** An HTTP worker is invisible between two requests, so recent progress also counts. */
+/** Whether the group has active workers. Recent progress counts too, because an HTTP worker is invisible between its requests. */
 export function hasWorkers({ members, fetches, rates }: Schemas['GroupStatus']): boolean {
   return members.length + fetches + (rates?.done ?? 0) > 0
 }
@@ -42,7 +42,7 @@ export function memberEvents(samples: readonly Schemas['GroupLagSample'][]) {
   })
 }
 
-/** Sums up all pages of a list. `noun` names what a search has left of it. */
+/** A sentence on how many groups need attention, across all pages of a list. `noun` is, for example, "matching group". */
 export function groupsText({ totals, incomplete }: Partial<Schemas['GroupList']>, noun = 'group'): string {
   const { groups = 0, problems = 0, warnings = 0 } = totals ?? {}
   const count = problems + warnings

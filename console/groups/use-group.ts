@@ -16,7 +16,7 @@ export function useGroup(topic: string, group: string) {
   return useQuery(`${topic}/${group}`, load, REFRESH_MS)
 }
 
-/** What the calls to a group have in common: the path as text and as parameters, and the right to change it. */
+/** The group's API path, as a URL and as path parameters, and the right that is needed to change the group. */
 export function addressOf({ topic, name }: LoadedGroup) {
   return {
     url: `/v1/topics/${topic}/groups/${encodeURIComponent(name)}`,

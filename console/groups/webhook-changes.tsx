@@ -103,7 +103,7 @@ export function PutWebhook({
   )
 }
 
-/** The request that creates a webhook would also replace one, and send its records elsewhere. */
+/** Throws if a webhook of this name exists. The PUT that creates a webhook would replace it, and send its records elsewhere. */
 async function requireUnused(params: ReturnType<typeof webhookAddress>['params']): Promise<void> {
   try {
     await api.GET(PATH, { params })

@@ -13,7 +13,7 @@ import { PutWebhook } from './webhook-changes.tsx'
 
 const REFRESH_MS = 3_000
 
-/** The tab of a topic. */
+/** The tab of a topic's screen that lists its webhooks. */
 export function TopicWebhooks({ topic: { name: topic } }: { topic: { name: string } }) {
   const { query, pager } = usePages(
     `${topic} webhooks`,

@@ -50,7 +50,7 @@ export function Settings({ lesson: { adjustable = [] }, lab }: { lesson: Lesson;
   )
 }
 
-/** What became of a record. The producer cannot see this. */
+/** Describes whether a record was chosen and how many disks have it, which the simulated producer cannot know. */
 function fateOf({ value }: Request, now: Snapshot): string {
   const slot = chosenIn(now).findIndex((values) => values.includes(value)) + 1
   const copies = `${holdersOf(now, value).length || 'none'} of ${now.brokers.length} disks`

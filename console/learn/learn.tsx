@@ -102,7 +102,7 @@ function Guide({ steps, replay }: { steps: NonNullable<Lesson['steps']>; replay:
   const [nextMs] = steps[at + 1] ?? []
   const next = (): void => {
     replay.seek(nextMs ?? Infinity)
-    // On a phone, the diagram begins below the screen.
+    // On a phone, the diagram is below the visible area, so scroll to it at the first step.
     if (at === 0 && matchMedia('(width <= 760px)').matches) document.querySelector('.stage')?.scrollIntoView()
   }
   return (

@@ -2,19 +2,19 @@ import { parseActions, parseSituation, type Situation } from './lab/actions.ts'
 import { run, type Run } from './lab/run.ts'
 import type { Snapshot } from './lab/snapshot.ts'
 
-/** Texts mark a new term or a record with `**`. Lists of actions are written as in a link. */
+/** In a lesson's texts, `**` marks a new term or a record. Its lists of actions use the URL syntax, like `kill1@120,propose:c@140`. */
 export interface Lesson {
   readonly title: string
   /** What the reader must know before looking at the diagram. */
   readonly setting: string
   /** What happens in the diagram, as long as the reader has changed nothing. */
   readonly story: string
-  /** Guides a beginner through the diagram, which then starts empty. Each sentence is about the time up to its moment. */
+  /** A guided tour of the diagram, which then starts empty. Each sentence describes the events up to its `atMs`. */
   readonly steps?: readonly (readonly [atMs: number, sentence: string])[]
   readonly size: number
   readonly quorum?: Situation['quorum']
   readonly adjustable?: readonly ('size' | 'quorum')[]
-  /** Happens before the diagram begins, at negative times. Without a prelude, the brokers start at 0. */
+  /** Setup actions at negative times, before the diagram begins. Without them, the brokers start at time 0. */
   readonly prelude?: string
   readonly script: string
   /** Replaces the random delays of the brokers, to bring about a rare race. */
@@ -25,11 +25,11 @@ export interface Lesson {
 interface Question {
   readonly ask: string
   readonly how: string
-  /** The experiment begins at this time instead of at the end. */
+  /** The time to rewind the lesson to for the user's experiment. By default, the experiment begins at the end. */
   readonly rewindToMs?: number
-  /** The fragment of a link that does the experiment. */
+  /** A URL fragment with the actions that answer the question. */
   readonly solution: string
-  /** What the reader has found out. Undefined if this run is not the experiment. */
+  /** Explains the result of the user's experiment. Undefined if the simulation does not show what the question asks for. */
   readonly feedback: (end: Snapshot, run: Run) => string | undefined
 }
 

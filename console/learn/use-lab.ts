@@ -5,10 +5,10 @@ import { formatSituation, withDeed, type Deed, type Situation } from './lab/acti
 import { sceneOfRun, snapshotAt } from './lab/run.ts'
 import { runLesson, usualSituation, type Lesson } from './lesson.ts'
 
-/** The pause between the end of a run and the reader's next action. The diagram folds it. */
+/** The simulated time between the last event and the user's next action. The diagram collapses this gap. */
 const PAUSE_MS = 60
 
-/** The address holds the whole state, so Back undoes an action, and every situation is a link. */
+/** Runs a lesson's simulation. All its inputs are in the URL, so Back undoes an action, and any state can be shared as a link. */
 export function useLab(lesson: Lesson) {
   const link = fragment.value
   const run = useMemo(() => runLesson(lesson, link), [lesson, link])
@@ -28,7 +28,7 @@ export function useLab(lesson: Lesson) {
     act(deed: Deed): void {
       const situation = withDeed(run.situation, deed, atMs)
       if (situation === undefined) return
-      // A reader who has stopped the time may want to do several things at that moment.
+      // If the user has paused the replay, stay paused: they may want to take several actions at that moment.
       const isHeld = replay.atMs !== Infinity && replay.pace === undefined && atMs !== rewoundToMs.current
       show(situation)
       replay.seek(atMs, isHeld ? undefined : 'quick')

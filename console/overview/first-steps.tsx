@@ -86,7 +86,7 @@ function StoreStep({ isDev, isDone, onStored }: Omit<FirstStepsProps, 'state'> &
   const call = { method: 'POST', path: `${PATH}/records`, body: 'hello' }
   const command = curlOf({ ...call, baseUrl: currentBroker.value.url, needsKey: isLoggedIn.value })
   const store = useAction(async () => {
-    // Only `synod dev` is sure to create a topic at its first record.
+    // Create the topic explicitly, because only `synod dev` is sure to create it automatically at the first record.
     if (!isDev && !isDone) await api.PUT('/v1/topics/{topic}', { params: { path: { topic: TOPIC } } })
     const response = await send(new Request(HOME.url + call.path, call))
     receipt.value = (await response.json()) as Schemas['Receipt']

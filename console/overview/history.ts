@@ -5,10 +5,10 @@ import { brokersText, durationText, upperFirst } from '../ui/format.ts'
 import { partitionLink, topicLink } from '../ui/links.ts'
 import { operationText } from '../ui/operation-text.ts'
 
-/** Like events that follow each other within this time become one line. */
+/** Similar events that follow each other within this time are merged into one line of the history. */
 const GROUP_MS = 3_000
 const NAMES_MAX = 4
-/** A broker keeps this many events of partitions, so a longer burst is cut short. */
+/** A broker keeps at most this many partition events. If the history has that many, its counts are shown as "at least". */
 const KEPT_MAX = 1_000
 
 /** Text, or a link. */
@@ -49,7 +49,7 @@ export function historyOf(events: readonly ClusterEvent[]): Line[] {
   const groups: [ClusterEvent, ...ClusterEvent[]][] = []
   const open = new Map<string, ClusterEvent[]>()
   for (const event of events) {
-    // The line of the new topic says enough.
+    // Skip a new partition's first election. The line about the topic's creation covers it.
     if (event.type === 'leader' && event.reason === 'created') continue
     const key = keyOf(event)
     const group = open.get(key)
@@ -67,7 +67,7 @@ export function historyOf(events: readonly ClusterEvent[]): Line[] {
     .sort((one, other) => Date.parse(other.time) - Date.parse(one.time))
 }
 
-/** A line names each topic or partition once, with its latest event. */
+/** Keeps only the latest event of each topic or partition, so that a line of the history names each once. */
 function distinct(group: Group<ClusterEvent>): Group<ClusterEvent> {
   const subjectOf = (event: ClusterEvent) =>
     'topic' in event ? `${event.topic}/${'partition' in event ? event.partition : ''}` : event
@@ -75,7 +75,7 @@ function distinct(group: Group<ClusterEvent>): Group<ClusterEvent> {
   return [first!, ...others]
 }
 
-/** Events with the same key can share a line. */
+/** The grouping key of an event. Events with the same key can be merged into one line of the history. */
 function keyOf(event: ClusterEvent): string {
   if (event.type === 'leader') return `leader ${event.leader} ${event.reason}`
   if (event.type === 'replica') return `replica ${event.broker} ${event.state}`
@@ -162,7 +162,7 @@ function partitionPart(event: Schemas['LeaderEvent' | 'ReplicaEvent']) {
   }
 }
 
-/** a, b and c */
+/** Joins the parts as an English list: "a, b and c". */
 function joined(parts: readonly Part[]): Part[] {
   return parts.flatMap((part, at) => (at === 0 ? [part] : [at === parts.length - 1 ? ' and ' : ', ', part]))
 }

@@ -18,7 +18,7 @@ import { isFailover } from './words.ts'
 export const TOPICS_MAX = 10
 const REFRESH_MS = 5_000
 
-/** All topics of a small cluster, or else the busiest. The leaders come from the live snapshot if it lists them. */
+/** A table of partition leaders, for all topics of a small cluster or else the busiest. The leaders come from the live snapshot. */
 export function Leaders({ state, busiest }: { state: Cluster; busiest: readonly Schemas['TopicSummary'][] }) {
   const listed = state.topicCount <= TOPICS_MAX ? state.topics : undefined
   const names = (listed ?? busiest).map(({ name }) => name)

@@ -21,13 +21,13 @@ import { hasDoubts, statusOf, unwritable, type Situation, type Status } from './
 import { TroubledGroups } from './troubled-groups.tsx'
 
 const REFRESH_MS = 2_500
-/** An ordinary election is over well before this. */
+/** How long a problem must last before the overview reports it. An ordinary election is over well before this. */
 const STUCK_MS = 2_500
 const GROUPS_SHOWN = 3
-/** The page waits this long for the groups, so that its first sentence does not change at once. */
+/** The page waits up to this long for the consumer groups, so that its status headline does not change right after it appears. */
 const GROUPS_WAIT_MS = 500
 
-/** The last known sentence could be "Everything is up", which must not outlast the brokers. */
+/** The status shown while no broker responds. Keeping the last one, such as "Everything is up", would mislead. */
 const OFFLINE: Status = {
   title: 'The state of the cluster is unknown.',
   lead: [
@@ -151,7 +151,7 @@ function useLasting(holds: boolean, ms: number): boolean {
   return holds && hasLasted
 }
 
-/** Brokers report only their own medians, so this is the one in the middle of all measurements. */
+/** Estimates the cluster's median replication latency as the median of the brokers' medians, weighted by their sample counts. */
 function medianStoreMs(brokers: readonly Schemas['Broker'][]): number | undefined {
   const all = brokers.flatMap(({ latency }) => latency?.replication ?? []).sort((a, b) => a.p50Ms - b.p50Ms)
   let left = all.reduce((sum, { count }) => sum + count, 0) / 2

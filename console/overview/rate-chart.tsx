@@ -12,7 +12,7 @@ import { pointedBroker } from './broker-table.tsx'
 import { clusterNowMs } from '../ui/clock.ts'
 import { rateSeries } from '../ui/rate-series.ts'
 
-/** With more brokers, all bands are neutral, and a legend would say nothing. */
+/** The most brokers for which the chart has a legend. With more, all are drawn in the same neutral colour. */
 const LEGEND_MAX = 5
 
 export function RateChart({ state, everyMs }: { state: Cluster; everyMs: number }) {

@@ -16,14 +16,14 @@ export interface Situation extends Cluster {
   readonly nowMs: number
   /** Some partitions have been unable to store records for longer than an election takes. */
   readonly isStuck: boolean
-  /** `hasDoubts` has held for longer than an election takes. */
+  /** For longer than an election takes, a partition's state has been unknown, a replica out of sync, or the controller missing. */
   readonly isInDoubt: boolean
   readonly dev: Schemas['Cluster']['dev']
   /** The consumer groups. `unavailable` if they could not be loaded, and undefined if they were not checked. */
   readonly groups?: Schemas['GroupList'] | 'unavailable' | undefined
 }
 
-/** How the cluster is, what that means, and what to do. */
+/** The overview's headline about the cluster's health, with its explanation and advice. */
 export interface Status {
   readonly title: string
   /** Sentences. Backticks enclose a command. */
@@ -41,7 +41,7 @@ const idsOf = (brokers: readonly Broker[]): string[] => brokers.map(({ id }) => 
 const downOf = ({ brokers }: Cluster): Broker[] => brokers.filter(({ state }) => state === 'dead')
 const sumOf = (copies: Cluster['copies']): number =>
   copies.reduce((sum, each) => sum + each.partitionCount, 0)
-/** Their topic asks for more than a majority. */
+/** Whether these partitions need more than a majority in sync, because of their topic's `minInSync`. */
 const isStrict = ({ replicaCount, inSyncNeeded }: Cluster['copies'][number]): boolean =>
   inSyncNeeded > majority(replicaCount)
 /** "Broker 2 is", or "Brokers 2 and 3 are". */
@@ -57,7 +57,7 @@ const unknownCount = ({ partitionCount, copies }: Cluster): number => partitionC
 const shortCount = ({ copies }: Cluster): number =>
   sumOf(copies.filter(({ inSyncCount, replicaCount }) => inSyncCount < replicaCount))
 
-/** Something is unknown or incomplete. That is normal for a moment, during an election. */
+/** Whether a partition's state is unknown, a replica is out of sync, or no controller is known. Briefly normal in an election. */
 export function hasDoubts(cluster: Cluster): boolean {
   return unknownCount(cluster) > 0 || shortCount(cluster) > 0 || cluster.controller === undefined
 }
@@ -68,7 +68,7 @@ const noMajority: Rule = (situation) => {
   const voters = brokers.filter(({ voter }) => voter)
   const missing = voters.filter(({ state }) => state === 'dead' || state === 'fenced')
   const stopped = sumOf(unwritable(situation))
-  // With few brokers, every partition has the same voters as the metadata, though its leader may not know yet.
+  // If every partition is on all brokers, each has lost its majority along with the metadata, even if its leader has not noticed.
   const isTotal =
     stopped === partitionCount || situation.copies.every((each) => each.replicaCount === brokers.length)
   return {
@@ -133,7 +133,7 @@ const unknown: Rule = (situation) => {
   }
 }
 
-/** Writes stop at a partition whose replicas with space are all unable to lead. The snapshot does not list replicas. */
+/** The status when some brokers have full disks and others cannot lead. It can only warn, as the snapshot does not list replicas. */
 const someWithoutSpace: Rule = (situation) => {
   const { brokers, copies } = situation
   const full = brokers.filter(({ state, disk }) => state === 'alive' && disk === 'full')
@@ -173,7 +173,7 @@ const brokerDown: Rule = (situation) => {
   }
 }
 
-/** A rule for a condition of some brokers that are alive. */
+/** Builds a status rule that reports the running brokers for which `applies` is true. */
 function brokerRule(
   applies: (broker: Broker) => boolean,
   describe: (brokers: readonly Broker[]) => readonly [title: string, ...lead: string[]],
@@ -282,7 +282,7 @@ function upTitle({ groups, brokers }: Situation): string {
   return isPartial ? `${up}, but the state of some consumer groups is unknown.` : 'Everything is up.'
 }
 
-/** Worst first. */
+/** The status rules, most severe first. The first that applies gives the overview's headline. */
 const RULES = [
   noMajority,
   noLeader,
@@ -309,7 +309,7 @@ function failoverText({ events, topics }: Situation, brokers: readonly Broker[])
   const slowest = durationText(Math.max(...elections.map(({ leaderlessMs = 0 }) => leaderlessMs)))
   const its = brokers.length === 1 ? 'Its' : 'Their'
   if (elections.length === 1) return `${its} partition had a new leader after ${slowest}.`
-  // The history of a large cluster is incomplete, so it cannot be counted.
+  // Omit the number of partitions in a large cluster, whose event history is incomplete.
   return `${its} ${topics ? `${elections.length} ` : ''}partitions had new leaders within ${slowest}.`
 }
 
@@ -319,7 +319,7 @@ function toleranceText({ brokers, copies }: Cluster): string {
     state === 'alive' && disk !== 'stalled' && laggingCount === 0
   const isHealthy = brokers.every(isWell)
   const voters = brokers.filter(({ voter }) => voter)
-  // In a healthy cluster, a replica is out of sync only for the moment of an election.
+  // If all brokers are healthy, count all replicas as in sync, because they drop out only briefly during an election.
   const spareOf = ({ replicaCount, inSyncCount, inSyncNeeded }: Cluster['copies'][number]) =>
     (isHealthy ? replicaCount : inSyncCount) - inSyncNeeded
   const votersSpare = voters.filter(isWell).length - majority(voters.length)

@@ -117,7 +117,7 @@ function PhaseCards({ state, slotsPerSecond }: { state: Paxos; slotsPerSecond: n
   )
 }
 
-/** A leader reports on all replicas. Without one, only the list of brokers says which are down. */
+/** The voters that are down. The partition's leader reports them; without a leader, they come from the list of brokers. */
 function useDownVoters(state: Paxos | undefined): string[] {
   const isNeeded = state !== undefined && state.role !== 'leader'
   const { data } = useQuery(

@@ -23,7 +23,7 @@ interface ReplicasProps {
   down: readonly string[]
 }
 
-/** The voters and learners. Without a leader, only the replica that responded has a progress. */
+/** One row for each voter and learner. Without a leader, the progress is known only for the replica that responded. */
 function rowsOf({ state: { voters, replicas }, down }: ReplicasProps) {
   return [...new Set([...voters, ...replicas.map(({ broker }) => broker)])]
     .sort((a, b) => Number(a) - Number(b))
@@ -97,7 +97,7 @@ export function LagScale(props: ReplicasProps) {
 
 export function LogEnd(props: ReplicasProps) {
   const { chosen, acceptedSlot, logEnd, accepted } = props.state
-  // A new leader knows nothing about a replica that is down. It had what this page saw, and what it proposed itself.
+  // The highest chosen slot that this page has seen at each replica. A new leader knows nothing about a replica that is down.
   const seen = useRef(new Map<string, number>()).current
   const firstSlot = Math.max(1, acceptedSlot + 1 - CELLS)
   const slots = Array.from({ length: CELLS }, (_, index) => firstSlot + index)
@@ -109,7 +109,7 @@ export function LogEnd(props: ReplicasProps) {
     <Section title="The end of the log" aside="Filled: chosen. Outlined: accepted. Colour: who proposed it.">
       <div class="log-end">
         {rowsOf(props).map(({ broker, isDown, progress }) => {
-          // A learner starts with an empty log.
+          // Forget what was seen of this broker's log, because a learner starts with an empty one.
           if (progress?.state === 'learner') seen.delete(broker)
           const reported = progress?.acceptedSlot ?? 0
           const proposed = isDown ? logEnd.findLast(({ proposer }) => proposer === broker)?.lastSlot : 0

@@ -74,7 +74,8 @@ function electionText({ ballot, events }: Story, leaderships: readonly Leadershi
   if (leadership === undefined) return `Broker ${leader} was elected in ballot ${ballot}${support}.`
   const { leaderlessMs, previous } = leadership
   const when = leaderlessMs === undefined ? '' : ` ${durationText(leaderlessMs)} later`
-  // A recovery from a lost majority can lose records. It begins a new configuration, which is the first part of a ballot.
+  // Claim that no record was lost only if this election cannot have been a recovery from a lost majority. A recovery begins a new
+  // configuration, whose number is the first part of the ballot.
   const configuration = ballot.slice(0, ballot.indexOf('.') + 1)
   const isContinued =
     configuration === '1.' ||

@@ -4,9 +4,9 @@ import { sceneOf, type Item, type Scene } from '../diagram/scene.ts'
 import { durationText } from '../ui/format.ts'
 import { slotFacts, type Story } from './story.ts'
 
-/** The picture of a story. The brokers in `down` are drawn as down, unless they take part. */
+/** Builds the diagram of a traced slot, election or catch-up. Brokers in `down` are drawn as down, unless they have events in it. */
 export function storyScene(story: Story, voters: readonly string[], down: readonly string[]): Scene {
-  // In an election, the slots before and after it are only its frame.
+  // Leave Learn messages out of an election's diagram. The slots before and after the election are only context.
   const events = story.events.filter(
     (event) => story.type !== 'election' || !isMessage(event) || event.message !== 'learn',
   )
@@ -20,7 +20,7 @@ export function storyScene(story: Story, voters: readonly string[], down: readon
     )
   const scene = sceneOf(brokers, [...outages, ...events], fromMs)
   if (story.type === 'slot') return slotScene(scene, story, voters.length)
-  // The writes and the titles name the slots already.
+  // Remove slot numbers from the arrows' labels, because the disk writes and the phase titles already show them.
   const items = scene.items.map((item) =>
     item.kind === 'arrow' ? { ...item, label: item.label.replace(/:? slots? .*/, '') } : item,
   )
@@ -63,7 +63,7 @@ const CATCH_UP_PHASES: Readonly<Record<string, readonly [Phase['title'], string]
   accept: ['Accept', 'gets the slots that it missed'],
 }
 
-/** The whole of a catch-up is the protocol's synchronize phase, so its steps make better titles. */
+/** Divides a catch-up into its steps. With the protocol's usual phases, all of it would be titled Synchronize. */
 function catchUpPhases({ items, toMs }: Scene): Phase[] {
   const starts = items
     .flatMap((item) => {

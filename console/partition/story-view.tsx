@@ -19,7 +19,7 @@ const VIEWS = {
   election: { name: 'Last election', short: 'Election', lesson: 3 },
   'catch-up': { name: 'Last catch-up', short: 'Catch-up', lesson: 7 },
 } as const
-/** For an election without a failure. */
+/** The lesson to link to for an election that no failure caused. */
 const FIRST_ELECTION_LESSON = 1
 
 function show(type: StoryType, slot?: number): void {
@@ -80,7 +80,7 @@ function Diagram({ story, shown, state, down }: StoryViewProps & { story: Story 
   const { type, isLive, isHeld, hold } = shown
   const scene = useMemo(() => storyScene(story, state.voters, isLive ? down : []), [story])
   const player = useReplay(scene)
-  // A replay takes longer than a live sample is shown, so it puts the slot into the address.
+  // Wraps a replay control so that it first pins the live slot in the URL. Otherwise the next sample would replace it mid-replay.
   const pinned =
     <Args extends unknown[]>(run: (...args: Args) => void) =>
     (...args: Args) => {

@@ -9,7 +9,7 @@ export type StoryType = PaxosEvent['type']
 
 const ELECTIONS_MAX = 32
 
-/** An event of the Paxos feed, in the form that the diagram draws. Times are epoch milliseconds. */
+/** The trace of one slot, election or catch-up, in the form that the diagram draws. Times are epoch milliseconds. */
 export interface Story extends Omit<PaxosEvent, 'steps'> {
   readonly events: readonly TraceEvent[]
 }
@@ -19,7 +19,7 @@ export interface Stories {
   readonly elections: readonly Story[]
   readonly catchUp?: Story | undefined
   readonly latestSlot?: Story | undefined
-  /** The path of the slot in the address. */
+  /** The trace of the slot that the URL names. */
   readonly wantedSlot?: Story | undefined
 }
 
@@ -46,7 +46,7 @@ export function withStory(stories: Stories, story: Story, wantedSlot: number | u
     }
   }
   const known = stories.elections.find(({ ballot }) => ballot === story.ballot)
-  // After a reconnection, the feed knows less about an election if one of its brokers has restarted since.
+  // Keep the longer trace of an election. After a reconnect, the new one lacks the events of brokers that have restarted since.
   if (known !== undefined && known.events.length > story.events.length) return stories
   const elections = [story, ...stories.elections.filter((election) => election !== known)]
     .sort((a, b) => b.ballot.localeCompare(a.ballot, 'en', { numeric: true }))
@@ -65,13 +65,13 @@ export function leaderOf(ballot: string): number {
 export interface SlotFacts {
   readonly fromMs: number
   readonly chosenAtMs: number
-  /** The brokers whose copies the leader had counted by then. */
+  /** The brokers whose copies formed the majority that chose the slot. */
   readonly counted: readonly number[]
-  /** The slowest of the others, and how much later the leader knew of its copy. */
+  /** The slowest broker outside the deciding majority, and how long after the slot was chosen the leader learned of its copy. */
   readonly late: { readonly broker: number; readonly ms: number } | undefined
 }
 
-/** Undefined if the leader's own events are gone. */
+/** Finds when a slot was chosen, and by which brokers. Undefined if the trace lacks the leader's own events. */
 export function slotFacts({ ballot, events }: Story, voterCount: number): SlotFacts | undefined {
   const own = events.filter(({ broker }) => broker === leaderOf(ballot))
   const chosen = own.find(({ kind }) => kind === 'chosen')
@@ -81,7 +81,7 @@ export function slotFacts({ ballot, events }: Story, voterCount: number): SlotFa
     if (event.kind === 'synced') return { broker: event.broker, ms }
     return event.kind === 'received' && event.message === 'accepted' ? { broker: event.peer, ms } : []
   })
-  // Several copies can arrive within one turn of the leader's loop, but the first majority decides.
+  // Count only the first majority, although more acknowledgements can arrive in the step in which the leader chooses the slot.
   const counted = copies.filter(({ ms }) => ms <= 0).slice(0, majority(voterCount))
   return {
     fromMs: events[0]!.atMs,

@@ -6,10 +6,10 @@ import { view } from '../ui/router.ts'
 import { storyOf, withStory, type PaxosEvent, type Stories, type Story, type StoryType } from './story.ts'
 
 export interface StoryFeed extends Stories {
-  /** The kept history has arrived, so a story that is missing now was not kept. */
+  /** True once the brokers' stored traces have arrived. A trace that is still missing then was not kept. */
   readonly isLoaded: boolean
   readonly problem?: Problem | undefined
-  /** Keeps a path for the address that will name it, because the brokers may drop it at any moment. */
+  /** Keeps a slot's trace in the page before the URL links to it, because the brokers may drop it at any moment. */
   keep(path: Story): void
 }
 
@@ -44,14 +44,14 @@ export const STORY_TYPES: readonly StoryType[] = ['slot', 'election', 'catch-up'
 
 export type Shown = ReturnType<typeof useShown>
 
-/** The story that the address asks for. */
+/** Selects the trace that the URL asks for: that of a slot, an election or a catch-up. */
 export function useShown(topic: string, partition: number) {
   const slot = /^[1-9]\d{0,14}$/.test(view.value.get('slot') ?? '')
     ? Number(view.value.get('slot'))
     : undefined
   const ballot = view.value.get('ballot') ?? undefined
   const feed = useStories(topic, partition, slot)
-  // A partition without recent records opens with its election. This is decided once, so that the view does not jump.
+  // The default view: the latest slot, or the last election if there are no recent records. It is chosen once, so it does not jump.
   const opening = useRef<StoryType>(undefined)
   if (feed.isLoaded)
     opening.current ??= feed.latestSlot === undefined && feed.elections.length > 0 ? 'election' : 'slot'

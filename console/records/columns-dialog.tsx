@@ -26,7 +26,7 @@ export function ColumnsDialog({ tail, onClose }: { tail: TailControl; onClose: (
   const names = columnNames(tail)
   const seen = new Map(tail.snapshot?.fields.map(({ path, example }) => [path, example]))
   const paths = [...new Set([...seen.keys(), ...names])].filter((path) => folded(path).includes(folded(text)))
-  // The fields come from a sample, so a rare one must be typed.
+  // If no known field matches, offer the typed text. The known fields come from a sample of records, which can miss rare ones.
   const offered = paths.length === 0 && text !== '' ? [text] : paths
   const choose = (columns: TailControl['columns']) => {
     setView(columnsView(columns))

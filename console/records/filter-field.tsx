@@ -17,13 +17,13 @@ const EXAMPLES = [
   ['"some text"', 'anywhere in the record'],
 ]
 
-/** A filter applies when the user pauses typing. One with a mistake leaves the last good one in place. */
+/** The filter's input field. It applies when the user pauses typing. An invalid filter leaves the last valid one in effect. */
 export function FilterField() {
   const applied = view.value.get('filter') ?? ''
   const [text, setText] = useState(applied)
   const [settled, setSettled] = useState(applied)
   const input = useRef<HTMLInputElement>(null)
-  // Back skips the steps of typing one filter, but not the filter before it.
+  // While true, edits replace the browser's history entry, so that Back returns to the previous filter and not to a half-typed one.
   const isTyping = useRef(false)
   const apply = (): void => {
     setSettled(text)

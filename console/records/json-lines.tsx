@@ -3,12 +3,12 @@ import { Tokens } from './tokens.tsx'
 import { unquoted } from '../../src/base/filter/fields.ts'
 import type { Line } from './values/tree.ts'
 
-/** Deeper lines would leave no room for their text. */
+/** The deepest indentation that is shown. More would leave no space for the text. */
 const INDENTS_MAX = 12
 
 export interface FieldActions {
   readonly columns: readonly string[]
-  /** Without a path, the value is the key. */
+  /** Filters the list by a field's value. If `path` is undefined, `value` is a record key. */
   readonly onFilter: (path: string | undefined, value: string) => void
   /** Shows the records that contain this word, whatever the filter was. */
   readonly onSearch: (word: string) => void
@@ -57,7 +57,7 @@ interface ActionsProps {
   isField?: boolean
 }
 
-/** They appear while their line has the pointer or the focus. */
+/** The filter and column buttons of a field. They appear while its line is hovered or focused. */
 export function Actions({ actions, path, value, isField = false }: ActionsProps) {
   const name = path ?? 'key'
   const column = actions.columns.includes(name) ? 'Remove column' : 'Add column'

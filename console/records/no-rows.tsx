@@ -14,7 +14,7 @@ import type { TailControl } from './use-tail.ts'
 import type { Miss } from './values/misses.ts'
 import { prefixTerm } from './values/terms.ts'
 
-/** An empty list says where it has looked, why it found nothing there, and where else to look. */
+/** Shown in place of an empty list. It says what was searched, why nothing matched, and where else to look. */
 export function NoRows({
   tail: { snapshot, query, isLive },
   isRestoring,

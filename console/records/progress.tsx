@@ -15,7 +15,7 @@ export function Progress({ tail, older }: { tail: TailControl; older: number }) 
   const isRecent = isLive && history === undefined
   const more = () =>
     tail.change({ wanted: (history ?? snapshot).found + PAGE_ROWS, ...(!isLive && { isStopped: false }) })
-  // Without a filter, the index finds the records of a key, so their number says nothing about the way to go.
+  // The progress bar's value, if known. A search by key alone uses the index, so its scanned count does not show how much remains.
   const done =
     history === undefined ? received : query.filter === '' || query.hasGaps ? undefined : history.scanned
   return (

@@ -21,7 +21,7 @@ export function usualRanges(nowMs: number): (readonly [name: string, fromMs: num
   ]
 }
 
-/** now, earliest, offset 17, Dec 25 00:00 to 24:00 */
+/** Describes the query's range, such as "now", "earliest", "offset 17" or "Dec 25 00:00 to 24:00". */
 export function rangeText({ from, to }: TailQuery): string {
   const [fromMs, toMs] = [timeIn(from), timeIn(to)]
   const clock = (timeMs: number) => inputTime(timeMs).slice(-12, -4).replace(/:00$/, '')
@@ -36,7 +36,7 @@ export function rangeText({ from, to }: TailQuery): string {
   return `${start} to ${dayText(toMs) === dayText(fromMs) ? clock(toMs) : text(to, toMs)}`
 }
 
-/** The counts are of offsets, and with gaps there can be far fewer records. */
+/** Describes a search's progress. The counts are of offsets, so a topic with gaps, which has fewer records, gets a percentage. */
 export function searchedText({ hasGaps }: TailQuery, count: number, total: number): string {
   if (hasGaps)
     return count < total ? `${Math.floor((100 * count) / total)}% searched` : 'All records searched'

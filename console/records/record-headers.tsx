@@ -3,11 +3,11 @@ import { ExactText } from '../ui/exact/exact-text.tsx'
 import { Actions, type FieldActions } from './json-lines.tsx'
 import type { Header } from './tail/received.ts'
 
-/** Kafka's libraries write an underscore. */
+/** The header prefix of a CloudEvent attribute: `ce-`, or `ce_` as Kafka's libraries write it. */
 const ATTRIBUTE = /^ce[-_](?=.)/i
 const TRACEPARENT = /^[\da-f]{2}-([\da-f]{32})-[\da-f]{16}-[\da-f]{2}/
 
-/** A record's headers as terms of a list. Its trace and the attributes of its CloudEvent get their own. */
+/** Shows a record's headers in a description list, with separate entries for its trace id and its CloudEvent attributes. */
 export function RecordHeaders({ headers, actions }: { headers: readonly Header[]; actions: FieldActions }) {
   const parent = headers.find(({ name }) => name.toLowerCase() === 'traceparent')
   const traceId = TRACEPARENT.exec(parent?.text ?? '')?.[1]

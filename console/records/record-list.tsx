@@ -13,13 +13,13 @@ import type { TailControl } from './use-tail.ts'
 import type { Column } from './values/columns.ts'
 
 const KEY_CHARACTERS_MAX = 24
-/** A column that would be narrower makes the list scroll sideways. */
+/** Columns are not squeezed below this width. The list scrolls sideways instead. */
 const COLUMN_CHARACTERS_MIN = 16
 const BOTH_CLOCKS = ['stored', 'producer'] as const
 const CLOCK_NAMES = { stored: 'Stored', producer: 'Producer’s time' }
 
 interface Layout {
-  /** The first one orders the list. */
+  /** The time columns to show: the append time, the producer's timestamp, or both. The list is ordered by the first. */
   readonly clocks: readonly TailQuery['clock'][]
   readonly columns: readonly Column[]
   readonly isNarrow: boolean
@@ -32,11 +32,11 @@ interface RecordListProps {
   tail: TailControl
   snapshot: Snapshot
   isNarrow: boolean
-  /** The position of the record in the panel. */
+  /** The `partition:offset` of the record that is open in the detail panel. */
   open: string | undefined
 }
 
-/** Scrolls through the worker's whole ring, but renders only the rows near the visible ones. */
+/** A virtual list: it scrolls through all rows that the web worker has buffered, but renders only those near the viewport. */
 export function RecordList({ tail, snapshot, isNarrow, open }: RecordListProps) {
   const { first, rows, columns, length } = snapshot
   const scrolling = useScrolling(tail, snapshot, isNarrow)
@@ -49,7 +49,7 @@ export function RecordList({ tail, snapshot, isNarrow, open }: RecordListProps) 
   }
   useRowKeys(tail, snapshot, scrolling, open)
   const { clock } = tail.query
-  // Beside the record panel, the values need the room. The panel has the rest.
+  // While the detail panel is open beside the list, show fewer columns to leave space for the values. The panel shows the rest.
   const isCompact = open !== undefined && !isNarrow
   const both = clock === 'stored' ? BOTH_CLOCKS : BOTH_CLOCKS.toReversed()
   const clocks = snapshot.hasTwoTimes && !isCompact ? both : [clock]
@@ -84,7 +84,7 @@ export function RecordList({ tail, snapshot, isNarrow, open }: RecordListProps) 
         role="rowgroup"
         style={{ height: `${length * rowHeight}px`, paddingTop: `${first * rowHeight}px` }}
       >
-        {/* The keys are places, not records, so that a fast tail only changes the texts of its elements. */}
+        {/* Rows are keyed by index, not by record, so that a fast-moving list reuses its elements and only changes their text. */}
         {rows.map((row, index) =>
           'gap' in row ? (
             <Gap key={first + index} row={row} index={first + index} />
@@ -104,7 +104,7 @@ export function RecordList({ tail, snapshot, isNarrow, open }: RecordListProps) 
   )
 }
 
-/** The widths of the columns. They only grow, so that the table keeps still. */
+/** The CSS grid template of the columns. Widths only grow, so that the table does not jitter. */
 function useTemplate(records: readonly RecordRow[], { clocks, columns, hasMs, hasPlace }: Layout): string {
   const widths = useRef({ offset: 6, key: 3, stored: 6, producer: 6 }).current
   for (const row of records) {
@@ -181,7 +181,7 @@ interface RowProps {
 function Row({ row, index, layout, isSelected, onPick }: RowProps) {
   const { clocks, columns, isNarrow, hasMs, hasPlace } = layout
   const position = positionText(row)
-  // In a live list, the row would be gone before the button is released.
+  // Select on mouse down, not on click: in a live list, the row would be gone before the button is released.
   const pick = (event: MouseEvent) => event.button === 0 && onPick(position)
   return (
     <div

@@ -37,7 +37,7 @@ interface RecordPanelProps {
   onClose: () => void
 }
 
-/** One record. It is read on its own, so a link to it works wherever the list is. */
+/** The detail panel of one record. It reads the record itself, so a link works even if the list has not loaded that record. */
 export function RecordPanel({ topic, position, actions, onClose }: RecordPanelProps) {
   const [update, setUpdate] = useState<ShownRecord | { problem: Problem }>()
   const stream = useRef<StreamHandle<Presentation>>(undefined)
@@ -204,7 +204,7 @@ function Facts({
 
 function Buttons({ record }: { record: Received }) {
   const { topic, partition, offset, form, value } = record
-  // With any other type, a browser could open the value as a page of this origin.
+  // Always offer the value as octet-stream. With another type, a browser could open it as a page of the console's origin.
   const download = useBlobUrl(value, 'application/octet-stream')
   const extension = rasterType(value)?.slice('image/'.length) ?? EXTENSIONS[form ?? 'bytes']
   const read = {

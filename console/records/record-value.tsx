@@ -26,7 +26,7 @@ interface RecordValueProps {
 
 export function RecordValue({ shown, actions, onToggle, onMore }: RecordValueProps) {
   const { record, notation, lines, blocks, isWhole } = shown
-  // The same elements let Preact skip thousands of tokens when the list beside them changes.
+  // Memoized, so that Preact skips the value's thousands of elements when only the list beside them changes.
   const content = useMemo(() => {
     if (notation === 'image') return <Picture bytes={record.value} />
     if (notation === 'json') return <JsonLines lines={lines} actions={actions} onToggle={onToggle} />

@@ -18,7 +18,7 @@ import { Toolbar } from './toolbar.tsx'
 import { useTail, type TailControl } from './use-tail.ts'
 import { termFor, termsOf } from './values/terms.ts'
 
-/** A narrower list gives each record two lines. */
+/** The minimum list width, in pixels, for one line per record. A narrower list uses two lines. */
 const ONE_LINE_WIDTH_MIN = 500
 
 /** The Records tab of a topic. */
@@ -31,7 +31,7 @@ export function Records({ topic }: { topic: Schemas['Topic'] }) {
   const closeRecord = (): void => {
     tail.change({ cursor: undefined })
     setView({ at: undefined, as: undefined })
-    // The list is hidden behind the record on a phone, until the next frame.
+    // Focus the list in the next frame, because on a phone it is hidden behind the record panel until then.
     requestAnimationFrame(() =>
       ref.current?.querySelector<HTMLElement>('[role=grid]')?.focus({ preventScroll: true }),
     )
@@ -42,7 +42,7 @@ export function Records({ topic }: { topic: Schemas['Topic'] }) {
     if (tail.snapshot?.phase === 'reading') tail.stop()
   })
   const { snapshot, query } = tail
-  // A live list begins near the end. A partition whose start is unknown counts from 0.
+  // The number of offsets before the start of a live list. A partition whose `logStart` is unknown counts from 0.
   const older = topic.partitions
     .filter(({ partition }) => partition === (query.partition ?? partition))
     .reduce((count, { logStart = 0 }) => count - logStart, tail.isLive ? (snapshot?.startSum ?? 0) : 0)
@@ -86,7 +86,7 @@ export function Records({ topic }: { topic: Schemas['Topic'] }) {
 function useFieldActions(tail: TailControl, list: RefObject<HTMLElement | null>): FieldActions {
   const names = columnNames(tail)
   const show = (change: View): void => {
-    // On a phone, the record hides the list.
+    // On a phone, the record panel hides the list, so close it to show the new results.
     const isHidden = list.current !== null && getComputedStyle(list.current).visibility === 'hidden'
     setView({ ...change, ...(isHidden && { at: undefined }) })
   }

@@ -36,14 +36,14 @@ function Bars({
   histogram: Schemas['Histogram']
   tail: TailControl
 }) {
-  /** Times, because the buckets may change during a drag. */
+  /** The pointer's position and the start of a drag. They are stored as times, because the buckets may change during a drag. */
   const [pointed, setPointed] = useState<{ atMs: number; pressedMs: number | undefined }>()
   const { counts, bucketMs, missingPartitions } = histogram
   const startMs = Date.parse(histogram.from)
   const endMs = startMs + counts.length * bucketMs
   const bucketAt = (timeMs: number) =>
     Math.max(0, Math.min(counts.length - 1, Math.floor((timeMs - startMs) / bucketMs)))
-  // A young topic has few buckets, which would otherwise be very wide.
+  // Leave space for at least half of the usual bars. A young topic's few bars would otherwise be very wide.
   const slots = Math.max(counts.length, BUCKETS / 2)
   const timeAt = ({ clientX, currentTarget }: PointerEvent): number => {
     const { left, width } = (currentTarget as Element).getBoundingClientRect()

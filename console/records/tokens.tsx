@@ -2,7 +2,7 @@ import { Remark, withSigns } from '../ui/exact/exact-text.tsx'
 import type { Revealing } from '../ui/exact/signs.ts'
 import type { Token } from './values/json.ts'
 
-/** A record is only ever rendered as text nodes, with signs for the characters that could mislead. */
+/** Renders a record's text, only ever as text nodes. Invisible or misleading characters are replaced by visible escapes. */
 export function Tokens({
   tokens,
   keepsLines = false,

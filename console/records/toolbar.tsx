@@ -27,7 +27,7 @@ export function Toolbar({ topic, tail }: ToolbarProps) {
     () => topic.partitions.map(({ partition }) => <option>{partition}</option>),
     [topic.partitions.length],
   )
-  // An offset means nothing in another partition.
+  // Changing the partition resets a start offset to `earliest`, because the offset means nothing in another partition.
   const choosePartition = (partition: string) =>
     setView({ partition, ...(isOffset(query.from) && { from: 'earliest' }) })
   return (

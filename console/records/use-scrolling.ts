@@ -7,7 +7,7 @@ import { PAGE_ROWS, type TailControl } from './use-tail.ts'
 
 /** With the header, the list has 60 rows in the DOM. */
 const ROWS_MAX = 59
-/** At the top, a live list renews its rows all the time, so it keeps few in reserve. */
+/** Extra rows rendered below the viewport when scrolled to the top. They are few, because a live list replaces them constantly. */
 const SPARE_ROWS = 4
 const ROW_HEIGHT = { wide: 32, narrow: 56 }
 
@@ -34,7 +34,7 @@ export function useScrolling(tail: TailControl, snapshot: Snapshot, isNarrow: bo
       ...(wantsMore && { wanted: Math.max(tail.wanted, (snapshot.history ?? snapshot).found + PAGE_ROWS) }),
     })
   }
-  // A taller window needs more rows.
+  // Track the list's height, because a taller list needs more rows.
   const [height, setHeight] = useState(0)
   useLayoutEffect(() => {
     const observer = new ResizeObserver(() => setHeight(ref.current?.clientHeight ?? 0))
@@ -43,7 +43,7 @@ export function useScrolling(tail: TailControl, snapshot: Snapshot, isNarrow: bo
   }, [])
   useLayoutEffect(report, [isNarrow, height])
   useLayoutEffect(() => void (tail.isLive && !tail.isHeld && ref.current?.scrollTo(0, 0)), [tail.isHeld])
-  // Rows that leave the ring above must not move the ones in view.
+  // When rows above the viewport are evicted from the buffer, scroll by the same amount, so that the visible rows stay in place.
   const droppedBefore = useRef(dropped)
   useLayoutEffect(() => {
     ref.current?.scrollBy(0, (droppedBefore.current - dropped) * rowHeight)

@@ -9,7 +9,7 @@ export const PAGE_ROWS = 500
 interface ListState extends Pick<TailView, 'first' | 'count' | 'wanted' | 'wantsFields'> {
   readonly isStopped: boolean
   readonly isScrolled: boolean
-  /** The position of the row that the keys act on. */
+  /** The `partition:offset` of the selected row, which keyboard shortcuts act on. */
   readonly cursor: string | undefined
 }
 
@@ -26,10 +26,10 @@ const INITIAL: ListState = {
 export interface TailControl extends ListState {
   readonly query: TailQuery
   readonly columns: TailView['columns']
-  /** Changes with the query. */
+  /** A string that identifies the query. */
   readonly key: string
   readonly isLive: boolean
-  /** A live list also keeps still while the user scrolls or picks a row. */
+  /** Whether the list is frozen: the user has paused it, or has scrolled or selected a row in a live list. */
   readonly isHeld: boolean
   readonly snapshot: Snapshot | undefined
   change(change: Partial<ListState>): void

@@ -4,11 +4,11 @@ import type { Received } from '../records/tail/messages.ts'
 import { received } from '../records/tail/pages.ts'
 
 export type Scheduled = Schemas['Schedule'] & {
-  /** Its place in the log means nothing. Without the right to read, it looks like a tombstone. */
+  /** The scheduled record, with a dummy partition and offset. If the user may not read the topic, it looks like a tombstone. */
   readonly record: Received
 }
 
-/** Takes each record from the text of the response, because parsing would round long ids. */
+/** Parses a list of schedules. JSON values are cut from the response text, because parsing would round long numeric ids. */
 export function schedulesOf(text: string): Omit<Schemas['ScheduleList'], 'items'> & { items: Scheduled[] } {
   const list = JSON.parse(text) as Schemas['ScheduleList']
   const sources = itemSources(memberSources(text).get('items')!)

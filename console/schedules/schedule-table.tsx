@@ -12,7 +12,7 @@ import { durationText } from '../ui/format.ts'
 import { secondText } from '../ui/time.ts'
 import type { Scheduled } from './schedule-page.ts'
 
-/** The list is a few seconds old, so a schedule that was due more recently has probably fired. */
+/** A schedule is shown as late only after this long. The list is a few seconds old, so one due more recently has probably fired. */
 const LATE_MS = 10_000
 
 export interface ScheduleChoice {
@@ -93,10 +93,10 @@ function Row({ schedule, topic, canEdit, onChoose }: Omit<TableProps, 'items'> &
         </p>
       </td>
       <td class="action">
-        {/* Rows of buttons that are off would drown the list. */}
+        {/* Without the right, hide the buttons: disabled ones in every row would clutter the list. */}
         {whyRefused('produce-keys', { topic }) === undefined && (
           <div class="row">
-            {/* The form cannot express a tombstone, which is also how a hidden record looks. */}
+            {/* No Edit for a tombstone, which the form cannot express. A record that the user may not read looks the same. */}
             {canEdit && record.form && may('produce', { topic }) && button('Edit', edit)}
             {button('Run now', () => onChoose({ action: 'run', schedule }))}
             {button('Cancel', () => onChoose({ action: 'cancel', schedule }))}

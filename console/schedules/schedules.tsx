@@ -20,12 +20,12 @@ import { ScheduleTable, type ScheduleChoice } from './schedule-table.tsx'
 const PAGE_SIZE = 20
 const REFRESH_MS = 3_000
 
-/** The tab of a topic. Its page has the dialog that creates and edits schedules. */
+/** The Schedules tab of a topic. It allows editing, because the topic's screen has the dialog for that. */
 export function TopicSchedules({ topic: { name } }: { topic: { name: string } }) {
   return <Schedules topic={name} canEdit />
 }
 
-/** The number of schedules, and why due ones wait. */
+/** Polls the topic's number of schedules, and the problem that delays due records, if any. */
 export function useScheduleStatus(topic: string) {
   const params = { path: { topic }, query: { limit: 1 } }
   return useQuery(
@@ -105,7 +105,7 @@ export function Schedules({ topic, canEdit = false }: { topic: string; canEdit?:
 
 interface DialogProps extends ScheduleChoice {
   topic: string
-  /** Gets the outcome in words. */
+  /** Called with a sentence that describes the result of the action. */
   onDone: (text: string) => void
   onClose: () => void
 }

@@ -20,7 +20,7 @@ const components = signal<ReadonlyMap<Screen, ComponentType<ScreenProps>>>(new M
 const screenPath = () => path.value.slice(ROOT.length).replace(/\/$/, '')
 const currentScreen = () => SCREENS.find((each) => each.path.test(screenPath()))
 
-// The other screens follow at once, because they could not be loaded after the serving broker has died.
+// Load the current screen's code, then all the others: they could not be loaded once the broker that served the page is down.
 void load(currentScreen()).then(() => SCREENS.map(load))
 
 export function App() {

@@ -31,7 +31,7 @@ export function Finder({ onClose }: { onClose: () => void }) {
   const [selected, setSelected] = useState(0)
   const [isEntered, setEntered] = useState(false)
   const { matches } = found
-  // A fast typist presses Enter before the matches of the last letter arrive.
+  // After Enter, open the selected match only once the results for the full text have arrived. A fast typist is ahead of them.
   useEffect(() => {
     if (!isEntered || found.text !== text) return
     setEntered(false)

@@ -56,7 +56,7 @@ export function Header() {
   )
 }
 
-/** Two brokers agree, and the third has not heard yet: a majority. */
+/** The logo shows a majority: two brokers agree, and the third has not heard yet. */
 function Logo() {
   return (
     <svg width="22" height="22" viewBox="0 0 22 22" aria-hidden="true">

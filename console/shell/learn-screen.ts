@@ -1,3 +1,3 @@
 export { Learn } from '../learn/learn.tsx'
-// This keeps the code that the lessons share with these screens in the screens' file. Apart, it compresses badly.
+// This re-export keeps code shared by the lessons and the other screens in the screens' bundle. A separate chunk compresses badly.
 export * from './cluster-screens.ts'

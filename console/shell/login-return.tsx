@@ -6,14 +6,14 @@ import { go, type ScreenProps } from '../ui/router.ts'
 import { Waiting } from '../ui/states.tsx'
 import { LoginScreen } from './account.tsx'
 
-/** A provider sends the browser back to this screen. */
+/** The OAuth callback screen, to which the identity provider sends the browser back. */
 export function LoginReturn({ params: [provider = ''] }: ScreenProps) {
   const [attempt] = useState(takeAttempt)
   const wanted = attempt?.wanted ?? ROOT
   const leave = (): void => go(wanted, { replace: true })
   const action = useAction(() => {
     const response = new URLSearchParams(location.search)
-    // The code must not stay in the browser's history.
+    // Remove the authorization code from the URL, so that it does not stay in the browser's history.
     go(location.pathname, { replace: true })
     return finishLogin(provider, response, attempt).then(leave)
   })

@@ -1,6 +1,6 @@
 const EXCERPT_BEFORE = 30
 const EXCERPT_LENGTH = 110
-/** People type these in questions, and they say nothing about the subject. */
+/** Stop words, which the search ignores. People type them in questions, but they say nothing about the subject. */
 const FILLERS = /^(?:a|an|and|are|can|do|does|how|i|in|is|my|of|the|to|what|when|why)$/
 
 /** One place in the documentation that a search can find. /docs/search.json lists them all. */
@@ -27,7 +27,7 @@ export function rankDocs(entries: readonly SearchEntry[], query: string): Ranked
   const phrase = query.toLowerCase().trim()
   const words = phrase.split(/[^\p{L}\d]+/u).filter((word) => word !== '')
   const telling = words.filter((word) => !FILLERS.test(word))
-  // "producing", "produces" and "produce" all find each other.
+  // Strip common word endings, so that "producing", "produces" and "produce" all find each other.
   const patterns = (telling.length > 0 ? telling : words).map(
     (word) => new RegExp(`(?<![a-z])${word.replace(/(?<=.{4})(?:ing|es|ed|e|s)$|(?<=.{3})s$/, '')}`, 'gi'),
   )

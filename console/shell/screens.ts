@@ -11,7 +11,7 @@ export interface Screen {
   readonly isStandalone?: true
 }
 
-// The overview comes with the shell. As a file of its own, it would split the shared code into many small ones.
+// Loads most screens lazily. The overview is in the main bundle: its own chunk would split the shared code into many small files.
 const clusterScreens = () => import('./cluster-screens.ts')
 
 export const SCREENS: readonly Screen[] = [

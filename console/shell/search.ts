@@ -19,7 +19,7 @@ type Source = (text: string, signal: AbortSignal) => readonly Match[] | Promise<
 
 const has = (name: string, text: string): boolean => name.toLowerCase().includes(text.toLowerCase())
 
-/** In the order of their results. */
+/** The sources of search results, in the order in which their results are listed. */
 const SOURCES: readonly Source[] = [
   (text) => {
     const [, topic, partition, offset] =
@@ -39,7 +39,7 @@ const SOURCES: readonly Source[] = [
     const list = (prefix: string) =>
       body(api.GET('/v1/groups', { params: { query: { prefix, limit: 1_000 } }, signal }))
     const { items, nextPageToken } = await list('')
-    // Beyond the first page, only the broker can search, and it compares the start of a name.
+    // If there are more groups than one page holds, ask the broker too. It can only search by the start of a name.
     const later = nextPageToken === undefined ? [] : (await list(text)).items
     return [...later, ...items.filter(({ name }) => later.length === 0 || !name.startsWith(text))]
       .filter(({ name }) => has(name, text))
@@ -80,7 +80,7 @@ async function searchDocs(text: string): Promise<Match[]> {
     )
 }
 
-/** A source that fails, for example for lack of a grant, has no matches. */
+/** Searches the cluster and the docs. A source that fails, for example for lack of a grant, contributes no matches. */
 export async function search(text: string, signal: AbortSignal): Promise<Match[]> {
   const docs = searchDocs(text)
   const results = await Promise.allSettled(SOURCES.map(async (source) => source(text, signal)))

@@ -12,7 +12,7 @@ export const SECTIONS = [
   { name: 'Docs', short: 'Docs', href: `${PREFIX}/docs`, icon: 'book', key: 'd' },
 ] as const
 
-/** Every page outside the console belongs to the documentation. */
+/** The navigation section of a URL path. Every path outside the console belongs to Docs. */
 export function sectionOf(path: string): (typeof SECTIONS)[number] | undefined {
   if (!path.startsWith(ROOT)) return SECTIONS.at(-1)
   return SECTIONS.findLast(({ href }) => path.startsWith(href))

@@ -27,7 +27,7 @@ export function urlOf({ baseUrl, path, params = {}, query }: Call): string {
   return `${baseUrl}${filled}${pairs.length === 0 ? '' : '?'}${pairs.join('&')}`
 }
 
-/** Positions such as 0@17 and time:2026-01-31T12:00:00Z stay readable. An apostrophe is escaped, as browsers do. */
+/** Percent-encodes a value, but leaves `:`, `@` and `,` readable, as in 0@17. An apostrophe is escaped, as browsers do. */
 function encoded(value: Scalar): string {
   return encodeURIComponent(value)
     .replaceAll("'", '%27')

@@ -3,7 +3,7 @@ import { base64Of, decoded, given, KEY_VARIABLE, urlOf, type Call } from './call
 
 const KEY_HEADER = `-H "Authorization: Bearer $${KEY_VARIABLE}"`
 const LINE_MAX = 80
-/** Linux limits one argument to 128 KiB, and a character takes up to three bytes. */
+/** The longest body, in characters, that is passed as an argument. Linux allows 128 KiB, and a character takes up to three bytes. */
 const ARGUMENT_MAX = 40_000
 /** A terminal would change or act on these characters when they are pasted. */
 const UNPRINTABLE = /[^\P{Cc}\n]|[\p{Bidi_Control}\u2028\u2029]/u
@@ -24,7 +24,7 @@ export function curlOf(call: Call): string {
   if (body === undefined) return joined(parts)
   if (typeof body !== 'string' || body.length > ARGUMENT_MAX || UNPRINTABLE.test(body))
     return sh`echo ${base64Of(body)} | base64 --decode |\n  ` + joined([...parts, '--data-binary @-'])
-  // After -d, a leading @ would name a file.
+  // Use --data-raw if the body begins with @, which -d would treat as a file name.
   return joined([...parts, `${body.startsWith('@') ? '--data-raw' : '-d'} ${multilineWord(body)}`])
 }
 

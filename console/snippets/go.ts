@@ -36,7 +36,7 @@ export function goProgram(call: Call): string {
   ].join('\n\n')
 }
 
-/** A string of Go holds any bytes. */
+/** Formats text or bytes as a Go string literal, which can hold any bytes. */
 function text(value: Data): string {
   if (typeof value !== 'string')
     return `"${Array.from(value, (byte) => `\\x${byte.toString(16).padStart(2, '0')}`).join('')}"`

@@ -53,7 +53,7 @@ export function highlight(code: string, language: string): Token[] {
     const match = pattern.exec(code)
     return match === null ? [] : [{ kind, pattern, index: match.index, text: match[0] }]
   }
-  // Each pattern keeps its next match until the tokens have passed its start.
+  // Cache each pattern's next match, and search again only when the tokenizer has passed the start of that match.
   let matches = Object.entries(grammar).flatMap(([kind, pattern]) => find(kind as Kind, pattern))
   while (matches.length > 0) {
     const { kind, index, text } = matches.reduce((first, each) => (each.index < first.index ? each : first))

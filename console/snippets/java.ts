@@ -15,7 +15,7 @@ export function javaProgram(call: Call): string {
     ...(isAcksAll ? ['.withAcksAll()'] : []),
   ].join('')
   const print = 'System.out.println(receipt);'
-  // produceBytes takes no partition, and only text as key and headers.
+  // Fall back to `produce`, because Java's `produceBytes` takes no partition, and only text as key and headers.
   if (!isPlain)
     return program(call, [
       `var record = ${recordOf(record)};`,
@@ -75,7 +75,7 @@ function bytes(value: Data): string {
   return `new byte[] {${Int8Array.from(value).join(', ')}}`
 }
 
-/** Only ASCII, because Java 17 reads source files in the encoding of the platform. */
+/** A Java string literal with all non-ASCII characters escaped, because Java 17 reads source files in the platform's encoding. */
 function text(value: string): string {
   return doubleQuoted(value, /[^ -~]/g)
 }

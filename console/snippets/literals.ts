@@ -1,6 +1,6 @@
 const LINE_MAX = 64
 
-/** A string in double quotes, with escapes that all four languages read alike. */
+/** A double-quoted string literal that is valid in TypeScript, Python, Go and Java. */
 export function doubleQuoted(text: string, alsoEscaped = /[\u007f-\u009f\u2028\u2029\ufeff]/g): string {
   return JSON.stringify(text).replaceAll(
     alsoEscaped,

@@ -3,7 +3,7 @@ import { decoded, given, headerOf, type Call } from './call.ts'
 /** Text, or bytes that are not UTF-8. */
 export type Data = string | Uint8Array
 
-/** What a call of `produceRecord` stores, in the terms of the clients. */
+/** The record and options of a `produceRecord` HTTP call, as the client libraries take them. */
 export interface Produced {
   readonly topic: string
   readonly value: Data
@@ -37,13 +37,13 @@ export function producedBy(call: Call): Produced {
   }
 }
 
-/** The clients always send a content type. This one gives readers the same form as no type would. */
+/** A content type for an untyped value, as the clients always send one. Readers get JSON, text or bytes just as they would without. */
 function impliedType(value: Data): string {
   if (typeof value !== 'string') return 'application/octet-stream'
   try {
     if (/^\s*[[{]/.test(value) && JSON.parse(value) !== undefined) return 'application/json'
   } catch {
-    // It only looks like JSON.
+    // The value only looks like JSON, so treat it as text.
   }
   return 'text/plain; charset=utf-8'
 }

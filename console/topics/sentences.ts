@@ -6,7 +6,7 @@ import { bytesText, countText } from '../ui/format.ts'
 import { hasGapsIn, limitsOf, loweredLimits, recordsIn } from '../../src/base/display/record-loss.ts'
 import { amountText } from '../ui/settings/units.ts'
 
-/** forever, 7 days or 1 GB, latest per key, or latest per key, 7 days */
+/** Describes a topic's retention, such as "forever", "7 days or 1 GB", "latest per key" or "latest per key, 7 days". */
 export function retentionText(config: TopicConfig): string {
   const limits = limitsText(config)
   return isCompacted(config) ? `latest per key${limits && `, ${limits}`}` : limits || 'forever'
@@ -21,7 +21,7 @@ function limitsText(config: TopicConfig): string {
   return limits.join(' or ')
 }
 
-/** Why a setting does nothing, given the others. */
+/** If the topic's other settings leave this one without effect, a sentence that says why. */
 export function whyUnused(name: keyof TopicConfig, config: TopicConfig): string | undefined {
   const { cleanup, onFull } = config
   const keepsAll = cleanup === 'none' || cleanup === 'compact'
@@ -75,7 +75,7 @@ function limitsWarning(before: TopicConfig, after: TopicConfig): string | undefi
   return `Records ${deleted.join(' or ')} will be deleted. This cannot be undone.`
 }
 
-/** 25,473 records in 6 partitions, 2.7 MB */
+/** Describes a topic's size, such as "25,473 records in 6 partitions, 2.7 MB". */
 function contentsText({ partitions }: Schemas['Topic']): string {
   const where = plural(partitions.length, 'partition')
   if (partitions.some((partition) => recordsIn(partition) === undefined)) return where

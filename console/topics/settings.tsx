@@ -18,7 +18,7 @@ type Subject = SettingName | 'partitions' | 'delete'
 
 const GROUPS = ['Retention', 'Keys', 'Writes', 'Replication', 'Fixed at creation'] as const
 
-/** Undefined for a setting that is not for people to change. */
+/** The section of the settings page that shows a setting. Undefined for an internal setting, which is hidden. */
 function groupOf(name: SettingName, { origin }: TopicConfig): (typeof GROUPS)[number] | undefined {
   if (name === 'kafkaSettings' || (name === 'origin' && origin === null)) return undefined
   if (settingOf(name).isFixed) return 'Fixed at creation'
@@ -29,7 +29,7 @@ function groupOf(name: SettingName, { origin }: TopicConfig): (typeof GROUPS)[nu
 }
 
 export function Settings({ topic, onChanged }: { topic: LoadedTopic; onChanged: () => void }) {
-  // A dialog keeps the revision that it was opened with, although the page goes on loading newer ones.
+  // A dialog keeps the version of the topic (and its ETag) that it was opened with, while the page goes on loading newer ones.
   const [open, setOpen] = useState<{ subject: Subject; topic: LoadedTopic }>()
   const onClose = (): void => {
     setOpen(undefined)

@@ -10,7 +10,7 @@ import { rateSeries } from '../ui/rate-series.ts'
 import { retentionText } from './sentences.ts'
 
 const REFRESH_MS = 5_000
-/** Proxies limit the length of a request line, often to 8 KiB. */
+/** The longest list of topic names in one URL. Proxies limit the length of a request line, often to 8 KiB. */
 const QUERY_LENGTH_MAX = 6_000
 
 export function TopicTable({ topics }: { topics: readonly Schemas['TopicSummary'][] }) {
@@ -60,10 +60,10 @@ export function TopicTable({ topics }: { topics: readonly Schemas['TopicSummary'
   )
 }
 
-/** The recent rates, by topic. A page takes one call, unless its names are very long. */
+/** Loads the recent record rates of these topics. That takes one request, or several if the names do not fit in one URL. */
 function useHistory(names: readonly string[]) {
   const load = async (signal: AbortSignal) => {
-    // A comma takes three characters in a URL.
+    // The number of topic names per request. Each needs three more characters for its encoded comma.
     const size = Math.floor(QUERY_LENGTH_MAX / Math.max(...names.map(({ length }) => length + 3)))
     const calls = Array.from({ length: Math.ceil(names.length / size) }, (_, index) => {
       const topics = names.slice(index * size, (index + 1) * size).join()

@@ -22,7 +22,7 @@ interface Tab {
   /** The value of `tab` in the fragment. The first tab needs none. */
   readonly id?: string
   readonly title: string
-  /** For phones, so that more tabs fit. */
+  /** A shorter title for phones, so that more tabs fit. */
   readonly short?: string
   readonly isShown?: (topic: LoadedTopic) => boolean
   readonly Content: ComponentType<{ topic: LoadedTopic; onChanged: () => void }>

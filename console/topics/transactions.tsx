@@ -14,7 +14,7 @@ const REFRESH_MS = 2_000
 
 const ageMs = (time: string) => Math.round((clusterNowMs() - Date.parse(time)) / 1_000) * 1_000
 
-/** Says which transactions hold the topic back, and aborts them. It is empty unless one has done so for a while. */
+/** Lists the open transactions that block the topic's readers, with Abort buttons. Hidden unless one has blocked them for a while. */
 export function OpenTransactions({ topic: { name: topic, partitions } }: { topic: LoadedTopic }) {
   const [doomed, setDoomed] = useState<string>()
   const held = partitions.flatMap(({ heldBack }) =>

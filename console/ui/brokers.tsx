@@ -42,12 +42,12 @@ export function BrokerMark({
 
 interface LeaderCellsProps {
   topic: string
-  /** By partition. */
+  /** The id of each partition's leader, indexed by partition. */
   leaders: readonly (string | null | undefined)[]
   isMoved?: (partition: number) => boolean
-  /** The cells of all other brokers fade. */
+  /** The broker to highlight. The cells of all other brokers fade. */
   pointed?: string | undefined
-  /** Further partitions are only counted. */
+  /** The most cells to show. Further partitions appear only as a count. */
   cellsMax?: number
 }
 

@@ -6,13 +6,13 @@ const TIME_STEPS_MS = [
   ...[1, 2, 5, 10, 15, 30].map((count) => count * MINUTE),
   ...[1, 2, 6, 12, 24].map((count) => count * HOUR),
 ]
-/** The least distance of two ticks, which holds a label such as "1 min 30 s ago". */
+/** The minimum distance between two axis ticks, in pixels. It fits a label such as "1 min 30 s ago". */
 const TICK_WIDTH = 110
-/** No character of a label is wider on average. */
+/** An upper estimate of the average width of a label's characters, in pixels. */
 const CHARACTER_WIDTH = 6.8
 const LABEL_GAP = 6
 
-/** Zero, and two to four multiples of 1, 2 or 5 times a power of ten, of which the last is not below `max`. */
+/** The ticks of the value axis, from 0 to at least `max`, in up to four steps of 1, 2 or 5 times a power of ten. */
 export function valueTicks(max: number): number[] {
   const least = Math.max(1, max / 4)
   const scale = 10 ** Math.floor(Math.log10(least))
@@ -20,7 +20,7 @@ export function valueTicks(max: number): number[] {
   return Array.from({ length: Math.max(1, Math.ceil(max / step)) + 1 }, (_, index) => index * step)
 }
 
-/** Round ages, from the present backwards. */
+/** The ticks of the time axis, at round intervals back from the present: "now", "30 s ago" and so on. */
 export function ageTicks(spanMs: number, width: number): { ageMs: number; text: string }[] {
   const stepMs = TIME_STEPS_MS.find((ms) => (ms / spanMs) * width >= TICK_WIDTH) ?? Infinity
   return Array.from({ length: Math.floor(spanMs / stepMs) + 1 }, (_, index) => {
@@ -37,8 +37,8 @@ export function ageTicks(spanMs: number, width: number): { ageMs: number; text: 
 export const labelWidth = (text: string): number => text.length * CHARACTER_WIDTH
 
 /**
- * Chooses the marks that get a label in a row from `left` to `right`, and where each label begins. A label lies left
- * of its mark, or else right of it. The latest mark goes first, and one that finds no room gets no label.
+ * Positions the labels of a chart's event markers in one row from `left` to `right`. A label goes left of its marker, or else right of it.
+ * The latest marker is placed first, and a label that does not fit is left out.
  */
 export function placeLabels(
   marks: readonly { readonly x: number; readonly text: string }[],

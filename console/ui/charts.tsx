@@ -7,7 +7,7 @@ import { useWidth } from './use-width.ts'
 
 const TOP = 26
 const AXIS = 22
-/** An event counts as pointed at within this distance. */
+/** The tooltip includes an event if the pointer is within this many pixels of it. */
 const NEAR = 12
 const READOUT_ROWS_MAX = 6
 
@@ -91,7 +91,7 @@ export function TimeChart(props: TimeChartProps) {
       ref={ref}
       onPointerMove={point}
       onPointerDown={point}
-      // A finger leaves as soon as it is lifted, and would take the values with it.
+      // Hide the tooltip only for a mouse. A touch fires this event as soon as the finger is lifted.
       onPointerLeave={({ pointerType }) => pointerType === 'mouse' && setPointerX(undefined)}
     >
       <svg width="100%" height={height} role="img" aria-label={label}>
@@ -184,7 +184,7 @@ function Readout({ fromMs, timesMs, series, unit, x, pointerX, width, near }: Re
   const distances = timesMs.map((ms) => (ms < fromMs ? Infinity : Math.abs(x(ms) - pointerX)))
   const at = distances.indexOf(Math.min(...distances))
   const atMs = timesMs[at]
-  // Left of the first point there is no value, and the nearest one would pass for it.
+  // Show no tooltip left of the first data point, where the nearest value would mislead.
   if (atMs === undefined || pointerX < x(timesMs[0]!) - NEAR) return null
   const rows = series.map((each) => ({ ...each, value: each.values[at] ?? 0 }))
   const largest = rows.toSorted((a, b) => b.value - a.value).slice(0, READOUT_ROWS_MAX)

@@ -38,7 +38,7 @@ export function Button({ look = '', needs, ...rest }: ButtonProps) {
   )
 }
 
-/** The Clipboard API exists only on HTTPS and on localhost. */
+/** Copies text to the clipboard. It falls back to `execCommand`, because the Clipboard API exists only on HTTPS and on localhost. */
 async function copyText(text: string): Promise<void> {
   if (isSecureContext) return navigator.clipboard.writeText(text)
   const fill = (event: ClipboardEvent): void => {
@@ -54,7 +54,7 @@ interface CopyButtonProps {
   label?: string
   icon?: IconName
   look?: string
-  /** A key that does the same. */
+  /** A keyboard shortcut that also copies the text. */
   shortcut?: string
 }
 
@@ -157,10 +157,10 @@ export function TextField({ label, hint = '', mistake, onChange, ...rest }: Text
   )
 }
 
-/** A line wraps neither at the hyphens of a word, nor before the backslash that continues it. */
+/** Matches a word that must not wrap, not even at its hyphens, together with a line-continuation backslash after it. */
 const WORD = /(\S+(?: \\$)?)/m
 
-/** A command to copy. With one text per language, the user's choice applies everywhere. */
+/** A code snippet with a copy button. Given one text per language, it offers a choice, which applies to all snippets. */
 export function CodeLine({ code }: { code: string | Readonly<Record<string, string>> }) {
   if (typeof code === 'string')
     return (

@@ -7,13 +7,13 @@ import { Button, CodeLine, Field } from './controls.tsx'
 import { Icon } from './icon.tsx'
 import { ProblemNote } from './states.tsx'
 
-/** A dialog that must outlast its screen, which the end of a login or the Back button would remove. */
+/** Holds a dialog that must stay open even if its screen is replaced, for example when the login ends or the user presses Back. */
 export const lastingDialog = signal<ComponentChildren>(undefined)
 
 interface DialogProps {
   label: string
   class?: string
-  /** A request is under way. Closing would not stop it, and would hide its outcome. */
+  /** Keeps the dialog open while a request is running. Closing would not stop the request, and would hide its outcome. */
   isBusy?: boolean
   onClose: () => void
   children: ComponentChildren
@@ -38,7 +38,7 @@ export function Dialog({ label, isBusy = false, onClose, ...rest }: DialogProps)
     if (target === ref.current && box && (x < box.left || x > box.right || y < box.top || y > box.bottom))
       close(event)
   }
-  // Browsers ignore the refusal of a second `cancel`, so the key itself is stopped.
+  // While busy, block the Escape key itself, because browsers ignore `preventDefault` on a second `cancel` event.
   const holdEscape = (event: KeyboardEvent) => isBusy && event.key === 'Escape' && event.preventDefault()
   return (
     <dialog
@@ -58,9 +58,9 @@ interface ConfirmProps {
   children: ComponentChildren
   /** The text of the button. */
   verb: string
-  /** The text of the button that changes nothing. */
+  /** The label of the cancel button. */
   back?: string
-  /** The same change as a command. */
+  /** A shell command that makes the same change, shown for copying. */
   command?: string | undefined
   /** For a change that cannot be undone: the user must type this name. */
   name?: string | undefined
@@ -72,7 +72,7 @@ interface ConfirmProps {
 
 /** Names the cluster, because the dialog covers the header, and the user may have several clusters open. */
 function DialogHead({ title }: { title: string }) {
-  // The header's name can be half a minute old.
+  // Reload the cluster's name, which can otherwise be half a minute out of date.
   useNameUpdates()
   return (
     <div class="dialog-head">
@@ -84,7 +84,7 @@ function DialogHead({ title }: { title: string }) {
   )
 }
 
-/** Shows a change before it is sent. */
+/** A dialog that describes a change, and makes it once the user confirms. */
 export function Confirm({
   title,
   children,
@@ -144,7 +144,7 @@ interface SecretDialogProps {
   label: string
   title?: string
   secret: string
-  /** A sentence on why this is the only chance to copy it. */
+  /** A sentence on why this is the only chance to copy the secret. */
   reason: string
   /** How to use the secret. */
   children: ComponentChildren

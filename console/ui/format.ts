@@ -10,23 +10,23 @@ const TIME_UNITS = [
   [120_000, 60_000, 'min'],
 ] as const
 
-/** 30,780 */
+/** Formats a count, such as "30,780". */
 export function countText(count: number | undefined): string {
   return count === undefined ? UNKNOWN : withCommas(count)
 }
 
-/** A number of offsets as one of records: 18, or with gaps, up to 18 */
+/** Formats a number of offsets as a record count: "18", or "up to 18" if the offsets have gaps. */
 export function boundText(count: number | undefined, hasGaps: boolean | undefined): string {
   return `${hasGaps && count ? 'up to ' : ''}${countText(count)}`
 }
 
-/** 0, 2.5, 61: one decimal, but only where it matters. */
+/** Formats a number with one decimal only below 10, such as "0", "2.5" or "61". */
 export function decimalText(value: number | undefined): string {
   if (value === undefined || value === 0 || value >= 9.95) return countText(value)
   return value < 0.05 ? '<0.1' : value.toFixed(1)
 }
 
-/** 88 B, 2.7 MB, with a space at which no line breaks. */
+/** Formats a size with a non-breaking space, such as "88 B" or "2.7 MB". */
 export function bytesText(bytes: number | undefined): string {
   if (bytes === undefined) return UNKNOWN
   let unit = 0
@@ -34,7 +34,7 @@ export function bytesText(bytes: number | undefined): string {
   return `${unit === 0 ? bytes : decimalText(bytes / 1_000 ** unit)}\u00a0${BYTE_UNITS[unit]}`
 }
 
-/** 9.1 ms, 381 ms, 2.5 s, 40 s, 3 min, 7 days */
+/** Formats a duration, such as "9.1 ms", "2.5 s", "3 min" or "7 days". */
 export function durationText(ms: number | undefined): string {
   if (ms === undefined) return UNKNOWN
   for (const [from, size, unit] of TIME_UNITS) if (ms >= from) return `${countText(ms / size)} ${unit}`
@@ -44,7 +44,7 @@ export function durationText(ms: number | undefined): string {
 
 export const upperFirst = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1)
 
-/** broker 2, brokers 1 and 3, or 12 brokers */
+/** Names brokers in a sentence: "broker 2", "brokers 1 and 3", or "12 brokers". */
 export function brokersText(ids: readonly (string | number)[]): string {
   if (ids.length > 5) return `${ids.length} brokers`
   return `broker${ids.length === 1 ? '' : 's'} ${listText(ids.map(String))}`

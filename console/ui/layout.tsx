@@ -4,7 +4,7 @@ import { clusterName } from '../api/cluster-name.ts'
 
 interface PageHeadProps {
   title: string
-  /** The screens above this one. */
+  /** The breadcrumbs: links to the parent screens. */
   trail?: readonly (readonly [text: string, href: string])[]
   /** One or two sentences on the current state. */
   lead?: ComponentChildren
@@ -13,7 +13,7 @@ interface PageHeadProps {
 }
 
 export function PageHead({ title, trail = [], lead, children }: PageHeadProps) {
-  // A narrow tab shows only the first word.
+  // The cluster's name comes first, because a narrow browser tab shows only the first word.
   const tabTitle = [clusterName.value, title, ...trail.map(([text]) => text).reverse(), 'Synod'].join(' · ')
   useEffect(() => void (document.title = tabTitle), [tabTitle])
   return (

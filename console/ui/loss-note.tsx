@@ -16,13 +16,13 @@ const REFRESH_MS = 3_000
 interface LossCount {
   readonly data: Loss | undefined
   readonly problem: Problem | undefined
-  /** The change must wait for the count. */
+  /** True while the records to be deleted are being counted. The user cannot confirm the change until then. */
   readonly isCounting: boolean
-  /** Only a count of zero spares the user from typing the name. */
+  /** Whether the user must type the topic's name to confirm. Only a change that is known to delete nothing is exempt. */
   readonly needsName: boolean
 }
 
-/** Counts again and again, because records arrive and age while the dialog is open. `nowMs` is the cluster's time. */
+/** Counts the records that a change would delete. It polls, because records arrive and age. `nowMs` gives the cluster's time. */
 export function useLoss(topic: string, deletion: Deletion | undefined, nowMs: () => number): LossCount {
   const path = { topic }
   const load = async (signal: AbortSignal): Promise<Loss> => {
@@ -33,7 +33,7 @@ export function useLoss(topic: string, deletion: Deletion | undefined, nowMs: ()
   }
   const { data, problem } = useQuery(deletion && JSON.stringify([topic, deletion]), load, REFRESH_MS)
   const isCounting = deletion !== undefined && data === undefined && problem === undefined
-  // The last verdict stays during a count, so that the dialog does not jump with each typed digit.
+  // Keep the previous value while counting, so that the confirmation field does not come and go with each typed digit.
   const needsName = useRef(false)
   if (!isCounting) needsName.current = deletion !== undefined && (problem !== undefined || !isHarmless(data))
   return { data, problem, isCounting, needsName: needsName.current }

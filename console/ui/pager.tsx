@@ -7,7 +7,7 @@ import { setView, view } from './router.ts'
 export const PAGE_SIZE = 100
 
 interface PagerProps {
-  /** From 0. */
+  /** The index of the current page, from 0. */
   page: number
   total?: number
   size?: number
@@ -25,7 +25,7 @@ export function Pager({
   if (page === 0 && !hasNext) return null
   const turn = (step: number): void => {
     onChange(page + step)
-    // A short list is one section of a page.
+    // Scroll to the top only for a full-size list. A list with shorter pages is just one section of a screen.
     if (size === PAGE_SIZE) scrollTo(0, 0)
   }
   return (
@@ -75,7 +75,7 @@ export function usePages<Data extends { readonly nextPageToken?: string }>(
   return { query: shown.current, pager: { page, hasNext: nextPageToken !== '', onChange } }
 }
 
-/** Tells which list the tokens in the address belong to. */
+/** A short hash of `listKey`. It is stored with the page tokens in the URL, to show which list they belong to. */
 function markOf(listKey: string): string {
   let hash = 0
   for (let at = 0; at < listKey.length; at++) hash = (hash * 31 + listKey.charCodeAt(at)) % 36 ** 4

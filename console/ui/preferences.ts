@@ -1,13 +1,13 @@
 import { effect, signal, type Signal } from '@preact/signals'
 
-/** A setting of this browser. It lasts only for the page where storage is blocked. */
+/** A user preference that is kept in localStorage. If storage is blocked, it lasts only until the page is reloaded. */
 function preference<Value extends string>(name: string, initial: Value): Signal<Value> {
   const value = signal(initial)
   try {
     value.value = (localStorage.getItem(`synod.${name}`) as Value | null) ?? initial
     effect(() => localStorage.setItem(`synod.${name}`, value.value))
   } catch {
-    // The default applies.
+    // Storage is blocked, so the default applies.
   }
   return value
 }
@@ -19,7 +19,7 @@ export const language = preference<string>('language', 'curl')
 
 effect(() => void (document.documentElement.dataset['theme'] = theme.value))
 
-/** Switching back to the system's theme also follows the system again. */
+/** Switches between light and dark. Switching back to the system's theme removes the override, so later system changes apply. */
 export function toggleTheme(): void {
   const system = matchMedia('(prefers-color-scheme: dark)').matches ? 'dark' : 'light'
   const isOverridden = theme.value !== 'system' && theme.value !== system

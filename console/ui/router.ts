@@ -24,13 +24,13 @@ export function go(address: string, { replace = false } = {}): void {
   document.querySelector('main')?.focus({ preventScroll: true })
 }
 
-/** Changes parts of the view; undefined removes one. Use `replace` while the user types, so that Back skips it. */
+/** Changes parameters in the URL fragment; undefined removes one. Use `replace` while the user types, so that Back skips it. */
 export function setView(change: View, options?: { replace?: boolean }): void {
   go(location.pathname + fragmentOf({ ...Object.fromEntries(view.peek()), ...change }), options)
 }
 
 export function startRouter(): void {
-  // The address of the icon is relative, so it would change with that of the page.
+  // Make the favicon's URL absolute. A relative one would resolve differently after each navigation.
   for (const icon of document.querySelectorAll<HTMLLinkElement>('link[rel=icon]'))
     icon.setAttribute('href', icon.href)
   addEventListener('popstate', readAddress)

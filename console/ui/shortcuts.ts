@@ -38,7 +38,7 @@ export function useShortcut(keys: string | undefined, label: string, run: Shortc
 addEventListener('keydown', (event) => {
   const key = event.key === ' ' ? 'space' : event.key
   const hasFocusIn = (selector: string) => event.target instanceof Element && event.target.closest(selector)
-  // Some keyboards need Alt, or Ctrl and Alt, to type brackets.
+  // Ignore keys pressed with a modifier, except for those that some keyboards need to type brackets: Alt, or Ctrl and Alt.
   const isModified =
     event.metaKey || (event.ctrlKey && !event.altKey) || (event.altKey && !/^[[\]]$/.test(key))
   if (isModified || event.defaultPrevented || hasFocusIn('input, textarea, select, dialog')) return

@@ -71,7 +71,7 @@ function Stale({ query: { problem, loadedAtMs } }: { query: Query<unknown> }) {
 
 interface LoadedProps<Data> {
   query: Query<Data>
-  /** The expected height while waiting. */
+  /** The number of placeholder lines to show while loading. */
   lines?: number
   children: (data: Data) => ComponentChildren
 }

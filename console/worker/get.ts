@@ -4,7 +4,7 @@ import type { SocketTarget } from '../api/stream-protocol.ts'
 
 const TIMEOUT_MS = 10_000
 
-/** It needs no failover of its own: the socket notices a dead broker, and the next attempt gets the new target. */
+/** Sends a GET to the WebSocket's broker. It needs no failover: the socket detects a dead broker, and a retry gets the new target. */
 export async function get(target: SocketTarget | undefined, path: string): Promise<string> {
   try {
     if (target !== undefined) {

@@ -23,7 +23,7 @@ const socket = new Socket({
     post({ type: 'connected' })
     streams.forEach((stream) => stream.start())
   },
-  // A request's id is its sid, so an error that has only the id also reaches its stream.
+  // Routes a frame to its stream. Requests use the subscription id (`sid`) as their `id`, so errors without a `sid` arrive too.
   onFrame(frame, values) {
     const [sid, part] = String(frame['sid'] ?? frame['id']).split('.')
     streams.get(sid)?.onFrame(frame, values, Number(part))

@@ -44,7 +44,7 @@ export async function mapConcurrently<Item, Result>(
   return results
 }
 
-/** Changes the sum of one key. A sum of 0 leaves the map, so the map does not grow with keys that are no longer used. */
+/** Adds to the sum of one key. A key whose sum reaches 0 is deleted, so the map does not grow with unused keys. */
 export function addToSum<Key>(sums: Map<Key, number>, key: Key, amount: number): void {
   const sum = (sums.get(key) ?? 0) + amount
   if (sum === 0) sums.delete(key)

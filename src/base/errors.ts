@@ -107,7 +107,7 @@ const TRANSIENT: Partial<Record<ErrorCode, { retriedBy: readonly RetryLoop[]; is
   'no-quorum': { retriedBy: ['read', 'append'], isLeaderless: true },
   overloaded: { retriedBy: ['read', 'append'] },
   'not-enough-in-sync': { retriedBy: ['append', 'route'] },
-  // A write follows the leadership to another broker. A reader has to reconnect there.
+  // The broker is shutting down. A write is retried at the next leader, but a reader has to reconnect to another broker.
   draining: { retriedBy: ['append', 'route'] },
   'replica-behind': { retriedBy: ['read'] },
   'replica-damaged': { retriedBy: ['read'] },
@@ -145,10 +145,7 @@ export function isChangeableRefusal(error: unknown): error is SynodError {
   return error instanceof SynodError && CHANGEABLE_REFUSALS.has(error.code)
 }
 
-/**
- * Most errors tell the client that its request has had no effect. This corrects one that comes after a change, which `change` names:
- * "The group is deleted".
- */
+/** Marks an error as coming after the request has had an effect. `change` describes it, such as "The group is deleted". */
 export function withSideEffects(change: string, cause: unknown): unknown {
   if (!(cause instanceof SynodError) || cause.facts['sideEffects'] === 'possible') return cause
   const { code, message, hint, facts, retryAfterMs, isSafeToRetry } = cause
@@ -156,7 +153,7 @@ export function withSideEffects(change: string, cause: unknown): unknown {
   return new SynodError(code, `${change}, but the request did not finish. ${message}`, more)
 }
 
-/** Runs the steps that follow a change. See `withSideEffects`. */
+/** Runs the steps that follow a change. If they fail, the error says that `change` has already taken effect. */
 export function afterChange<Result>(change: string, steps: () => Promise<Result>): Promise<Result> {
   return steps().catch((error: unknown) => {
     throw withSideEffects(change, error)

@@ -15,7 +15,7 @@ export type Slot = Brand<number, 'Slot'>
 export type TopicId = Brand<string, 'TopicId'>
 
 export const BROKERS_PER_CLUSTER_MAX = 1_000
-/** The processes of a machine have the ids 3, 1003, 2003 and so on. */
+/** The distance between the broker ids of the processes on one machine: 3, 1003, 2003 and so on. */
 export const PROCESS_ID_STEP = 1_000
 export const PROCESSES_MAX = 16
 /** Group ids are never reused, so this limits how many partitions a cluster can ever create. */

@@ -15,7 +15,7 @@ export function jsonLine(value: object): string {
   return `${escapeLineSeparators(JSON.stringify(value))}\n`
 }
 
-/** JSON forbids raw line breaks inside strings, so every line break is between two tokens. */
+/** Replaces line breaks in JSON with spaces. That is safe, because JSON forbids raw line breaks inside strings. */
 export function onOneLine(json: string): string {
   return json.includes('\n') || json.includes('\r') ? json.replaceAll(/[\r\n]/g, ' ') : json
 }

@@ -18,8 +18,8 @@ export const SECRET_NAMES = [
  */
 const OWN_CREDENTIALS = /(synod_(?:key_[0-9A-Za-z]{12}_|key_|token_|ticket_))[\w.%-]{16,}/g
 /**
- * The optional part lets each match consume its word. Otherwise a crafted path would take quadratic time. JSON escapes are
- * consumed too, because one can end in `e`, and replacing that digit would break the JSON.
+ * Matches possible JWTs. The second part is optional so that each match consumes its word, or a crafted path would take quadratic time.
+ * JSON escapes are consumed too, because one can end in `e`, and replacing that digit would break the JSON.
  */
 const JWT_CANDIDATES = /\\\\|\\u[\da-f]{4}|eyJ[\w-]*(\.eyJ[\w.-]*)?/g
 

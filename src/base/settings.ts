@@ -41,7 +41,7 @@ export interface Difference {
   readonly actual: unknown
 }
 
-/** Everything that derives from a table of settings. */
+/** Validates, merges, compares and describes configurations, based on a table that defines each setting. */
 export class Settings<Config extends object, Row extends Setting = Setting> {
   readonly names: readonly (keyof Config & string)[]
   readonly #owner: string

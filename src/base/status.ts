@@ -1,9 +1,9 @@
 import type { BrokerId, ReplicaId } from './ids.ts'
 import type { Member } from './topic.ts'
 
-/** A member with its live state, as this broker sees it. */
+/** A broker of the cluster with its live state, as this broker sees it. */
 export interface MemberStatus extends Member {
-  /** 'draining' means shutting down here. Only `membership` says whether its replicas move away. */
+  /** In this field, 'draining' means that the broker is shutting down. `membership` says whether its replicas are being moved away. */
   readonly state: 'alive' | 'draining' | 'dead' | 'fenced'
   /** The state of the member's disk, from its heartbeats; undefined while they do not arrive. */
   readonly disk?: 'ok' | 'full' | 'stalled' | undefined
@@ -15,7 +15,7 @@ export interface BrokerStatus extends MemberStatus {
   readonly reason?: string | undefined
   readonly leaderCount: number
   readonly replicaCount: number
-  /** The lag of its slowest replica among the partitions that this broker leads; undefined if there is none. */
+  /** The described broker's worst replica lag, among the partitions that the responding broker leads. Undefined if there is none. */
   readonly lag?: BrokerLag | undefined
 }
 
@@ -37,7 +37,7 @@ export interface Health {
 export interface PaxosState {
   readonly answeredBy: BrokerId
   readonly ballot: string
-  /** Undefined if the leader is suspected. Without a majority, a replica keeps following a dead leader. */
+  /** Undefined if the leader seems to be down, even though a replica without a majority still follows it. */
   readonly leader: BrokerId | undefined
   readonly role: 'leader' | 'candidate' | 'follower' | 'retired'
   readonly promised: string
@@ -73,9 +73,9 @@ export interface StopCheck {
   readonly metadata: Impact
   /** The worst impact on a partition of an internal topic. */
   readonly internalTopics: Impact
-  /** The partitions of the other topics. */
+  /** How many partitions of non-internal topics would suffer each impact if the broker stopped. */
   readonly partitionCounts: Readonly<Record<Impact, number>>
-  /** Some of these partitions that make a stop unsafe. */
+  /** A sample of the partitions that make it unsafe to stop the broker. */
   readonly examples: readonly {
     readonly topic: string
     readonly partition: number

@@ -12,7 +12,7 @@ export interface TopicTerm {
   readonly starts: readonly (number | null)[]
 }
 
-/** The fields of a `Topic` that name its records. */
+/** The fields of a `Topic` that tell which term each offset belongs to: its id and its list of terms. */
 export interface History {
   readonly id: string
   /** Oldest first. Absent while the topic is in its first term. */
@@ -37,7 +37,7 @@ export function termAt({ id, terms }: History, partition: number, offset: number
   return terms === undefined ? id : terms[indexAt(terms, partition, offset)]!.id
 }
 
-/** Like `termAt`, but undefined for the topic's own first term, which deliveries leave out. */
+/** The id of the term that wrote this offset, or undefined for the topic's own first term, which is not sent to workers. */
 export function otherTermAt(history: History, partition: number, offset: number): string | undefined {
   const term = termAt(history, partition, offset)
   return term === history.id ? undefined : term

@@ -74,7 +74,7 @@ export const TOPIC_SETTINGS = {
     max: 8 * MIB,
     doc: 'The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB.',
   },
-  // A delay shorter than one heartbeat cannot be measured.
+  // The minimum is 100 ms, because a delay shorter than one heartbeat cannot be measured.
   maxLagMs: {
     kind: 'number',
     default: 10_000,
@@ -97,7 +97,7 @@ export const TOPIC_SETTINGS = {
     nullMeans: 'a majority of the replicas',
     doc: 'How many replicas must be in sync to accept a record.',
   },
-  // Replicas detect duplicates from their log alone. The window is not in that log, so a change would reach them at different slots.
+  // Fixed at creation: a change is not in the partition's log, so replicas would apply it at different slots and disagree on duplicates.
   dedupWindowMs: {
     kind: 'number',
     default: 600_000,
@@ -114,7 +114,7 @@ export const TOPIC_SETTINGS = {
     isFixed: true,
     doc: 'How many idempotency keys a partition remembers.',
   },
-  // A change would move keys to other partitions, which breaks their order and the detection of retries.
+  // Fixed at creation: a change would move keys to other partitions, which breaks their order and the detection of retries.
   partitioner: {
     kind: 'word',
     default: 'crc32',
@@ -127,14 +127,14 @@ export const TOPIC_SETTINGS = {
     default: false,
     doc: 'Indexes the keys, for their latest values and for conditional writes. The number of partitions is then fixed. A compacted topic has the index too, unless keyPlacement is `free`.',
   },
-  // Kafka's clients choose the partitions themselves, each in its own way.
+  // `free` exists for Kafka's clients, which choose the partition of a key themselves, each in its own way.
   keyPlacement: {
     kind: 'word',
     default: 'checked',
     words: ['checked', 'free'],
     doc: 'With `free`, a compacted topic accepts any key in any partition, and so has no key index.',
   },
-  // src/api/kafka/admin owns this setting. Like every setting it is a single value, so that `===` compares it.
+  // Managed by src/api/kafka/admin. It is one string and not a map, because settings are compared with `===`.
   kafkaSettings: {
     kind: 'text',
     default: null,

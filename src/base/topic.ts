@@ -22,7 +22,7 @@ export function isInternalTopic(name: string): boolean {
 /** A status mentions a transaction only after it has held readers back for this long. Most end within milliseconds. */
 export const HELD_BACK_MS = 5_000
 
-/** A smaller cluster puts a replica on each of its brokers. */
+/** The default number of replicas. A cluster with fewer brokers puts one replica on each. */
 export const REPLICATION_FACTOR_DEFAULT = 3
 export const REPLICATION_FACTOR_MAX = 7
 
@@ -31,9 +31,9 @@ export interface PartitionPlacement {
   readonly group: GroupId
   /** The voters of the latest recorded configuration. The first is the preferred leader. */
   readonly replicas: readonly BrokerId[]
-  /** The number of that configuration; 1 for a new partition. */
+  /** The number of the latest recorded Paxos configuration; 1 for a new partition. */
   readonly configuration: number
-  /** The same voters with their stores. If undefined, the brokers' registered stores apply. */
+  /** The brokers in `replicas`, each with its store id. If undefined, the brokers' registered stores apply. */
   readonly voters?: readonly ReplicaId[] | undefined
   /**
    * Future replicas, which pull the log without voting. After its promotion was requested, a learner stays listed until
@@ -42,7 +42,7 @@ export interface PartitionPlacement {
   readonly learners: readonly BrokerId[]
   /** Set while replicas are being moved. */
   readonly change?: PlacementChange | undefined
-  /** Set once the partition had to give up replicas, so that it gets them back. See `replicationFactorOf`. */
+  /** The intended number of replicas. Set only once the partition has had to give some up, so that it gets them back. */
   readonly replicationFactor?: number
 }
 
@@ -51,7 +51,7 @@ export function replicationFactorOf({ replicationFactor, replicas }: PartitionPl
   return replicationFactor ?? replicas.length
 }
 
-/** A replica move. While `learning` it can be cancelled. Once `switching`, it can only be reverted. */
+/** A replica move. It can be cancelled while new replicas catch up (`learning`), but only reverted once voters change (`switching`). */
 export interface PlacementChange {
   /** The id of the operation that requested it. */
   readonly operation: string

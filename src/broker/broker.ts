@@ -44,17 +44,17 @@ const ASK_CONTROLLER_MS = 1_000
 /** The options supplied by the process that started this broker. */
 type Parent = Partial<Pick<GatewayOptions, 'dev' | 'machine'>>
 
-/** `done` resolves after `stop`, and rejects if the broker stopped itself because of an error. */
+/** A handle to a started broker. `done` resolves after `stop`, and rejects if the broker stopped itself because of an error. */
 export interface RunningBroker {
   readonly id: BrokerId
   readonly publicUrl: string
   readonly publicPort: number
   readonly internalPort: number
-  /** Undefined without `management.port`. */
+  /** The port for probes and metrics. Undefined unless the setting `management.port` is set. */
   readonly managementPort: number | undefined
-  /** Undefined without `kafka.port`. */
+  /** The port for Kafka clients. Undefined unless the setting `kafka.port` is set. */
   readonly kafkaPort: number | undefined
-  /** `host:port`, as clients learn it. */
+  /** The `host:port` that is advertised to Kafka clients. */
   readonly kafkaAddress: string | undefined
   /** The services, as the API sees them. */
   readonly ports: Ports
@@ -85,8 +85,8 @@ export async function startBroker(config: BrokerConfig, parent: Parent = {}): Pr
 }
 
 /**
- * Runs a stopped broker for the length of an unsafe recovery. That needs no credentials, which a broker without a controller may be unable
- * to check. `siblings` are the further processes of its machine, which would otherwise count as lost.
+ * Starts a stopped broker just long enough to run an unsafe recovery. This needs no credentials, which a broker without a controller may be
+ * unable to check. `siblings` are the machine's other broker processes, which must run too or would count as lost.
  */
 export async function recoverUnsafely(
   config: BrokerConfig,
@@ -111,7 +111,7 @@ export async function recoverUnsafely(
   }
 }
 
-/** Opening a folder without a store would format it. */
+/** Whether the data folder holds a store of some cluster. It only reads store.json, because opening an empty folder would format it. */
 async function hasCluster({ dataFolder }: BrokerConfig): Promise<boolean> {
   const identity = parseIdentity((await readText(join(dataFolder, 'store.json'))) ?? '')
   return identity !== undefined && identity.clusterId !== ''
@@ -374,15 +374,15 @@ class Broker implements RunningBroker {
 }
 
 /**
- * A broker that does not vote on the metadata takes no part in its elections. It learns who the controller is, and that there
- * is none, only from its calls. So it calls regularly, or its status and its alerts would be wrong while it is idle.
+ * Polls the controller if this broker is not a voter of the metadata group. It takes no part in elections, so only its own calls show
+ * whether there is a controller, and which. Without polling, an idle broker's status and alerts would be stale.
  */
 function monitorController({ services }: Composition): Ticker {
   return new Ticker(SYSTEM_CLOCK, ASK_CONTROLLER_MS, async () => {
     const { provided } = services
     if (provided === undefined || provided.metadataGroup.replica.paxos.isVoter) return
     await provided.controller.catchUp().catch((error: unknown) => {
-      // The router now knows no controller, which the health monitor reports.
+      // Ignore a failed call. The router then has no known controller, which the health monitor reports.
       if (!isCallFailure(error)) throw error
     })
   })
@@ -392,7 +392,7 @@ function asError(error: unknown): Error {
   return error instanceof Error ? error : new Error(String(error))
 }
 
-/** These errors are not bugs, so a stack trace would only bury their message. */
+/** Whether an operator must fix this error. Such errors are not bugs, so they are logged without a stack trace. */
 function needsOperator(error: unknown): error is Error {
   return [IncompatibleVersionError, DamagedStoreError, DataFolderError].some((kind) => error instanceof kind)
 }

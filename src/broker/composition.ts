@@ -36,11 +36,11 @@ import { ServiceSet } from './services.ts'
 export interface CompositionOptions extends NodeEnvironment {
   readonly config: BrokerConfig
   readonly secrets: ClusterSecrets
-  /** Reports the state of TLS. Optional, because only a real network has TLS. */
+  /** Reports the state of TLS for health reports. The simulator omits it, because it has no real network. */
   readonly describeTls?: () => Pick<HealthReport, 'encryption' | 'certificates'>
-  /** Paces reads. Optional, because only a real event loop is shared with clients. */
+  /** Makes log scans share the event loop fairly with client requests. The simulator omits it. */
   readonly paceReads?: ScanTools['pace']
-  /** Distinguishes the data folder from its copies. Only a real disk has such a stamp. */
+  /** Returns a value that differs between the data folder and any copy of it. The simulator omits it, because it has no real disk. */
   readonly folderStamp?: () => Promise<string>
   /** The logger for audit events, which `logLevel` must not hide. Default: `logger`. */
   readonly auditLogger?: Logger
@@ -52,9 +52,9 @@ export interface CompositionOptions extends NodeEnvironment {
   readonly publicUrl: () => string
   /** Where Kafka clients reach this broker, if it has a Kafka port. */
   readonly kafkaAddress?: () => KafkaAddress | undefined
-  /** The cluster removed this broker. Its process must stop and not restart. */
+  /** Called when the cluster has removed this broker. Its process must stop and not restart. */
   readonly onRemoved: () => void
-  /** Called at most once. The broker no longer acknowledges anything, and its process must exit. */
+  /** Called at most once, after a fatal error. The broker no longer acknowledges anything, and its process must exit. */
   readonly onFatal: (error: unknown) => void
 }
 
@@ -114,7 +114,7 @@ export class Composition {
     this.ports = this.services.ports
   }
 
-  /** The gateway listens before the broker belongs to a cluster, so that it can respond to probes. */
+  /** The API's view of the cluster before this broker has joined one. The gateway already listens then, to answer health probes. */
   #clusterPort(): Cluster {
     const { config, store } = this.#options
     const reports = new HealthReports({ ...this.#options, ...this.node }, () => this.#whyNotReady())
@@ -144,14 +144,14 @@ export class Composition {
     })
   }
 
-  /** Completes the sentence 'The broker …'. */
+  /** Describes what the starting broker is doing, as the end of a sentence that begins with 'The broker'. */
   get #startupPhase(): string {
     return this.node.store.identity.clusterId === ''
       ? 'is not part of a cluster yet'
       : 'still reads its data folder'
   }
 
-  /** Undefined until the broker belongs to a cluster. */
+  /** The part that runs this broker's metadata replica. Undefined until the broker belongs to a cluster. */
   get control(): ControlPlane | undefined {
     return this.#control
   }
@@ -175,7 +175,7 @@ export class Composition {
     try {
       await this.#join()
     } catch (error) {
-      // The next start sets a fenced store aside, and rebuilds the data from the peers.
+      // If the store is damaged and there are peers, mark it as fenced. The next start then sets it aside and rebuilds it from them.
       const hasPeers = this.membership.seedAddresses.size > 0
       if (!(error instanceof DamagedStoreError) || !hasPeers) throw error
       await this.node.voteEligibility.fence(error.message)
@@ -197,7 +197,7 @@ export class Composition {
     if (start === undefined || this.#isStopped) return
     await this.#folder.check(await this.#options.folderStamp?.(), this.#options.wallMs())
     const partitions = recovered.filter(({ group }) => group !== start.group)
-    // A replay needs only settings that never change, so metadata that is not chosen yet will do.
+    // Replay the partitions with the metadata on disk, even if it is not committed yet: replay needs only settings that never change.
     let held: Metadata | undefined
     const heldNow = () => (held ??= heldMetadata(start, this.node.metadata.supportedLevels))
     const topicOf = (group: GroupId) => heldNow().partition(group)?.topic
@@ -205,12 +205,12 @@ export class Composition {
     if (this.#isStopped) return
     await voteEligibility.begin()
     const { askHello } = this.#options.bootstrapCalls
-    // Lost brokers that return together would be a majority of their old groups, so they must ask before they vote.
+    // Before voting, ask whether an unsafe recovery declared this store lost. Such brokers could return together and form an old majority.
     if (recovered.some(({ group }) => group === start.group)) {
       const peers = peerAddresses(heldNow(), config)
       if (await isGivenUp(node.self.store, peers, askHello)) return voteEligibility.onGivenUp()
     }
-    // A sole voter needs no other broker to accept writes, so it checks its seeds first.
+    // A sole voter could accept writes without any peer, so first check that its seeds do not belong to another cluster.
     if (start.recovered.state.configuration.voters.length === 1) await monitors.seeds.check()
     if (this.#isStopped) return
     const { addresses } = this.membership
@@ -245,7 +245,7 @@ export class Composition {
     hosting.reconcileOrphans()
   }
 
-  /** The disk's writer has finished a batch. */
+  /** Notifies the replicas' loop that the journal writer has finished a batch, and is free for the next. */
   writerIdle(): void {
     this.node.loop.writerIdle()
   }
@@ -279,7 +279,7 @@ export class Composition {
     if (this.#control !== undefined && !this.#isStopped) {
       this.#isDraining = true
       this.monitors.health.stop()
-      // The last broker of a cluster can append only as long as it leads.
+      // Flush the audit log before resigning, because the last running broker of a cluster can append only while it still leads.
       await this.audit.flush()
       heartbeats.drain()
       await handOverAll(this.node, { isStopping: true })
@@ -302,7 +302,7 @@ export class Composition {
     await this.#options.store.close()
   }
 
-  /** Another process uses this broker id. Exit if not joined yet, instead of waiting to take over its votes. */
+  /** A peer says another process uses this broker id. If that persists and we have not joined, exit rather than take over its votes. */
   #refusedAsDuplicate(detail: string): void {
     if (this.#isReady || !this.#duplicateId.refused(this.#options.clock.nowMs())) return
     const hint = 'Stop that process, or give this broker an id and a data folder of its own.'
@@ -387,7 +387,7 @@ export class Composition {
   }
 }
 
-/** The periodic checks of a broker's environment. Each owns a `Ticker`, and declares the parts that it uses. */
+/** Creates the periodic checks of a broker's disk space, data corruption, clock, health and seeds. */
 function buildMonitors(
   node: Node<Metadata>,
   config: BrokerConfig,

@@ -18,7 +18,7 @@ interface ControlPlaneOptions {
   readonly config: BrokerConfig
   readonly audit: Audit
   readonly addresses: PeerAddresses
-  /** The cluster removed this broker, which must now stop. */
+  /** Called when the cluster has removed this broker, which must then stop. */
   onRemoved(): void
 }
 
@@ -51,7 +51,7 @@ export class ControlPlane {
     this.group.events.on('change', (event) => this.#onEvent(event))
     registry.addReplica(this.group.replica)
     const { metadata, replica } = this.group
-    // A crash may have come between a reset to a checkpoint and the creation of the replicas that it places here.
+    // If the metadata was just reset to a checkpoint, also create missing replicas: a crash may have come before they were created.
     if (replica.appliedSlot < replica.paxos.logStart.slot)
       for (const topic of metadata.topics()) hosting.altered(topic)
     else hosting.openAll(metadata.topics())
@@ -93,7 +93,7 @@ export class ControlPlane {
     }
   }
 
-  /** Every broker applies the end of a recovery, so only the broker with the recovered store records it. */
+  /** Writes a finished recovery to the audit log. Every broker sees the event, so only the one with the recovered store records it. */
   #auditRecovery({ id, subject, problem }: Operation): void {
     const {
       node: { self },
@@ -135,8 +135,8 @@ export class ControlPlane {
   }
 
   /**
-   * Every broker that does not vote on the metadata learns it, including unregistered and leaving brokers. This runs
-   * again at each leader change, because a reconfiguration may have turned a voter into a learner.
+   * Makes every non-voting broker a learner of the metadata group, including unregistered and just removed ones. This runs again at each
+   * leader change, because a reconfiguration may have turned a voter into a learner.
    */
   #setLearners(): void {
     const { self } = this.#options.node

@@ -17,10 +17,10 @@ type Parts = Pick<GatewaySettings, 'dev' | 'machine' | 'metrics' | 'stages' | 'l
 const DRAIN_MS = 1_000
 const WRITES_MS = 3_000
 
-/** The ports for clients: HTTP, and Kafka's protocol if `kafka.port` is set. */
+/** The servers for clients: HTTP, and Kafka's protocol if `kafka.port` is set. */
 export class Gateways {
   readonly http: Gateway
-  /** Known once the gateways are listening. */
+  /** The bound HTTP port. It is 0 until the gateway is listening. */
   publicPort = 0
   kafkaPort: number | undefined
   readonly #config: BrokerConfig

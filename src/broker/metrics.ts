@@ -62,7 +62,7 @@ export function describeMetrics(
   }
 }
 
-/** Unlike the conditions, the gauges show the current state, and are right while the broker waits for a controller. */
+/** Registers the health gauges. Unlike the `condition` metric, they show the current state, even while the broker awaits a controller. */
 export function describeHealthMetrics({ gauge, labelled }: Metrics, { node, ports }: Composition): void {
   const { conditions, heartbeats, metadata, self } = node
   const peers = () => metadata.brokers().filter(({ id }) => id !== self.broker)
@@ -81,7 +81,7 @@ export function describeHealthMetrics({ gauge, labelled }: Metrics, { node, port
     ...conditions.current().map(({ name, peer }): Sample => [[name, String(peer ?? '')], 1]),
   ])
 
-  // A scrape reads all gauges in one turn, so they can share a pass over the partitions.
+  // Cache one scan of the partitions until the next microtask, so that all gauges of a scrape share it.
   let shared: PartitionCensus | undefined
   const census = () => {
     if (shared === undefined) queueMicrotask(() => (shared = undefined))
@@ -137,7 +137,7 @@ export function describeAccessMetrics(metrics: Metrics, audit: AuditLog, usage: 
   )
 }
 
-/** Most bounds lie between the defaults of `heartbeatMs` and `suspectMs`. */
+/** Histogram buckets for the seconds between heartbeats. Most lie between the defaults of `heartbeatMs` and `suspectMs`. */
 const GAP_BUCKETS = [0.11, 0.125, 0.15, 0.175, 0.2, 0.25, 0.3, 0.4, 0.5, 0.75, 1, 2, 5]
 
 function describeHeartbeats(metrics: Metrics, { heartbeats, clock }: Node): void {

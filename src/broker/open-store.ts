@@ -13,9 +13,9 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Hello, PeerAddress } from '../replication/transport/transport.ts'
 
 export interface OpenStoreOptions extends LevelStoreOptions {
-  /** A single broker cannot rebuild its data, so its damaged store is never replaced. */
+  /** Whether there are other brokers to rebuild from. If not, a damaged store is never replaced. */
   readonly hasPeers: boolean
-  /** The setting `clusterId`. */
+  /** The cluster that the store must belong to, from the setting `clusterId`. */
   readonly expectedClusterId?: string | undefined
   /** Whether the cluster works without this store. `clusterId` is undefined if the store's identity is unreadable. */
   canBeRebuilt(clusterId: string | undefined): Promise<boolean>
@@ -36,7 +36,7 @@ export async function openBrokerStore(folder: string, options: OpenStoreOptions)
     checkCluster(folder, present?.clusterId ?? '', options)
   const store = await openOrReplace(folder, present, options)
   try {
-    // Without store.json, only the journal names the cluster.
+    // Check again now that the store is open: if store.json was missing, only the journal has the cluster id.
     checkCluster(folder, store.identity.clusterId, options)
   } catch (error) {
     await store.close()
@@ -46,8 +46,8 @@ export async function openBrokerStore(folder: string, options: OpenStoreOptions)
 }
 
 /**
- * A copy of a folder is born later than the folder. Where a file system does not record that, the copy has another inode. A file
- * would not do, because a repair replaces it.
+ * A value that differs between a data folder and its copies: the journal directory's creation time, or its inode if the file system records
+ * none. It uses a directory, because a repair can replace any file.
  */
 export async function folderStamp(folder: string): Promise<string> {
   const { birthtimeNs, ino } = await stat(join(folder, 'journal'), { bigint: true })
@@ -92,8 +92,8 @@ async function openOrReplace(
 }
 
 /**
- * Sets the store aside and returns its new path. The note keeps the new store from bootstrapping a cluster, in case all
- * stores were damaged at once. It is written first: after a crash, it may be the only trace of the old store.
+ * Moves the damaged store aside, and returns its new path. A `replaces` note on disk keeps the new store from bootstrapping a cluster if
+ * all stores were damaged at once. It is written first: after a crash, it may be the only trace of the old store.
  */
 async function replace(folder: string, storeId: string): Promise<string> {
   await new NotesOnDisk(folder).write('replaces', { storeId })
@@ -108,7 +108,7 @@ async function fencedReason(folder: string, present: string | undefined): Promis
   return storeId !== undefined && storeId === (present ?? storeId) ? String(reason) : undefined
 }
 
-/** Long enough for brokers that were started together to elect a controller. */
+/** How long to wait for a working cluster before giving up on a damaged store. Brokers started together elect a controller by then. */
 const WAIT_MS = 20_000
 const RETRY_MS = 200
 

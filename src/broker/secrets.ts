@@ -25,7 +25,7 @@ export interface SecretChange {
   readonly event: 'cluster-secrets-changed' | 'certificates-changed'
   /** 'failed': the new files cannot be used, so the broker keeps the previous contents. */
   readonly outcome: 'done' | 'failed'
-  /** The name of the setting. */
+  /** The setting whose files have changed, such as `public.tls`. */
   readonly target: string
   /** Fingerprints and dates, or the reason of a failure. Never a secret. */
   readonly changes: LogFacts
@@ -35,13 +35,13 @@ export interface SecretChange {
 export class BrokerSecrets extends EventEmitter<{ change: [SecretChange] }> {
   readonly cluster: ClusterSecrets
   readonly network: InternalNetwork
-  /** Undefined for a port without TLS. */
+  /** The TLS state of the public and the internal listener. Undefined for one without TLS. */
   readonly tls: Readonly<Record<Port, PortTls | undefined>>
   readonly #logger: Logger
   readonly #watched: WatchedFiles<unknown>[] = []
   readonly #ticker: Ticker
 
-  /** Errors: 'invalid-config'. */
+  /** Loads the configured secrets and certificates. Throws 'invalid-config' if they cannot be used. */
   constructor(config: BrokerConfig, logger: Logger) {
     super()
     this.#logger = logger
@@ -193,7 +193,7 @@ class PortTls implements ListenerTls {
     this.handshakes[outcome]++
   }
 
-  /** Call it periodically. It logs once a day, and again after the certificates have changed. */
+  /** Logs a warning if the certificate expires soon: once a day, and again after it has changed. Call it periodically. */
   warnOfExpiry(logger: Logger, nowMs: number): void {
     const certificates = this.certificates()
     if (certificates === undefined) return
@@ -218,8 +218,8 @@ interface WatchedFilesOptions<T> {
 }
 
 /**
- * A value that follows the files it was loaded from. It compares their contents, because `fs.watch` and modification
- * times miss the symbolic links that Kubernetes swaps.
+ * A value that is reloaded when its files change. It polls their contents, because `fs.watch` and modification times miss the symbolic
+ * links that Kubernetes swaps.
  */
 class WatchedFiles<T> {
   readonly #options: WatchedFilesOptions<T>
@@ -237,7 +237,7 @@ class WatchedFiles<T> {
     return this.#current
   }
 
-  /** Call it periodically. It blocks the event loop only after a change. */
+  /** Reloads the value if the files have changed, which is the only time that it blocks the event loop. Call it periodically. */
   async check(): Promise<void> {
     const each = this.#options.files.map((file) => readFile(file, 'latin1').catch(() => UNREADABLE))
     const contents = (await Promise.all(each)).join('\0')
@@ -252,7 +252,7 @@ class WatchedFiles<T> {
   }
 }
 
-/** `load` reports why a file is unreadable. */
+/** A placeholder for the contents of an unreadable file when looking for changes. The actual error is reported by `load`. */
 const UNREADABLE = '(unreadable)'
 
 function contentsNow(file: string): string {

@@ -44,14 +44,14 @@ type EarlyPorts = Pick<Ports, 'audit' | 'cluster'>
 
 /** Runs the services of one broker, and bundles their ports (DESIGN.md#services). */
 export class ServiceSet {
-  /** Until `start`, reading any port but the early ones throws. */
+  /** The services' interfaces for the API. Until `start`, accessing any except `audit` and `cluster` throws. */
   readonly ports: Ports
   /** Undefined until `start`. */
   provided: Provided | undefined
   readonly running: RunningService[] = []
   readonly #starts: readonly ((uses: Provided) => RunningService)[]
 
-  /** Lets each service register its kinds of groups, which the recovery of the store needs. */
+  /** Lets each service register the state machines of its Paxos groups, which are needed to replay the store at startup. */
   constructor(node: Node<Metadata>, given: Given, early: EarlyPorts, starting: () => SynodError) {
     this.#starts = SERVICES.map((service) => service(node, given))
     const refuse = () => {

@@ -3,7 +3,7 @@ import type { GroupId, Slot } from '../base/ids.ts'
 /** A summary of the rows of a state machine after a slot. */
 export interface StateChecksum {
   readonly slot: Slot
-  /** The highest feature level of the broker. Another version may store the same state in other rows. */
+  /** The broker's highest feature level. Only checksums of equal levels are compared, as versions may encode a state differently. */
   readonly level: number
   /** The checksum, a u32. */
   readonly sum: number

@@ -2,7 +2,7 @@ import { SynodError } from '../base/errors.ts'
 import type { BrokerId } from '../base/ids.ts'
 import { majority } from '../base/majority.ts'
 
-/** The router follows the `leader` hint. */
+/** The error for a call that reached a broker which does not lead. The router retries at `leader`, if that is given. */
 export function notLeader(leader: BrokerId | undefined): SynodError {
   return new SynodError('no-leader', 'This broker does not lead the partition.', {
     facts: leader === undefined ? {} : { leader },

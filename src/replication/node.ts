@@ -63,7 +63,7 @@ export interface Node<Meta extends Placements = Placements> extends Pick<
   'store' | 'transport' | 'clock' | 'bootId' | 'newId' | 'logger' | 'stages'
 > {
   readonly self: ReplicaId
-  /** Empty until the broker has loaded its replica of the metadata. */
+  /** The cluster's metadata. Empty until the broker has loaded its replica of it. */
   readonly metadata: Meta
   readonly time: ClusterTime
   /** The cluster's time, in epoch milliseconds. */
@@ -93,7 +93,7 @@ export interface RunningService {
   readonly ports: Readonly<Record<string, object>>
   /** The objects offered to later services, by name. */
   readonly provides: object
-  /** The broker has registered, and so has applied all metadata from before its start. */
+  /** Called once the broker has registered with the cluster, and so has applied all metadata from before its start. */
   ready?(): void
   /** Ends all waits and background work at once. It may be called again. */
   stop?(): void
@@ -102,7 +102,7 @@ export interface RunningService {
   describeMetrics?(metrics: Metrics): void
 }
 
-/** Each part depends only on the parts above it, and subscribes to their events. */
+/** Builds a broker's replication layer. Each component depends only on those created before it, and subscribes to their events. */
 export function buildNode<Meta extends Placements>(
   environment: NodeEnvironment,
   metadata: Meta,

@@ -75,7 +75,7 @@ const REPLICA = struct<ReplicaId>({
   store: branded<StoreId>(fixedText(16, 'hex')),
 })
 
-/** Both counts come before both lists. */
+/** The binary form of a configuration. The counts of voters and of learners both come before the two lists. */
 const CONFIGURATION: Layout<Configuration> = {
   write(writer, { number, fromSlot, voters, learners }) {
     writer.u32(number)
@@ -103,7 +103,7 @@ const CHECKPOINT_START = struct<Omit<Checkpoint, 'configuration'>>({
   partCount: u32,
 })
 
-/** Omits the configuration if it is `current`, the one in the enclosing state record. */
+/** The binary form of a checkpoint. Omits its configuration if that is `current`, which the enclosing `StateRecord` stores. */
 function checkpointUnder(current: Configuration | undefined): Layout<Checkpoint> {
   return {
     write(writer, checkpoint) {

@@ -55,7 +55,7 @@ export class Access {
     this.trust = this.tls === undefined ? {} : { dispatcher: agentFor(this.tls) }
   }
 
-  /** A getter, so that printing a client does not show the private key. */
+  /** The TLS options. This is a getter so that printing a client does not show the private key. */
   get tls(): TlsOptions | undefined {
     return this.#tls
   }
@@ -98,7 +98,7 @@ async function askFor(ask: () => string | Promise<string>): Promise<string> {
   }
 }
 
-/** `fetch` would reject other characters with an error that quotes the secret. */
+/** Trims and validates a key or token. Left to `fetch`, an invalid character would cause an error that quotes the secret. */
 function checked(credential: unknown): string {
   if (typeof credential === 'string' && /^[!-~]+$/.test(credential.trim())) return credential.trim()
   throw new TypeError('A key or token must be one word of visible ASCII characters.')
@@ -119,7 +119,7 @@ function tlsOf({ caFile, certFile, keyFile }: AccessOptions): TlsOptions | undef
   return { ...trusted, cert: readPem(certFile, 'certificate'), key: readPem(keyFile, 'private key') }
 }
 
-/** An import of node:fs would break bundlers for browsers. */
+/** Reads a PEM file. It loads node:fs at run time, because a static import would break browser bundlers. */
 function readPem(file: string, content: 'certificate' | 'private key'): string {
   const fs = (globalThis as { process?: NodeProcess }).process?.getBuiltinModule?.('node:fs')
   if (fs === undefined)
@@ -132,7 +132,7 @@ function readPem(file: string, content: 'certificate' | 'private key'): string {
   return text
 }
 
-/** Node does not export the agent of its `fetch`, but creates a global one when `Headers` is first used. */
+/** Creates a `fetch` agent with these TLS options. Node exposes the class only on a global agent, which using `Headers` creates. */
 function agentFor(connect: object): unknown {
   void new Headers()
   const agents = [2, 1].map((version): unknown =>

@@ -6,7 +6,7 @@ import { withActiveTrace } from './trace.ts'
 
 const BACKOFF_FIRST_MS = 100
 const BACKOFF_MS_MAX = 5_000
-/** Limits a long poll. The wait of a call is added to its timeouts. */
+/** The longest long-poll wait that is added to the timeouts of a call. */
 const WAIT_MS_MAX = 60_000
 
 export interface BrokerRequest extends CallOptions {
@@ -19,16 +19,16 @@ export interface BrokerRequest extends CallOptions {
   readonly isRepeatable: boolean
   /** With 'stream', the body is not buffered, and the timeouts apply only until the headers arrive. */
   readonly bodyForm?: 'whole' | 'stream'
-  /** For all attempts together. */
+  /** The timeout for all attempts together. */
   readonly timeoutMs: number
 }
 
-/** Any broker accepts any request, so the client uses one and fails over to the next. */
+/** Sends HTTP requests with retries. Any broker accepts any request, so it stays with one, and fails over to the next. */
 export class Brokers {
   readonly #urls: readonly string[]
   readonly #fetch: typeof fetch
   readonly #access: Access
-  /** Per attempt, plus any long poll. Longer than a broker needs to report outcome-unknown. */
+  /** The timeout per attempt, excluding any long-poll wait. It is longer than a broker needs to report `outcome-unknown`. */
   readonly #tryMs: number
   readonly #reachability: Reachability | undefined
   #at = 0
@@ -75,7 +75,7 @@ export class Brokers {
   /** The answer of a broker, with a status of success. Rejects with SynodProblem, NoResponse, or the signal's reason. */
   async request(given: BrokerRequest): Promise<Response> {
     const request = given.method === 'GET' ? given : { ...given, headers: withActiveTrace(given.headers) }
-    // Any other path could change the host, which would then get the credentials.
+    // Without a leading slash, the path could change the URL's host, and the credentials would go to that host.
     if (!request.path.startsWith('/')) throw new TypeError("A path must begin with '/', like /v1/topics.")
     const giveUpAtMs = Date.now() + request.timeoutMs
     let mayHaveHappened = false
@@ -88,7 +88,7 @@ export class Brokers {
       } catch (error) {
         if (!isUnreachable(error)) this.#reachability?.reached()
         mayHaveHappened ||= isUnclear(error)
-        // Also when giving up, so that the next call starts at another broker.
+        // Switch brokers even if this call gives up, so that the next call starts at another broker.
         if (isBrokerAtFault(error)) this.moveOn(url)
         request.signal?.throwIfAborted()
         const pauseMs = Math.max(backoffMs(failures), retryAfterMsOf(error))
@@ -153,7 +153,7 @@ export class Brokers {
       method,
       headers:
         credential === undefined ? { ...headers } : { ...headers, authorization: `Bearer ${credential}` },
-      // A redirect could lead to plain HTTP, or to a host that is not a broker.
+      // Requests with credentials follow no redirects, which could lead to plain HTTP or to a host that is not a broker.
       redirect: credential === undefined && !this.#access.hasCertificate ? 'follow' : 'manual',
       signal,
       ...this.#access.trust,
@@ -207,7 +207,7 @@ function mayRepeat(error: unknown, isRepeatable: boolean): error is SynodProblem
   return retryable
 }
 
-/** A caller over its limit waits for the whole retry delay, at the same broker. */
+/** Whether the caller is over a limit (429). The client then waits for the full retry delay, and stays with the same broker. */
 export function isLimited(error: unknown): boolean {
   return error instanceof SynodProblem && error.problem.status === 429
 }

@@ -24,7 +24,7 @@ export function pathOf(topic: string): string {
   return `/v1/topics/${encodeURIComponent(topic)}`
 }
 
-/** A list repeats its parameter. */
+/** Builds a query string. An array value repeats its parameter once for each element. */
 export function queryOf(parameters: Readonly<Record<string, Parameter | readonly string[]>>): string {
   const query = new URLSearchParams()
   for (const [name, values] of Object.entries(parameters))
@@ -36,7 +36,7 @@ export function readHeaders({ readAfter = [] }: ReadOptions): Record<string, str
   return readAfter.length === 0 ? {} : { 'read-after': placesOf(readAfter) }
 }
 
-/** Unlike Record-Header-*, this form carries any bytes, and proxies cannot change the case of its names. */
+/** Packs record headers into one base64 HTTP header. Unlike Record-Header-*, it carries any bytes, and names keep their case. */
 export function recordHeaders({
   headers = {},
 }: Pick<ProduceBytesOptions, 'headers'>): Record<string, string> {
@@ -47,7 +47,7 @@ export function recordHeaders({
   return list.length === 0 ? {} : { 'record-headers-base64': list.join(',') }
 }
 
-/** Not crypto.randomUUID, which pages over plain HTTP don't have. */
+/** Returns a random 128-bit key in hex. It avoids crypto.randomUUID, which pages served over plain HTTP do not have. */
 export function drawKey(): string {
   const bytes = crypto.getRandomValues(new Uint8Array(16))
   return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('')

@@ -122,7 +122,7 @@ export interface SynodClient {
   ): Promise<IngestResult>
   /** Returns the raw value of one record. A tombstone has no value. */
   readBytes(topic: string, partition: number, offset: number, options?: ReadOptions): Promise<Uint8Array>
-  /** One page of all partitions. */
+  /** Reads one page of records across all partitions of the topic. */
   readPage(topic: string, options?: PageOptions): Promise<RecordPage>
   /** Streams the existing records, and with `follow` also new ones. Unlike `subscribe`, it does not reconnect. */
   stream(topic: string, options?: StreamOptions): AsyncGenerator<SynodRecord, void, void>
@@ -154,9 +154,9 @@ export interface SynodClient {
    * With an OpenTelemetry SDK, the handler runs in the record's trace.
    */
   work(topic: string, options: WorkOptions, handler: Handler): Promise<void>
-  /** Like `consume`, but yields batches. The records without an outcome of their own are done when the loop asks for the next batch. */
+  /** Like `consume`, but yields batches. Asking for the next batch acknowledges all records that were not failed or released. */
   consumeBatches(topic: string, options: ConsumeBatchesOptions): AsyncGenerator<GroupBatch, void, void>
-  /** Like `work`, for batches. The handler's return or error counts for the records without an outcome of their own. */
+  /** Like `work`, for batches. Records not yet done, failed or released are done when the handler returns, and fail if it throws. */
   workBatch(topic: string, options: WorkBatchOptions, handler: Handler<GroupBatch>): Promise<void>
   /** Gets, puts, deletes and lists the latest values of a topic's keys. */
   values(topic: string): Values
@@ -180,7 +180,7 @@ export interface SynodClient {
 
 const JSON_HEADERS = { 'content-type': 'application/json' }
 
-/** `urls`: of any brokers of the cluster, like http://localhost:8080. */
+/** Creates a client. `urls` names one or more brokers of the cluster, such as http://localhost:8080. */
 export function createSynodClient(
   urls: string | readonly string[],
   options: ClientOptions = {},
@@ -210,7 +210,7 @@ export function createSynodClient(
     values: (topic) => new Values(brokers, topic),
     async table(topic, more = {}) {
       checked(more, OPTIONS.table)
-      // The table subscribes only after it was returned.
+      // Throw now if there is no WebSocket implementation, because the table subscribes only after this call has returned.
       webSocketOf(options)
       const subscribe = (start: object) => subscribeRecords(linked(topic, start), reachability)
       return Table.open({ values: new Values(brokers, topic), subscribe, warn: reachability.warn }, more)
@@ -233,7 +233,7 @@ export function createSynodClient(
   }
 }
 
-/** Each of these requests is safe to repeat. */
+/** The client's methods that write. Each of their requests is safe to retry. */
 function writingCalls(
   brokers: Brokers,
 ): Pick<SynodClient, 'createTopic' | 'produce' | 'ingest' | 'produceBytes' | 'createToken'> {

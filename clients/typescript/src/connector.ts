@@ -21,11 +21,11 @@ export interface ConnectorOptions {
   readonly WebSocket?: WebSocketConstructor | undefined
   readonly fetch?: typeof fetch | undefined
   readonly access: Access
-  /** Without these, the subscription has a socket of its own. */
+  /** A pool of WebSockets to share with other subscriptions. Without it, the subscription opens its own socket. */
   readonly sockets?: SharedSockets | undefined
 }
 
-/** A live broker responds well within this time. */
+/** The timeout of an HTTP request that probes a broker. A live broker responds well within this time. */
 const TRY_MS = 3_000
 
 /** Opens the successive sockets of one subscription, each at the next broker. */
@@ -69,7 +69,7 @@ export class Connector {
     await pause(pauseMs, this.#options.signal).catch(() => undefined)
   }
 
-  /** A browser hides why a handshake was refused; a plain request is refused for the same reason. */
+  /** Finds out why a WebSocket handshake failed, which browsers hide, by sending an HTTP request that fails for the same reason. */
   async #diagnose(url: string, sent: string | undefined): Promise<unknown> {
     const error = await this.#probe()
     if (isUnreachable(error)) this.#reachability.failed(url, error.message)
@@ -80,7 +80,7 @@ export class Connector {
     return undefined
   }
 
-  /** Returns the error of a plain request. Like any request, it replaces an expired token, and fails if that does not help. */
+  /** Sends an HTTP request to the broker, and returns its error, if any. Like any request, this also renews an expired token. */
   async #probe(): Promise<unknown> {
     const { topic, signal } = this.#options
     const path = topic.includes('*') ? '/v1/whoami' : `/v1/topics/${encodeURIComponent(topic)}`
@@ -95,7 +95,7 @@ export class Connector {
       })
       return undefined
     } catch (error) {
-      // A grant for some keys allows the subscription, but not this request.
+      // Ignore a missing grant: one that is limited to some record keys allows the subscription, but not this probe request.
       const lacksGrant =
         error instanceof SynodProblem && error.code === 'forbidden' && 'scope' in error.problem
       return signal?.aborted === true || lacksGrant ? undefined : error
@@ -109,7 +109,7 @@ export function webSocketOf(options: Pick<ConnectorOptions, 'WebSocket'>): WebSo
   throw new TypeError('There is no global WebSocket: pass the one from the package `ws` as an option.')
 }
 
-/** A subscriber retries transient errors indefinitely. */
+/** Whether the error is transient. A subscriber retries such errors indefinitely. */
 export function isWorthAnother(error: unknown): boolean {
   return (
     error instanceof NoResponse ||

@@ -10,7 +10,7 @@ interface Operation {
   readonly state: string
 }
 
-/** Repeating the request is safe: a second erasure of the same keys removes what the first one would. */
+/** Starts an erasure and polls until it ends. Retries are safe, because erasing the same keys again has the same effect. */
 export async function erase(
   brokers: Brokers,
   topic: string,

@@ -17,7 +17,7 @@ export interface FeedOptions extends ConnectorOptions, Selection {
   readonly partition?: number | undefined
   /** Pings the broker after this long without a frame. Default: 20 s. */
   readonly silenceMs?: number | undefined
-  /** Called with the URL of its broker and its position whenever a subscription has begun. With a pattern, only once. */
+  /** Called with the broker's URL and the cursor each time the subscription opens. With a topic pattern, it is called only once. */
   readonly onOpen?: ((url: string, cursor: string) => void) | undefined
 }
 
@@ -30,7 +30,7 @@ export class Feed {
   readonly #reachability: Reachability
   readonly #connector: Connector
   readonly #onAbort = (): void => this.close()
-  /** The lowest offsets that can come next, as far as they are known. */
+  /** For each partition, the lowest offset that its next record can have, if known. */
   readonly #next = new Map<number, number>()
   /** The position after the last frame returned; the next session starts here. */
   #cursor: string | undefined
@@ -77,7 +77,7 @@ export class Feed {
     this.#session?.close()
   }
 
-  /** Throws rather than pass on a repeated record. Offsets can have gaps. */
+  /** Advances the position past the frame. Throws if a record is repeated; gaps between offsets are allowed. */
   #accept(frame: RecordsFrame): RecordsFrame {
     for (const { partition, offset } of frame.records) {
       const expected = this.#next.get(partition) ?? offset
@@ -112,7 +112,7 @@ export class Feed {
     })
   }
 
-  /** "latest" or a time is resolved once, so that it means the same after every reconnect. */
+  /** Stores the first session's start position, so that "latest" or a time is not resolved again after a reconnect. */
   #begin({ cursor, positions }: Extract<ServerFrame, { type: 'subscribed' }>): void {
     if (this.#cursor !== undefined) return
     this.#cursor = cursor

@@ -6,13 +6,13 @@ export const SUBPROTOCOL = 'synod.v1.bin'
 
 export interface Credit {
   readonly records: number
-  /** Of keys and values. */
+  /** The total size of the records' keys and values. */
   readonly bytes: number
 }
 
 export type GroupMode = 'ordered' | 'queue'
 
-/** A member's claim to a partition. The fence grows whenever the partition is assigned again. */
+/** A group member's ownership of a partition. `fence` is a fencing token that grows whenever the partition is assigned again. */
 export interface Claim {
   readonly partition: number
   readonly fence: number
@@ -21,7 +21,7 @@ export interface Claim {
 export interface Assignment extends Claim {
   readonly nextOffset: number
   readonly source: string
-  /** Of the record at `nextOffset`. */
+  /** The delivery attempt number of the record at `nextOffset`. */
   readonly attempt: number
 }
 
@@ -46,14 +46,14 @@ export interface GroupTimes {
   readonly timeoutMs?: number
 }
 
-/** Records are written as `0@17`. */
+/** The fields of an `ack` frame. It identifies records as `partition@offset`, such as `0@17`. */
 export interface Ack {
   readonly positions?: readonly (Claim & { readonly nextOffset: number })[]
   readonly delivery?: string
   readonly done?: readonly string[]
   readonly failed?: readonly (Failure & { readonly record: string; readonly fence?: number })[]
   readonly released?: readonly string[]
-  /** These two belong to `released`. */
+  /** `delayMs` and `fence` apply to the records in `released`. */
   readonly delayMs?: number | undefined
   readonly fence?: number
   readonly extend?: boolean
@@ -94,9 +94,9 @@ export interface RecordsFrame {
   readonly records: readonly (SynodRecord & { readonly attempt?: number; readonly term?: string })[]
   /** The stored bytes of each value. */
   readonly values: readonly (Uint8Array | undefined)[]
-  /** The cost of each record in credit. */
+  /** How many bytes of flow-control credit each record uses. */
   readonly sizesBytes: readonly number[]
-  /** The frames of a group have the following fields instead of a cursor. */
+  /** The position after these records. Frames for a consumer group have the fields below instead. */
   readonly cursor: string
   readonly source?: string
   readonly fence?: number
@@ -139,11 +139,11 @@ export type ServerFrame =
   | { readonly type: 'welcome' | 'authenticated' | 'expiring' | 'pong' | 'end' }
 
 const LENGTH_BYTES = 4
-/** Arguments of one call; more would not fit on the stack. */
+/** The most bytes passed as arguments to one `String.fromCharCode` call. Too many would overflow the stack. */
 const CHUNK_BYTES = 8_192
 
 const encoder = new TextEncoder()
-/** A byte order mark belongs to the value. */
+/** Keeps a leading byte order mark, because it is part of the record's value. */
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
 export function encodeFrame(frame: ClientFrame): Uint8Array<ArrayBuffer> {
@@ -181,7 +181,7 @@ export function decodeFrame(data: ArrayBuffer): ServerFrame {
 interface RecordHead extends SynodRecord {
   readonly form?: 'json' | 'text' | 'bytes'
   readonly size?: number
-  /** Like `appendedAt`, it is left out of the record, so that it is the same as one that was read over HTTP. */
+  /** Decoding drops this field and `appendedAt`, so that the record equals one that was read over HTTP. */
   readonly headerList?: unknown
 }
 

@@ -96,7 +96,7 @@ function keyReused(key: string, { problem }: SynodProblem): SynodProblem {
   })
 }
 
-/** zlib's CRC-32. Browsers have no zlib. */
+/** Computes the same CRC-32 as zlib, which browsers do not have. */
 function crc32(key: Uint8Array): number {
   let crc = -1
   for (const byte of key) {

@@ -1,4 +1,4 @@
-// In plain JavaScript, no compiler catches a misspelled option, and an ignored condition or selection would go unnoticed.
+// The valid option names, checked at run time. In plain JavaScript, a misspelled condition or selection would go unnoticed.
 
 const CALL = ['timeoutMs', 'triesMax', 'tryMs', 'shouldRetry', 'signal'] as const
 const READ = ['readAfter', ...CALL] as const

@@ -9,18 +9,18 @@ export interface ClientOptions extends AccessOptions {
   readonly fetch?: typeof fetch | undefined
   /** The WebSocket of `ws`, where there is no global one (Node 20). */
   readonly WebSocket?: WebSocketConstructor | undefined
-  /** The timeout per attempt, plus any long poll. Default: 10 s. */
+  /** The timeout per attempt. The wait of a long poll is added to it. Default: 10 s. */
   readonly tryMs?: number | undefined
-  /** Receives the reason while no broker can be reached, at most every 30 s, and warnings of consumers. Default: `console.warn`. */
+  /** Receives consumers' warnings and, at most every 30 s, the reason why no broker can be reached. Default: `console.warn`. */
   readonly onWarning?: ((message: string) => void) | undefined
 }
 
 export interface CallOptions {
-  /** For all attempts together. Default: 30 s. Keep it below the lifetime of an idempotency key (10 minutes by default). */
+  /** The timeout for all attempts together. Default: 30 s. Keep it below the lifetime of an idempotency key (10 minutes by default). */
   readonly timeoutMs?: number | undefined
   /** The maximum number of attempts. 1 disables retries. */
   readonly triesMax?: number | undefined
-  /** The timeout per attempt, plus any long poll. Default: that of the client. */
+  /** The timeout per attempt. The wait of a long poll is added to it. Default: the client's `tryMs`. */
   readonly tryMs?: number | undefined
   /** Asked before each retry, which would follow after `pauseMs`. False ends the call. It cannot cause an unsafe retry. */
   readonly shouldRetry?: ((error: SynodProblem | NoResponse, pauseMs: number) => boolean) | undefined
@@ -43,8 +43,8 @@ export interface ProduceOptions extends CallOptions {
    */
   readonly idempotencyKey?: string | undefined
   /**
-   * The record of a group that these records are the output of. They are then stored once, even if that record is processed
-   * twice. Make one call per record and topic, and await it; a second call throws. Excludes `idempotencyKey`.
+   * The consumed record from which these records were derived. They are then stored once, even if that record is processed twice. Make one
+   * call per record and topic, and await it; a second call throws. Cannot be combined with `idempotencyKey`.
    */
   readonly from?: GroupRecord | undefined
   /** 'all' waits for all in-sync replicas. */
@@ -63,8 +63,8 @@ export interface TransactOptions extends CallOptions {
 /** The timeout and the number of attempts apply to each request of the load. */
 export interface IngestOptions extends CallOptions {
   /**
-   * Names this input, in 1 to 60 visible ASCII characters. It has no time limit: a partition remembers its 10,000 most recent
-   * producers, and a load uses up to two.
+   * Identifies the input, so that loading it again stores no duplicates: 1 to 60 visible ASCII characters. It does not expire with time: a
+   * partition remembers its 10,000 most recent producer ids, and a load uses up to two.
    */
   readonly key: string
 }
@@ -88,14 +88,14 @@ export interface PageOptions extends ReadOptions, Selection {
   readonly from?: string | undefined
   /** Continues after the page that returned this cursor. */
   readonly cursor?: string | undefined
-  /** At most 1,000; 100 if left out. */
+  /** The most records in the page, up to 1,000. Default: 100. */
   readonly limit?: number | undefined
   /** If there is no record yet, wait this long for one; at most 60,000. Extends the default timeout. Default: 0. */
   readonly waitMs?: number | undefined
 }
 
 export interface StreamOptions extends ReadOptions, Selection {
-  /** The earliest record if left out. */
+  /** Where to begin. Default: the earliest record. */
   readonly from?: string | undefined
   readonly partition?: number | undefined
   /** Keeps the stream open for new records. Default: false. */

@@ -10,9 +10,9 @@ import { SharedSockets } from './shared-sockets.ts'
 import { SID } from './socket.ts'
 import { eachBatch, eachRecord, type EachBatchOptions, type EachRecordOptions } from './subscribe.ts'
 
-/** For each topic, and there can be a thousand. */
+/** The default flow-control credit per topic. It is small, because a pattern can match a thousand topics. */
 const TOPIC_CREDIT: Credit = { records: 500, bytes: 256 * 1_024 }
-/** By then, the list shows whether a topic whose subscription has ended is still there. */
+/** The pause before resubscribing to a deleted or forbidden topic. By then, the topic list shows whether it is still there. */
 const RELIST_MS = 1_000
 
 function isPattern(topic: string): boolean {
@@ -46,7 +46,7 @@ async function* eachRecordOfPattern(
     }
 }
 
-/** Each batch holds the records of one topic, and the cursor of all. */
+/** Yields batches from all matching topics. Each batch has the records of one topic, and a cursor that covers all topics. */
 async function* eachBatchOfPattern(
   options: EachBatchOptions,
   reachability: Reachability,
@@ -64,16 +64,16 @@ async function* eachBatchOfPattern(
   }
 }
 
-/** The broker only lists the topics. Each has an ordinary subscription, which resumes at its own cursor. */
+/** Follows all topics that match a pattern. The broker only lists them; each gets an ordinary subscription with its own cursor. */
 class PatternFollower {
   readonly #options: EachBatchOptions
   readonly #reachability: Reachability
   readonly #signal: AbortSignal
-  /** After the last batch that the application got. A topic without one is read from its beginning. */
+  /** Each topic's cursor after the last batch that the application got. A topic without a cursor is read from its beginning. */
   readonly #cursors: Map<string, string>
-  /** One signal each, because Node warns of a signal with many listeners. */
+  /** Stops each topic's subscription. They do not share a signal, because Node warns about a signal with many listeners. */
   readonly #running = new Map<string, AbortController>()
-  /** The topics of the first list that have not found their start. A cursor without them would lose `from`. */
+  /** The initial topics that have not resolved `from` to a cursor yet. Batches wait for them, so that the combined cursor is complete. */
   readonly #starting = new Set<string>()
   readonly #waiting: { topic: string; batch: RecordBatch; take: () => void }[] = []
   #listed: ReadonlySet<string> | undefined
@@ -115,7 +115,7 @@ class PatternFollower {
     }
   }
 
-  /** Neither names nor cursors have a comma or a colon. The pattern comes first, so that it is never empty. */
+  /** The combined cursor, `pattern,topic:cursor,…`. The pattern keeps it non-empty. Names and cursors have no commas or colons. */
   get #cursor(): string {
     return [this.#options.topic, ...Array.from(this.#cursors, (entry) => entry.join(':'))].join(',')
   }
@@ -186,7 +186,7 @@ class PatternFollower {
       } catch (error) {
         const code = error instanceof SynodProblem ? error.code : undefined
         if (code === 'topic-deleted' || code === 'topic-not-found') this.#cursors.delete(topic)
-        // At the start, this means that the selection exceeds the grants. Later, the grant was taken away.
+        // `forbidden` is fatal only at the start, when it means that the selection exceeds the grants. Later, a grant was revoked.
         else if (code !== 'forbidden' || !hasOpened) throw error
         started()
         await pause(RELIST_MS, signal).catch(() => undefined)

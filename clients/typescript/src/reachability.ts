@@ -1,5 +1,5 @@
 const WARNING_INTERVAL_MS = 30_000
-/** With backoff, trying more brokers than this would delay the first warning beyond two seconds. */
+/** Warn at the latest when this many brokers have failed. With backoff, trying more would delay the warning beyond two seconds. */
 const FAILED_BROKERS_MAX = 5
 
 const REASONS: Readonly<Record<string, string>> = {
@@ -45,7 +45,7 @@ export function reasonOf(error: unknown): string {
 
 /** Node's codes for a connection that was not established. */
 const NOT_CONNECTED = /^(?:ECONNREFUSED|ENOTFOUND|EAI_AGAIN|UND_ERR_CONNECT_TIMEOUT)$/
-/** The same for a TLS handshake that the client has ended. */
+/** Node's codes for a TLS handshake that the client has aborted, for example because it does not trust the certificate. */
 const NOT_TRUSTED =
   /^(?:UNABLE_TO_|CERT_|INVALID_(?:CA|PURPOSE)$|ERR_TLS_CERT_|ERR_SSL_(?:WRONG_VERSION|PACKET_LENGTH))|SELF_SIGNED/
 

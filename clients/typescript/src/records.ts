@@ -2,11 +2,11 @@
 export interface SynodRecord {
   readonly topic: string
   readonly partition: number
-  /** It grows within the partition. Compaction, erasure and selection leave gaps. */
+  /** Offsets increase within a partition. Compaction, erasure and selection leave gaps. */
   readonly offset: number
   /** RFC 3339. */
   readonly timestamp: string
-  /** Only in pages with `order: 'newest'`: the time of the append, if `timestamp` is another. */
+  /** When the record was appended, if that differs from `timestamp`. Only in pages with `order: 'newest'`. */
   readonly appendedAt?: string
   readonly key?: string
   /** Replaces `key` if the key is not UTF-8. `keyBytesOf` handles both. */

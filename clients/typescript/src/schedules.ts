@@ -16,7 +16,7 @@ export type Timing = Due | { readonly cron: string; readonly timeZone?: string |
 /** Identifies a schedule, which is durable on a majority. */
 export interface ScheduleReceipt {
   readonly topic: string
-  /** Its name. */
+  /** The name of the schedule. */
   readonly schedule: string
   /** When the record is due, in RFC 3339. */
   readonly at: string
@@ -89,7 +89,7 @@ export class Schedules {
     } while (pageToken !== undefined)
   }
 
-  /** False if it is too late, because the record was appended. Ten minutes after that, it rejects with `schedule-not-found`. */
+  /** Cancels a schedule. Returns false if its record was already appended; ten minutes later, rejects with `schedule-not-found`. */
   async cancel(name: string, options: CallOptions = {}): Promise<boolean> {
     const request = { method: 'DELETE', path: this.#pathOf(name) }
     const { outcome } = await callJson<{ outcome: string }>(
@@ -107,7 +107,7 @@ export class Schedules {
   }
 
   #pathOf(name: string): string {
-    // These would address the topic or the list.
+    // As a URL path segment, '', '.' or '..' would address the list of schedules or the topic.
     if (/^\.{0,2}$/.test(name)) throw new TypeError(`'${name}' is not the name of a schedule.`)
     return `${this.#path}/${encodeURIComponent(name)}`
   }

@@ -20,10 +20,10 @@ interface SelectionFields {
   readonly filter?: string | undefined
 }
 
-/** As a query names them. */
+/** Validates a selection, and converts it to the query parameters of an HTTP read. */
 export function selectionFields({ key, keyPrefix, filter }: Selection): SelectionFields {
   const keys = key === undefined ? [] : [key].flat()
-  // Without a key, the broker would send every record.
+  // Reject an empty list, because the broker would treat it as no selection and send every record.
   if (key !== undefined && keys.length === 0) throw new TypeError('The list of keys is empty.')
   const prefixes = keyPrefix === undefined ? undefined : [keyPrefix].flat()
   if (prefixes?.length === 0) throw new TypeError('The list of prefixes is empty.')
@@ -37,7 +37,7 @@ export function selectionFields({ key, keyPrefix, filter }: Selection): Selectio
   }
 }
 
-/** As a `subscribe` frame names them. Undefined if there is none, which older brokers need. */
+/** Converts a selection for a `subscribe` frame. An empty selection becomes undefined, which older brokers require. */
 export function frameSelection(selection: Selection): object | undefined {
   const { key: keys, keyBase64: keysBase64, keyPrefix, filter } = selectionFields(selection)
   if ((keys ?? keysBase64 ?? keyPrefix ?? filter) === undefined) return undefined

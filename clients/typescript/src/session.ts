@@ -63,7 +63,7 @@ export class Session {
     this.#socket.send({ type: 'credit', sid: SID, ...credit })
   }
 
-  /** Returns the credit of a consumed record. Credit is sent once half of it has been consumed. */
+  /** Counts a record as consumed. Its flow-control credit goes back to the broker once half of the total credit is consumed. */
   done(sizeBytes: number, { records, bytes }: Credit): void {
     this.#takenRecords++
     this.#takenBytes += sizeBytes
@@ -96,7 +96,7 @@ export class Session {
 
   #on(frame: ServerFrame): void {
     this.#isAlive = true
-    // Frames without records cost no credit, so only the last of a run is kept.
+    // Replace a buffered frame that has no records. Such frames use no flow-control credit, so they could pile up.
     if (frame.type === 'records' && this.#frames.at(-1)?.records.length === 0) this.#frames.pop()
     if (frame.type === 'records') this.#frames.push(frame)
     else if (frame.type === 'reset' && 'topic' in this.#start)

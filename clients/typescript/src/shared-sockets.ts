@@ -9,7 +9,7 @@ import {
   type SocketOptions,
 } from './socket.ts'
 
-/** The limit of a session. */
+/** The most subscriptions that one WebSocket session can carry. */
 const SUBSCRIPTIONS_MAX = 64
 
 /** Lets many subscriptions share few sessions. Each gets a channel that behaves like a socket of its own. */
@@ -29,7 +29,7 @@ export class SharedSockets {
 class SharedSession {
   readonly url: string
   readonly #socket: FrameSocket
-  /** By sid. A sid is never used twice, and is also the id of its requests. */
+  /** The listeners by subscription id (sid). A sid is never reused, and also serves as the id of the subscription's requests. */
   readonly #listeners = new Map<string, SocketListener>()
   #sidCount = 0
 
@@ -64,7 +64,7 @@ class SharedSession {
       this.#remove(sid, end)
     }
     this.#listeners.set(sid, listener)
-    // The listener needs its channel before it can send.
+    // Call `onOpen` asynchronously, because the listener cannot send until this method has returned its channel.
     if (socket.hasOpened) queueMicrotask(() => listener.onOpen())
     return {
       get hasOpened() {
@@ -80,7 +80,7 @@ class SharedSession {
     }
   }
 
-  /** A frame without a sid shows every subscription that the broker is alive. */
+  /** Passes a frame to its subscription. A frame without a subscription id goes to all, as a sign that the broker is alive. */
   #route(frame: ServerFrame): void {
     const { sid } = frame as { sid?: string }
     if (sid !== undefined) this.#listeners.get(sid)?.onFrame(frame)

@@ -4,7 +4,7 @@ import { SynodProblem } from './problem.ts'
 
 /** The subset of WebSocket that browsers, Node and `ws` all provide. */
 export interface WebSocketLike {
-  /** 'arraybuffer' is set. */
+  /** The client sets this to 'arraybuffer'. */
   binaryType: string
   onopen: ((event: never) => void) | null
   onmessage: ((event: never) => void) | null
@@ -46,7 +46,7 @@ export const SID = 'a'
 export const AUTH_ID = 'auth'
 /** The id of an `auth` frame that renews the token. If it fails, the session continues until the old token expires. */
 const RENEWAL_ID = 'renewal'
-/** Unlike a normal close, this code lets a consumer keep its leases. A browser cannot just break a connection. */
+/** The close code before a reconnect. Unlike a normal close, it keeps a consumer's leases. Browsers cannot just drop a connection. */
 const WILL_RECONNECT = 4_000
 /** A live broker sends its first frame well within this time. */
 export const GREETING_MS = 5_000
@@ -117,7 +117,7 @@ export class FrameSocket {
       if (isFinal(code)) this.fail(new Error(`The broker ended the session with ${code} ${reason}.`))
       else this.drop()
     }
-    // Node's own WebSocket sends no close event after a failed handshake. Later, that event follows and has the details.
+    // Node's WebSocket emits no close event after a failed handshake, so handle that here. Later errors are left to `onclose`.
     socket.onerror = () => {
       if (!this.#hasOpened) this.drop()
     }

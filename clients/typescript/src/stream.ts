@@ -26,7 +26,7 @@ export async function* streamLines(
   })
   if (response.body === null) return
   const url = brokers.current
-  // Not every browser iterates over a body by itself.
+  // Use a reader, because not every browser supports `for await` on a response body.
   const reader = response.body.getReader()
   const cancel = (): Promise<void> => reader.cancel().catch(() => undefined)
   const onAbort = (): void => void cancel()

@@ -36,7 +36,7 @@ export async function* eachRecord(
   }
 }
 
-/** Only frames have cursors. The credit is exactly one batch, so no frame crosses the end of a batch. */
+/** Yields batches. Cursors exist only at the ends of frames, so the broker gets credit for exactly one batch, and no frame spans two. */
 export async function* eachBatch(
   options: EachBatchOptions,
   reachability: Reachability,

@@ -83,7 +83,7 @@ export class Table implements Iterable<[key: string, record: SynodRecord]> {
     return this.#records
   }
 
-  /** Linearizable, so that a table never goes back in time at another broker. */
+  /** Lists the latest record of each key. The read is linearizable, so that a reload at another broker never returns older data. */
   async #load(): Promise<{ records: Map<string, SynodRecord>; cursor: string }> {
     const loaded = { records: new Map<string, SynodRecord>(), cursor: '' }
     const { keyPrefix } = this.#options
@@ -115,7 +115,7 @@ export class Table implements Iterable<[key: string, record: SynodRecord]> {
     }
   }
 
-  /** It ends at a reconnect, because compaction may have removed a tombstone meanwhile. Only a new list shows that. */
+  /** Applies changes until a reconnect. The table must then be reloaded, because compaction may have removed a tombstone meanwhile. */
   async #follow(cursor: string): Promise<void> {
     const stop = this.#stop
     let openCount = 0

@@ -3,7 +3,7 @@ import type { SynodRecord } from './records.ts'
 
 type Carrier = Record<string, string>
 
-/** What an SDK registers. Both parts are absent until then. */
+/** The global objects that an OpenTelemetry SDK registers. Both are absent without an SDK. */
 interface Registered {
   readonly context?: {
     active(): object
@@ -15,7 +15,7 @@ interface Registered {
   }
 }
 
-/** All copies of @opentelemetry/api 1.x meet under this key. An import would need a bundler, also in pages without tracing. */
+/** The global key that all copies of @opentelemetry/api 1.x share. Importing the package would force every page to use a bundler. */
 const API = Symbol.for('opentelemetry.js.api.1')
 const TRACE_HEADER = /^trace(?:parent|state)$/i
 
@@ -54,7 +54,7 @@ export function inTraceOf<Result>({ headers }: Pick<SynodRecord, 'headers'>, run
   return context.with(propagation.extract(context.active(), traceIn(headers), ACCESS), run)
 }
 
-/** Binds a handler to the present context. One handler's ack can start the next, which must not continue its trace. */
+/** Binds a handler to the current trace context, so that it does not inherit the trace of the handler whose ack started it. */
 export function inPresentContext<Input>(handler: (input: Input) => unknown): (input: Input) => unknown {
   const { context } = registered()
   if (context === undefined) return handler

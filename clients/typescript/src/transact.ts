@@ -40,7 +40,7 @@ export async function transact(
     throw error
   })
   mark(undefined)
-  // The group knows it already. The worker's broker does not, and would go on counting the records as held.
+  // The transaction has acknowledged the inputs. Ack them on the subscription too, or its broker would still count them as leased.
   for (const input of inputs) input.done()
   return receipts
 }
@@ -58,7 +58,7 @@ async function send(
   return (await callJson<{ results: readonly Receipt[] }>(brokers, request, options)).results
 }
 
-/** An error that would repeat must count as an attempt, or the input would never be parked. */
+/** Releases a transaction's input after a transient error. Any other error counts as an attempt, or the input would never be parked. */
 function outcomeAfter(error: unknown): Outcome {
   const isBlameless =
     error instanceof SynodProblem
@@ -67,7 +67,7 @@ function outcomeAfter(error: unknown): Outcome {
   return isBlameless ? RELEASED : failed({ reason: reasonFor(error) })
 }
 
-/** One for each delivery, or for each ordered partition. The inputs are sorted by offset. */
+/** Groups a transaction's acks by delivery (queue mode) or by partition (ordered mode). The inputs must be sorted by offset. */
 function settlementsOf(inputs: readonly GroupRecord[]): Settlement[] {
   const settlements = new Map<string, Settlement>()
   const leases = new Set(inputs.map((input) => Lease.of(input)))
@@ -77,7 +77,7 @@ function settlementsOf(inputs: readonly GroupRecord[]): Settlement[] {
       throw new Error(`Record ${id} is already finished, so a transaction cannot acknowledge it.`)
     const claim = { topic: input.topic, group, delivery: delivery?.token, fence }
     const key = JSON.stringify(claim)
-    // The position would pass the earlier records too.
+    // In ordered mode, acknowledging this record would also commit the unfinished records before it.
     if (unfinishedBefore !== undefined && !leases.has(unfinishedBefore))
       throw new Error(
         `Record ${id} cannot be done yet. Add the earlier records of its partition to the transaction, or finish them first.`,

@@ -12,7 +12,7 @@ export interface LatestValue {
   /** Pass it as `ifMatch` to write only if the key has not changed since. */
   readonly etag: string
   readonly partition: number
-  /** Pass it as `expectedKeyOffset` of a record, for the same purpose. */
+  /** Pass it as a record's `expectedKeyOffset` to produce only if the key has not changed since. */
   readonly offset: number
   readonly timestamp: string
   readonly contentType: string
@@ -20,7 +20,7 @@ export interface LatestValue {
   readonly bytes: Uint8Array
   /** If the content type is JSON: the parsed value. */
   readonly value?: unknown
-  /** If the content type is `text/…`. */
+  /** The decoded value, if the content type is `text/…`. */
   readonly text?: string
 }
 
@@ -52,7 +52,7 @@ export interface ListOptions extends ValueReadOptions {
 
 export interface ValuePage {
   readonly records: readonly SynodRecord[]
-  /** Where the changes after the whole list begin. */
+  /** Subscribe from this cursor to get the changes that the complete list does not include. */
   readonly cursor: string
 }
 
@@ -125,7 +125,7 @@ export class Values {
 
   #pathOf(key: RecordKey, query: Readonly<Record<string, string | undefined>>): string {
     if (key.length === 0) throw new TypeError('The key is empty.')
-    // A URL resolves the segments . and .. even if they are percent-encoded.
+    // The keys . and .. are sent in base64, because a URL resolves these segments even if they are percent-encoded.
     if (typeof key === 'string' && key !== '.' && key !== '..')
       return `${this.#path}/${encodeURIComponent(key)}${queryOf(query)}`
     const base64 = typeof key === 'string' ? btoa(key) : base64Of(key)
@@ -139,7 +139,7 @@ function bodyOf(value: NewValue): readonly [body: string | Uint8Array<ArrayBuffe
     typeof value === 'object' && value !== null
       ? Object.entries(value).filter(([, each]) => each !== undefined)
       : []
-  // { text: 'Hi', author: 'ada' } is JSON that lacks its wrapper, and must not be stored as 'Hi'.
+  // Require exactly one field: { text: 'Hi', author: 'ada' } is JSON without its { value } wrapper, and must not be stored as 'Hi'.
   if (forms.length !== 1 || !['value', 'text', 'bytes'].includes(forms[0]![0]))
     throw new TypeError(
       "Pass one of { value }, { text } and { bytes }, as in put('theme', { value: 'dark' }).",
@@ -155,7 +155,7 @@ function writeHeaders({ idempotencyKey = drawKey(), ifMatch }: DeleteOptions): R
   return { 'idempotency-key': idempotencyKey, ...(ifMatch !== undefined && { 'if-match': ifMatch }) }
 }
 
-/** A proxy that compresses a response marks its ETag as weak. */
+/** Returns the ETag without the weak marker `W/`, which a proxy adds when it compresses the response. */
 function etagIn({ headers }: Response): string {
   return headers.get('etag')?.replace(/^W\//, '') ?? ''
 }

@@ -75,7 +75,7 @@ export function readSessionApi(): SessionApi {
   }
 }
 
-/** The broker's `yaml` would take three times as long as `js-yaml`, and `npm start` waits for this. */
+/** Parses a YAML file with `js-yaml`. The `yaml` package that the broker uses is three times slower, which would delay `npm start`. */
 function read(file: string): unknown {
   return load(readFileSync(file, 'utf8'))
 }

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path/posix'
 
 export interface Source {
-  /** From the root of the repository. */
+  /** The path of the page's Markdown file, relative to the root of the repository. */
   readonly file: string
   readonly name: string
   readonly chapter: string

@@ -95,7 +95,7 @@ function boundsText({
 }: Schema): string {
   const code = (value: unknown) => `\`${typeof value === 'string' ? value : JSON.stringify(value)}\``
   const number = (value: number) => value.toLocaleString('en-US')
-  // This maximum only reflects the precision of JSON numbers.
+  // Omit a maximum of MAX_SAFE_INTEGER or more, which only reflects the precision of JSON numbers.
   const most = maximum !== undefined && maximum < Number.MAX_SAFE_INTEGER ? number(maximum) : undefined
   return [
     values.length === 1 && `Always ${code(values[0])}.`,
@@ -111,7 +111,7 @@ function boundsText({
     .join(' ')
 }
 
-/** A request marks what the caller must send, and a response marks what may be missing. */
+/** Renders a list of fields. `mark` says which get a label: the required ones in a request, the optional ones in a response. */
 export function fieldsHtml(fields: readonly Field[], mark: 'required' | 'optional'): Html {
   const items = fields.map(
     ({ name, type, isRequired, description, bounds, children }) =>
@@ -144,7 +144,7 @@ export function fieldsMarkdown(fields: readonly Field[], indent = ''): string {
   return lines.join('')
 }
 
-/** A value with the shape of the schema. It leaves out optional text, which would only be a row of dots. */
+/** Builds a sample value for the schema. It omits optional strings without an example, which would only show as "…". */
 export function sampleOf(given: Schema, schemas: Schemas, depth = 0): unknown {
   const schema = resolved(given, schemas)
   const known = schema.example ?? schema.default ?? schema.const ?? schema.enum?.[0]

@@ -9,7 +9,7 @@ type Content = string | number | Html
 
 const ENTITIES: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;' }
 
-/** `npm start` waits for all pages, and each template runs thousands of times. */
+/** Caches the unindented strings of each template. Templates run thousands of times, and `npm start` waits for all pages. */
 const unindented = new WeakMap<TemplateStringsArray, string[]>()
 
 /** A template tag that escapes every value that is not already `Html`. False and undefined leave nothing. */

@@ -13,23 +13,23 @@ export interface ManualPage extends Page {
   readonly sections: readonly SearchEntry[]
 }
 
-/** Files of the repository that a broker serves under another name. */
+/** Maps files of the repository to the URL paths at which a broker serves them. */
 const SERVED: Readonly<Record<string, string>> = {
   'docs/README.md': '/docs',
   openapi: '/docs/api',
   'openapi/openapi.yaml': '/openapi.yaml',
   'openapi/asyncapi.yaml': '/asyncapi.json',
 }
-/** The documents name the pages of a broker by the address of `npm start`. */
+/** Matches the localhost origin with which the Markdown files link to a broker's own pages, so that it can be removed. */
 const OWN_PAGE = /^http:\/\/localhost:8080(?=\/(docs|console|problems))/
 
 /** A line that is only a link to a file of examples/. */
 const EXAMPLE_LINK = /^\[[^\]]+\]\(((?:\.\.\/)*examples\/[\w/-]+\.\w+)\)$/gm
-/** The reader of these pages has the console itself, and needs no pictures of it. */
+/** Matches screenshots, which are removed because the reader of these pages has the console itself. */
 const PICTURE = /^!\[.*\n\n/gm
 const FENCES: Readonly<Record<string, string>> = { mjs: 'js', py: 'python' }
 
-/** In reading order. */
+/** Renders all pages of the manual, in reading order. */
 export function manualPages(): ManualPage[] {
   const all = sources()
   return all.map((source) => render(source, all))
@@ -42,7 +42,7 @@ export function chaptersOf(pages: readonly ManualPage[]): Sidebar['groups'] {
   }))
 }
 
-/** A package has no examples/, so the manual shows the programs that a page of the repository only links to. */
+/** Reads a page, and replaces links to example programs with their code, because the released package has no examples/ folder. */
 function withExamples(source: Source): string {
   return readFileSync(source.file, 'utf8').replaceAll(EXAMPLE_LINK, (_, target: string) => {
     const extension = extname(target).slice(1)
@@ -108,26 +108,26 @@ function parserFor(source: Source, all: readonly Source[], idOf: (heading: Token
         const label = { html: this.parser.parseInline(tokens) }
         const address = addressOf(href, source, all)
         if (address !== undefined) return html`<a href="${address}">${label}</a>`.html
-        // A package has no source code, so the page names the file instead of linking to it.
+        // The released package has no source code, so the page names the file instead of linking to it.
         const path = pathOf(href, source)
         if (!path.includes(plainText(tokens)))
           return html`${label} <small>(<code>${path}</code>)</small>`.html
         return html`<span class="source" title="${path}">${label}</span>`.html
       },
-      // Text such as <pid> is meant literally.
+      // Escape raw HTML, because text such as <pid> is meant literally. HTML comments are dropped.
       html: ({ text }) => (text.startsWith('<!--') ? '' : html`${text}`.html),
     },
   })
 }
 
-/** A block without a language is a diagram, a command that the tests do not run, or the output of a command. */
+/** Guesses the language of an untagged code block: it is a diagram, a command that the tests do not run, or a command's output. */
 function languageOf(code: string): string {
   if (/[│─]/.test(code)) return 'text'
   if (/^(?:curl|npx|npm|synod) [^\d]/.test(code)) return 'sh'
   return /^[{[]/.test(code) ? 'json-output' : 'output'
 }
 
-/** Where a link leads on a broker. Undefined for source code. */
+/** Converts the target of a Markdown link to its URL on a broker. Undefined for a link to source code. */
 function addressOf(target: string, source: Source, all: readonly Source[]): string | undefined {
   if (/^([a-z]+:|#)/.test(target)) return target.replace(OWN_PAGE, '')
   const path = pathOf(target, source)
@@ -139,7 +139,7 @@ function pathOf(target: string, { file }: Source): string {
   return join(dirname(file), target.replace(/#.*/, ''))
 }
 
-/** The words of the tokens. Programs are left out, because their words would match almost any search. */
+/** The plain text of Markdown tokens, for the search index. Programs are left out, because they would match almost any search. */
 function plainText(tokens: readonly Token[]): string {
   const texts = tokens.map((given) => {
     const token = given as Partial<Pick<Tokens.Table, 'rows'> & Pick<Tokens.Paragraph, 'tokens' | 'text'>> & {

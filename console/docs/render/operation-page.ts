@@ -43,7 +43,7 @@ export function operationPage(operation: Operation, { schemas, commonCodes }: Ap
     return outputOf(status, response, isRepeated, schemas)
   })
   const sample = sampleResponse(successes, schemas)
-  // The dialog "Try it" starts from this.
+  // The data for the "Try it" dialog, which is embedded in the page.
   const trial = JSON.stringify({
     operation: { ...operation, responses: Object.fromEntries(successes) },
     needsKey,
@@ -95,7 +95,7 @@ export function operationPage(operation: Operation, { schemas, commonCodes }: Ap
   return { title: summary, article, markdown, json: { ...operation, examples } }
 }
 
-/** The document ends a description with the grants that the operation needs. */
+/** Splits an operation's OpenAPI description from its closing "Needs …" sentence, which names the required grants. */
 export function textsOf({ description }: Operation): { description: string; needs: string } {
   const [, rest, needs] = /^(.*) (Needs (?:`|credentials).*)$/s.exec(description) ?? []
   return { description: rest ?? description, needs: needs ?? 'Needs no credentials.' }

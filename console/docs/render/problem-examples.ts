@@ -14,7 +14,7 @@ const PRODUCER = "-H 'Producer-Id: p' -H 'Producer-Epoch: 1' -H 'Producer-Seq: 7
 const fieldError = (pointer: string, code: ErrorCode, detail: string) =>
   [detail, { errors: [{ pointer, code, detail }] }] as const
 
-/** A request that can fail with each code. The page of a code that is missing here shows a generic one. */
+/** For each error code, an example request that causes it. The page of a code that is missing here shows a generic request. */
 export const EXAMPLES: Readonly<Partial<Record<ErrorCode, Example>>> = {
   'malformed-request': ['', '/v1/topics/%ZZ', "'%ZZ' is not percent-encoded UTF-8."],
   'malformed-json': [

@@ -29,7 +29,7 @@ export function referenceSidebar(api: Api): Sidebar {
   return { area: 'API reference', groups: [{ name: 'API reference', links: general }, ...tags] }
 }
 
-/** Summaries are too long for a sidebar, so it spells out the operationId, which is also the name in the clients. */
+/** The sidebar label of an operation: its operationId in words, which is also its name in the clients. Summaries are too long. */
 function labelOf({ operationId }: Operation): string {
   const words = operationId
     .replaceAll(/[A-Z](?!$)/g, (letter) => ` ${letter.toLowerCase()}`)

@@ -1,27 +1,27 @@
 import { VOTERS_MAX } from '../../../src/consensus/paxos/state.ts'
 
-/** Something that the reader does to the cluster. */
+/** Something that the user does to the simulated cluster, such as killing a broker. */
 export type Deed =
   | { readonly kind: 'kill' | 'start' | 'slow' | 'fast'; readonly broker: number }
-  /** Concerns every link between a broker of one side and a broker of the other. */
+  /** Cuts or restores every network link between the two sets of brokers in `sides`. */
   | { readonly kind: 'cut' | 'restore'; readonly sides: readonly [readonly number[], readonly number[]] }
   | { readonly kind: 'lose' }
   /** Without a broker, the record goes to the leader with the highest ballot. */
   | { readonly kind: 'propose'; readonly value: string; readonly broker?: number }
 
-/** A deed takes effect after everything else that happens at its time. */
+/** A user's intervention with its time. It takes effect after all other simulated events at that time. */
 export type Action = Deed & { readonly atMs: number }
 
-/** All that the reader can change. It decides every detail of a run, and it is what a link contains. */
+/** All inputs of the simulation that the user can change. They determine its whole course, and are stored in the lesson's URL. */
 export interface Situation {
   readonly size: number
-  /** 'half' replaces the quorum rule with a wrong one. */
+  /** 'half' is a deliberately wrong rule, in which half of the voters form a quorum. */
   readonly quorum: 'majority' | 'half'
   /** In the order of time. */
   readonly actions: readonly Action[]
 }
 
-/** These bounds keep a link from a stranger from freezing the page. */
+/** Limits on the size of a simulation, so that a crafted URL cannot freeze the page. */
 export const ACTIONS_MAX = 60
 export const TIME_MAX_MS = 90_000
 const LINK_LENGTH_MAX = 4000
@@ -62,7 +62,7 @@ export function parseActions(text: string, size: number): Action[] {
     .slice(0, ACTIONS_MAX)
 }
 
-/** The fragment of a link, without '#'. It names only what differs from `usual`. */
+/** Encodes the simulation's inputs as a URL fragment, without '#'. It includes only what differs from the defaults in `usual`. */
 export function formatSituation(situation: Situation, usual: Situation): string {
   const list = ({ actions }: Situation): string =>
     actions.map((action) => `${formatDeed(action)}@${action.atMs}`).join()
@@ -75,7 +75,7 @@ export function formatSituation(situation: Situation, usual: Situation): string 
     .join()
 }
 
-/** Any text gives a valid situation. `adjustable` names the settings that the link may change. */
+/** Parses the simulation's inputs from a URL fragment, ignoring invalid parts. `adjustable` names the settings that it may change. */
 export function parseSituation(
   fragment: string,
   usual: Situation,
@@ -94,7 +94,7 @@ export function parseSituation(
   return { size, quorum, actions: actions.length > 0 || words.includes('nothing') ? actions : usual.actions }
 }
 
-/** Adds a deed, and drops the actions after it: they belong to a future that no longer happens. Undefined if it does not fit. */
+/** Adds a user action at `atMs`, and drops all later ones. Undefined if that exceeds the limit on actions or on simulated time. */
 export function withDeed(situation: Situation, deed: Deed, atMs: number): Situation | undefined {
   const actions = [...situation.actions.filter((action) => action.atMs <= atMs), { ...deed, atMs }]
   return actions.length > ACTIONS_MAX || atMs > TIME_MAX_MS ? undefined : { ...situation, actions }

@@ -9,7 +9,7 @@ import type { Situation } from './actions.ts'
 
 export type Persist = Extract<Effect, { kind: 'persist' }>
 
-/** The mistake of lesson 8. For an even number of voters, this is exactly half. */
+/** The deliberately wrong quorum rule of lesson 8: with an even number of voters, exactly half of them are enough. */
 class HalfQuorumRules extends Rules {
   override quorum(voterCount: number): number {
     return Math.floor((voterCount + 1) / 2)
@@ -33,7 +33,7 @@ export function replicaOf(id: number): ReplicaId {
   return { broker: brokerId(id), store: storeId(String(id).repeat(32)) }
 }
 
-/** What a broker loses when it is killed. */
+/** The in-memory state of a simulated broker, which is lost when it is killed. */
 export interface Process {
   readonly paxos: Paxos
   readonly detector: Detector

@@ -12,10 +12,10 @@ import { Broker, checksum, replicaOf, RULES, type Persist, type Process } from '
 import { Producer, valueOf } from './producer.ts'
 
 const LINK_MS = 4
-/** By broker. The disks differ a little, so that the answers to one message do not arrive together. */
+/** The duration of a disk write at each broker. They differ a little, so that the replies to one message do not arrive together. */
 const DISK_MS = [6, 6, 9, 7, 10, 8, 11]
 const SLOW_DISK_MS = 36
-/** Lessons prepare their cluster at negative times, and the core expects a clock that is positive. */
+/** Added to the simulated time, because lessons set up their cluster at negative times and the Paxos core expects a positive clock. */
 const CLOCK_OFFSET_MS = 100_000
 
 export interface ClusterOptions extends Pick<Situation, 'size' | 'quorum'> {
@@ -54,7 +54,7 @@ export class Cluster {
     return this.#agenda.length > 0
   }
 
-  /** When something will happen next without any action. */
+  /** The time of the next simulated event, if the user does nothing. */
   get nextMs(): number {
     const deadlines = this.brokers.map((broker) => this.#deadlineOf(broker))
     return Math.max(this.nowMs, Math.min(this.#beatAtMs, this.#agenda[0]?.atMs ?? Infinity, ...deadlines))
@@ -88,7 +88,7 @@ export class Cluster {
     }
   }
 
-  /** The broker that gets a record which names none: the leader with the highest ballot. */
+  /** The leader with the highest ballot. It gets the records that are not sent to a particular broker. */
   get leader(): Broker | undefined {
     return this.brokers
       .filter(({ process }) => process?.paxos.role === 'leader')
@@ -124,7 +124,7 @@ export class Cluster {
     if (broker) this.#step(broker, { kind: 'propose', proposals: [proposal] })
   }
 
-  /** Heartbeats take no time, and are not traced: they would hide everything else. */
+  /** Exchanges heartbeats between all brokers. They take no time, and are not traced because they would clutter the diagram. */
   #beat(): void {
     this.#beatAtMs += DEFAULT_DETECTOR_TUNING.heartbeatMs
     for (const from of this.brokers) {
@@ -232,7 +232,7 @@ export class Cluster {
     this.#agenda.splice(this.#agenda.findLastIndex((task) => task.atMs <= atMs) + 1, 0, { atMs, run })
   }
 
-  /** Returns the index of the newest event. */
+  /** Adds an input or effect of the Paxos core to the trace, and returns the index of the trace's last event. */
   #trace(broker: Broker, step: PaxosEvent | Effect): number {
     const event = traceOf(step, broker.id, this.nowMs)
     if (event !== undefined) this.events.push({ ...event, values: entriesIn(step).map(valueOf) })

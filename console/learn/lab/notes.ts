@@ -3,7 +3,7 @@ import type { Note } from '../../diagram/events.ts'
 import type { Action } from './actions.ts'
 import { leadersIn, type Snapshot } from './snapshot.ts'
 
-/** How the diagram shows an action. Kills and starts are trace events already. */
+/** The diagram's notes for a user action. Killing or starting a broker needs none, because the trace has events for those. */
 export function notesOf(action: Action, before: Snapshot, leader: number | undefined): Note[] {
   const note = (broker: number | undefined, label: string, sentence: string): Note[] => [
     { kind: 'note', atMs: action.atMs, label, sentence, ...(broker && { broker }) },

@@ -24,7 +24,7 @@ export function valueOf(entry: Entry): string {
 
 /** Answers each record by the rules of src/replication/replica/proposals.ts. It never retries, and never times out. */
 export class Producer {
-  /** Replaced on each change, so snapshots can share it. A request's index is its token. */
+  /** Replaced on each change, so snapshots can share it. A request's index is the token that identifies its proposal in the core. */
   requests: readonly Request[] = []
 
   send(value: string, broker: number | undefined, nowMs: number): number {
@@ -35,7 +35,7 @@ export class Producer {
     return this.requests.length - 1
   }
 
-  /** Returns whether the effect has made a record stored. */
+  /** Updates the waiting requests from an effect of the Paxos core. Returns whether a record was thereby confirmed as stored. */
   observe(broker: number, effect: Effect, nowMs: number): boolean {
     const before = this.requests
     this.#update(broker, (request, token) => {

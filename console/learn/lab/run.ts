@@ -5,12 +5,12 @@ import { Cluster, linkName } from './cluster.ts'
 import { notesOf } from './notes.ts'
 import { snapshotOf, type Snapshot } from './snapshot.ts'
 
-/** The cluster is at rest when nothing has changed for this long. The slowest reaction, a resignation, takes 1.6 s. */
+/** The simulation ends when nothing has changed for this long. The slowest reaction, a leader's resignation, takes 1.6 s. */
 const REST_MS = 2000
-/** A cluster that finds no rest is followed for this long after the last action. */
+/** If the cluster never settles, the simulation ends this long after the user's last action. */
 const AFTERMATH_MAX_MS = 8000
 
-/** The part of a run that a lesson fixes. */
+/** The inputs of the simulation that the lesson sets, and the user cannot change. */
 export interface Stage {
   /** Actions at negative times, which the diagram does not show. With a prelude, the first election is hidden too. */
   readonly prelude?: readonly Action[] | undefined
@@ -20,11 +20,11 @@ export interface Stage {
 export interface Run {
   readonly situation: Situation
   readonly events: readonly DiagramEvent[]
-  /** One for each change, in the order of time. */
+  /** A snapshot of the cluster after each change, oldest first. */
   readonly history: readonly (Snapshot & { readonly atMs: number })[]
 }
 
-/** Runs a situation until the cluster is at rest. The same arguments always give the same run. */
+/** Simulates the cluster until it settles. The same arguments always give the same result. */
 export function run(situation: Situation, { prelude, luck }: Stage = {}): Run {
   const startMs = prelude === undefined ? 0 : -5000
   const cluster = new Cluster({ ...situation, startMs, luck })
@@ -59,7 +59,7 @@ export function snapshotAt({ history }: Run, atMs: number): Snapshot {
   return history.findLast((snapshot) => snapshot.atMs <= atMs) ?? history[0]!
 }
 
-/** What the diagram shows of a run. */
+/** Converts the result of a simulation to the contents of the message diagram. */
 export function sceneOfRun({ situation, events, history }: Run): Scene {
   const brokers = Array.from({ length: situation.size }, (_, index) => index + 1)
   const splits = brokers.slice(0, -1).flatMap((broker) => {

@@ -16,7 +16,7 @@ export interface BrokerState {
   readonly role: 'leader' | 'candidate' | 'follower' | 'down' | 'halted'
   /** The leader that it follows, if it knows one and hears a majority. */
   readonly leader: number | undefined
-  /** The promise and the log are those on its disk. */
+  /** The promised ballot. Like `log`, it shows what is on the broker's disk. */
   readonly promised: string
   readonly log: readonly LogCell[]
   readonly isSlow: boolean
@@ -62,7 +62,7 @@ export function leadersIn({ brokers }: Snapshot): BrokerState[] {
   return brokers.filter(({ role }) => role === 'leader')
 }
 
-/** For each slot from 1 on, the values that some broker knows as chosen. Paxos exists so that there is never a second. */
+/** For each slot from 1 on, the values that some broker knows as chosen. With correct quorums, a slot never has more than one. */
 export function chosenIn({ brokers }: Snapshot): string[][] {
   const slots: string[][] = []
   for (const { log } of brokers) {

@@ -67,7 +67,7 @@ export function DraftFields({ draft, edit }: { draft: Draft; edit: (change: Part
   )
 }
 
-/** A field cannot show these characters, and they stay in the record. */
+/** Lists the characters of the text that an input field cannot show, but that will be stored in the record. */
 function Unseen({ text }: { text: string }) {
   const signs = revealed(text, { keepsLines: true, edges: [false, false] }).filter(({ isSign }) => isSign)
   const names = [...new Set(signs.map((sign) => sign.text))].slice(0, 5)

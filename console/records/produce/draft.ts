@@ -8,19 +8,19 @@ import { isContainer } from '../values/json.ts'
 import { dueFields, type Timing } from './timing.ts'
 
 const HEADER_LINE = /^\s*([!#$%&'*+.^_`|~0-9A-Za-z-]{1,128})\s*:(.*)$/
-/** Browsers, curl and proxies all leave such a header as it is. */
+/** Matches a header line that browsers, curl and proxies all pass on unchanged. */
 const SAFE_HEADER = /^[a-z0-9-]+: [!-~]+(?: [!-~]+)*$/
-/** Brokers take the default of `curl -d` for no content type. */
+/** The default content type of `curl -d`. Brokers treat it as no content type at all. */
 const CURL_TYPE = 'application/x-www-form-urlencoded'
 
 /** A record in the produce dialog. */
 export interface Draft {
   readonly key: string
-  /** Bytes cannot be edited. */
+  /** Text, or bytes that were copied from another record and cannot be edited. */
   readonly value: string | Uint8Array
   /** One `name: value` per line. */
   readonly headers: string
-  /** Empty for none. Undefined lets the value decide. */
+  /** An empty string means no content type. If undefined, it is inferred from the value. */
   readonly contentType?: string
   /** The parts of a copied record that the form cannot show. */
   readonly keyBase64?: string | undefined
@@ -51,7 +51,7 @@ export function draftOf(record: Received): Draft {
   }
 }
 
-/** A text area turns every line break into a line feed. */
+/** Returns the text as a <textarea> holds it, with every line break turned into a line feed. */
 export const asInTextArea = (text: string): string => text.replaceAll(/\r\n?/g, '\n')
 
 /**
@@ -120,7 +120,7 @@ export function produceCall(topic: string, draft: Draft, idempotencyKey: string)
     const headers = { 'Content-Type': 'application/json', 'Idempotency-Key': idempotencyKey }
     if (timing === undefined)
       return { ...common, path: '/v1/topics/{topic}/batches', headers, body: `{"records":[${record}]}` }
-    // A batch cannot be delayed, so this record needs a name too.
+    // The batch endpoint cannot delay records, so use a named schedule, and make up a name if the user gave none.
     const params = { topic, schedule: timing.name || (timing.kind === 'cron' ? 'NAME' : idempotencyKey) }
     return { method: 'PUT', path: '/v1/topics/{topic}/schedules/{schedule}', params, headers, body: record }
   }
@@ -141,13 +141,13 @@ type Form = NonNullable<Received['form']>
 
 const textIn = ({ value }: Draft): string => (typeof value === 'string' ? value : textOf(value))
 
-/** The form that the broker gives the value of a single record. */
+/** The form (JSON, text or bytes) that the broker would infer for this value if it were produced as a single record. */
 function guessedForm(draft: Draft): Form {
   if (contentTypeOf(draft) === '' ? isContainer(textIn(draft)) : isJson(draft)) return 'json'
   return draft.form !== 'bytes' || typeof decoded(draft.value) === 'string' ? 'text' : 'bytes'
 }
 
-/** The form of the value, if only a batch keeps it and the content type. The guess would make text of the JSON value 42. */
+/** The value's form (JSON, text or bytes) if only a batch request preserves it and the content type, as for an untyped JSON 42. */
 function formInBatch(draft: Draft): Form | undefined {
   const { form } = draft
   const type = contentTypeOf(draft)
@@ -182,7 +182,7 @@ function headerPairs({ headers, keptHeaders = [] }: Draft) {
   return pairs
 }
 
-/** A browser reorders headers, lowers their names, and sends only Latin-1. The list in base64 arrives unchanged. */
+/** Encodes record headers for HTTP, mostly as one base64 list: browsers reorder headers, lowercase names, and send only Latin-1. */
 function recordHeaders(draft: Draft): Record<string, string> {
   const pairs = headerPairs(draft)
   if (pairs.length <= 1 && pairs.every(({ name, text = '' }) => SAFE_HEADER.test(`${name}: ${text}`)))

@@ -39,7 +39,7 @@ export function ProduceDialog({ topic, initial, onClose }: ProduceDialogProps) {
     }),
     [revision, baseUrl],
   )
-  /** The revision that may have been stored. A rejected retry does not change that. */
+  /** The revision of the draft whose request had an unknown outcome. It may be stored even if a retry is rejected. */
   const doubtful = useRef<number>(undefined)
   const action = useAction(() =>
     store(call).catch((error: unknown) => {
@@ -48,7 +48,7 @@ export function ProduceDialog({ topic, initial, onClose }: ProduceDialogProps) {
       throw doubtful.current === revision ? new SynodProblem({ ...problem, sideEffects: 'possible' }) : error
     }),
   )
-  // A snippet that the user has run can also use up the key.
+  // The idempotency key is spent after a success, or if the user has already run a code snippet that contains it.
   const isKeyUsed = action.result !== undefined || action.problem?.code === 'idempotency-key-reused'
   useLayoutEffect(() => void (isKeyUsed && edit({})), [isKeyUsed])
   const { timing = newTiming('now') } = draft
@@ -70,7 +70,7 @@ export function ProduceDialog({ topic, initial, onClose }: ProduceDialogProps) {
         <DraftFields draft={draft} edit={edit} />
         <TimingFields timing={timing} onChange={(next) => edit({ timing: next })} />
         <div class="row">
-          {/* The second click of a double click would store a second record. */}
+          {/* Ignore the second click of a double click, which would store a second record. */}
           <Button
             type="submit"
             look="primary"
@@ -118,7 +118,7 @@ function Preface({ topic: { config }, initial }: Omit<ProduceDialogProps, 'onClo
 }
 
 async function store(call: Call): Promise<Receipt> {
-  // For a string, fetch would add a content type.
+  // Send bytes, because fetch would add a default content type to a string body.
   const body = typeof call.body === 'string' ? new TextEncoder().encode(call.body) : call.body
   const init = { method: call.method, headers: given(call.headers), body } as RequestInit
   const startMs = performance.now()
@@ -136,7 +136,7 @@ async function store(call: Call): Promise<Receipt> {
 function Snippets({ call }: { call: Call }) {
   const isLarge = (call.body?.length ?? 0) > HEAD_BYTES
   const code = useMemo(() => {
-    // The clients' snippets send one record, at once, and always with a content type.
+    // The client libraries' snippets only cover a single, undelayed record with a content type. Other calls are shown only as curl.
     const isNow = (call.query?.delay ?? call.query?.at) === undefined
     const isUsual = isNow && call.path.endsWith('/records') && headerOf(call, 'content-type') !== undefined
     if (isLarge || !isUsual) return isLarge ? '' : curlOf(call)

@@ -9,7 +9,7 @@ import { ProduceDialog } from './produce-dialog.tsx'
 
 const opened = signal<Draft | undefined>(undefined)
 
-/** Grows whenever the dialog closes, after which a list may be out of date. */
+/** Incremented whenever the produce dialog closes, so that lists can reload. */
 export const produceCount = signal(0)
 
 export function openProduce(draft = EMPTY_DRAFT): void {

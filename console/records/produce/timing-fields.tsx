@@ -11,17 +11,17 @@ const KINDS = [
 ] as const
 const NAME_HINT = 'A name has up to 200 letters, digits and _ . : @ -, and begins with a letter or a digit.'
 
-/** Whether the timing can be sent. The broker judges the rest, and explains it. */
+/** Whether the scheduling fields are complete enough to send. The broker validates the rest, and explains any mistake. */
 export function isComplete({ kind, name, delay, atMs }: Timing): boolean {
   if (kind === 'now') return true
-  // Without a name, each further press would add a schedule that never ends.
+  // A recurring schedule needs a name. Otherwise each submit would add another schedule that never ends.
   if (name === '' ? kind === 'cron' : !SCHEDULE_NAME.test(name)) return false
   return kind === 'delay' ? delay !== '' : kind === 'cron' || !Number.isNaN(atMs)
 }
 
 export function TimingFields({ timing, onChange }: { timing: Timing; onChange: (timing: Timing) => void }) {
   const { kind, name, atMs } = timing
-  // Now would append a copy, and leave the edited schedule as it is.
+  // Do not offer "Now" when editing a schedule: it would append a copy of the record, and leave the schedule unchanged.
   const kinds = timing.kept ? KINDS.slice(1) : KINDS
   const edit = (change: Partial<Timing>) => onChange({ ...timing, ...change })
   return (

@@ -1,6 +1,6 @@
 import type { Schemas } from '../../api/types.ts'
 
-/** When the record of a draft is appended. Each kind keeps its fields, so that a look at another one loses nothing. */
+/** When the drafted record is to be appended. It holds the fields of all kinds, so that switching between them loses no input. */
 export interface Timing {
   readonly kind: 'now' | 'delay' | 'at' | 'cron'
   /** Such as 1h30m. */
@@ -9,7 +9,7 @@ export interface Timing {
   readonly atMs: number
   readonly cron: string
   readonly timeZone: string
-  /** Empty lets the broker choose one. */
+  /** The name of the schedule. If it is empty, a name is generated. */
   readonly name: string
   /** The parts of an edited schedule that the form cannot show. */
   readonly kept?: { readonly partition?: number | undefined; readonly timestamp?: string | undefined }
@@ -28,7 +28,7 @@ export function newTiming(kind: Timing['kind']): Timing {
   }
 }
 
-/** A timing that replaces the schedule with an equal one. */
+/** The form's initial values for editing an existing schedule. */
 export function timingOfSchedule(schedule: Schemas['Schedule']): Timing {
   const { name, at, cron, timeZone = 'UTC', partition, timestamp } = schedule
   const own = { name, atMs: Date.parse(at), kept: { partition, timestamp } }
@@ -37,7 +37,7 @@ export function timingOfSchedule(schedule: Schemas['Schedule']): Timing {
     : { ...newTiming('cron'), ...own, cron, timeZone }
 }
 
-/** The fields of the API. A query and a body spell them alike. */
+/** The API fields that say when a record is due. They have the same names in a query string and in a JSON body. */
 export function dueFields({ kind, delay, atMs, cron, timeZone }: Timing): Record<string, string> {
   if (kind === 'at') return { at: new Date(atMs).toJSON()?.replace('.000Z', 'Z') ?? '' }
   return kind === 'cron' ? { cron: cron.trim(), timeZone } : { delay }

@@ -5,7 +5,7 @@ export interface Amount {
 
 /** The most that a live tail reads in a second. */
 const PER_SECOND: Amount = { records: 5_000, bytes: 4_000_000 }
-/** A tail may fall this far behind before it skips, and may catch up this much at once. */
+/** Two seconds of reading at the rate limit: the most that a live tail may lag before it skips ahead, or may read in one burst. */
 export const TWO_SECONDS: Amount = { records: 2 * PER_SECOND.records, bytes: 2 * PER_SECOND.bytes }
 /** The credit of a new subscription. It bounds how much can be on its way to the worker. */
 export const WINDOW: Amount = { records: 2_000, bytes: 1_000_000 }
@@ -22,7 +22,7 @@ export class Credit {
     this.#isPaced = isPaced
   }
 
-  /** A new subscription starts with a whole window. */
+  /** Forgets the credit that was not returned yet, because a new subscription starts with its full credit. */
   reset(): void {
     this.#owed = NOTHING
   }
@@ -31,7 +31,7 @@ export class Credit {
     this.#owed = each((unit) => this.#owed[unit] + amount[unit])
   }
 
-  /** The next grant. Undefined while it is too small to be worth a frame. */
+  /** The credit to send to the broker now. Undefined while it is too small to be worth a frame. */
   take(nowMs: number): Amount | undefined {
     const seconds = (nowMs - this.#allowedAtMs) / 1_000
     this.#allowedAtMs = nowMs

@@ -20,7 +20,7 @@ export function jsonLine(record: Received): string {
   return escapeLineSeparators(`${JSON.stringify(head).slice(0, -1)}${member ?? ''}}\n`)
 }
 
-/** The byte order mark makes spreadsheets read UTF-8. */
+/** The first line of a CSV file. Its byte order mark makes spreadsheets read the file as UTF-8. */
 export function csvHeader(columns: readonly string[]): string {
   const names = ['stored', 'timestamp', 'partition', 'offset', 'key', ...columns, 'form', 'value', 'headers']
   return `\ufeff${csvRow(names)}`
@@ -47,12 +47,12 @@ export function csvLine(record: Received, columns: readonly string[]): string {
   ])
 }
 
-/** Where a spreadsheet would see a formula. One that expects semicolons also starts cells after them and after line breaks. */
+/** Matches where a spreadsheet could see a formula begin. Some also start a cell after a semicolon or a line break. */
 const FORMULA = /(?<=^|[;\t\r\n])(?=[ "]*[=+@＝＋－＠-])|^(?=\s)/g
 
 function csvRow(cells: readonly string[]): string {
   const safe = (cell: string): string => {
-    // A spreadsheet would round a long id to 15 digits.
+    // Prefix long integers with an apostrophe, because a spreadsheet would round them to 15 digits.
     if (/^-?\d+(?:\.\d+)?$/.test(cell)) return /^-?\d{16,}$/.test(cell) ? `'${cell}` : cell
     return `"${cell.replaceAll(FORMULA, "'").replaceAll('"', '""')}"`
   }

@@ -21,15 +21,15 @@ export interface ExportRequest {
 
 export interface ExportProgress {
   readonly problem: Problem | undefined
-  /** These two count offsets. */
+  /** The progress is `received` out of `total`. Both count offsets, not records. */
   readonly received: number
   readonly total: number
   readonly saved: number
-  /** Records that left the topic before they were read. */
+  /** The number of records that were deleted from the topic before the export could read them. */
   readonly lost: number
   /** The file has reached its largest size, and lacks the later records. */
   readonly isCut: boolean
-  /** Set at the end. */
+  /** The exported file, once it is complete. */
   readonly file: Blob | undefined
 }
 
@@ -70,7 +70,7 @@ export function exportStream(
       reader.open()
     }
     for (const line of merge.take(isOver ? [] : reader.behind)) lines.push(line)
-    // With any other type, a browser could open the file as a page of this origin.
+    // Always use octet-stream. With another type, a browser could open the file as a page of the console's origin.
     const file = isOver ? new Blob(lines.splice(0), { type: 'application/octet-stream' }) : undefined
     link.post({ problem, received: reader.passed, total, ...counts, file })
   }

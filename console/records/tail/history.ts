@@ -6,7 +6,7 @@ import { readPage, type Get } from './pages.ts'
 const PAGE_RECORDS = 250
 const RETRY_MS = 1_000
 
-/** Reads backwards from where a live tail began. The broker does the searching, a bounded part for each page. */
+/** Loads older records, reading backwards from where a live tail began. The broker scans a bounded part of the log per page. */
 export class History {
   problem: Problem | undefined
   /** The records that the broker has looked at. */
@@ -31,7 +31,7 @@ export class History {
     return !this.isDone && this.found >= this.#wanted
   }
 
-  /** Reads until it has found `wanted` records. It starts once it knows the cursor. Call it often, so that it retries. */
+  /** Reads backwards from the cursor `start`, once that is known, until `wanted` records are found. Call it often to drive retries. */
   advance(nowMs: number, wanted: number, start: string | undefined): void {
     this.#wanted = wanted
     this.#cursor ??= start

@@ -10,34 +10,34 @@ export type Received = Schemas['BinaryRecord'] & { readonly value: Uint8Array }
 export interface TailQuery {
   readonly topic: string
   readonly partition: number | undefined
-  /** A start position of the API. Without one, the tail is live and lists the newest record first. */
+  /** Where to start, as in the API's `from` parameter. If undefined, the list follows new records live, newest first. */
   readonly from: string | undefined
-  /** A start position before which the tail ends. */
+  /** Where to stop (exclusive), in the syntax of the API's `from` parameter. */
   readonly to: string | undefined
   /** Only the records with exactly this key. Empty for all. */
   readonly key: string
   readonly filter: string
-  /** If so, offsets do not count the records. */
+  /** Whether the topic may have offsets without a record, so that a difference of offsets is not a record count. */
   readonly hasGaps: boolean
-  /** The time that orders the partitions' records, and that a range means. */
+  /** Which time is used for sorting and for time ranges: the broker's append time, or the producer's timestamp. */
   readonly clock: 'stored' | 'producer'
 }
 
-/** Whether the broker selects the records. */
+/** Whether the query has a key or a filter, so that the broker sends only the matching records. */
 export function isSearch({ key, filter }: TailQuery): boolean {
   return key !== '' || filter !== ''
 }
 
-/** Undefined unless the start position is a time. */
+/** Parses a `time:…` start position into epoch milliseconds. Undefined for any other position. */
 export function timeIn(position: string | undefined): number | undefined {
   const timeMs = position?.startsWith('time:') === true ? Date.parse(position.slice(5)) : Number.NaN
-  // Brokers accept no other years, and say so.
+  // Brokers accept only the years 1970 to 9999, and report any other time as an error themselves.
   return timeMs >= 0 && timeMs < Date.UTC(10_000, 0) ? timeMs : undefined
 }
 
 /** Which rows the page shows, and how. */
 export interface TailView {
-  /** If the oldest record is listed first, this index also counts the rows that have left the ring. */
+  /** The index of the first row to show. In an oldest-first list, it also counts the rows evicted from the ring buffer. */
   readonly first: number
   readonly count: number
   /** The paths of the fields that are columns. With none, a row shows the value in one line. */
@@ -45,7 +45,7 @@ export interface TailView {
   readonly wantsFields: boolean
   /** Keeps the rows of a live tail in place, or pauses a search. */
   readonly isHeld: boolean
-  /** Reading the records that existed at the start pauses once it has found this many. */
+  /** How many existing records to load. Reading them pauses once this many have been found. */
   readonly wanted: number
 }
 
@@ -75,9 +75,9 @@ export interface KnownField {
 }
 
 export interface Reasons {
-  /** The size of the sample. */
+  /** The number of records that were sampled to explain why the filter matches nothing. */
   readonly count: number
-  /** Its values that are not text. */
+  /** How many of the sampled records have a binary value. */
   readonly binary: number
   readonly misses: readonly Miss[]
 }
@@ -91,22 +91,22 @@ export interface Snapshot {
   readonly columns: readonly Column[]
   /** The number of rows that scrolling can reach. */
   readonly length: number
-  /** The number of older rows that have left the ring. */
+  /** The number of older rows that were evicted from the ring buffer. */
   readonly dropped: number
-  /** Each record counts once, also across brokers. In a search, these are the offsets that the broker has passed. */
+  /** The number of records read, each counted once even after a failover. In a search, the number of offsets scanned. */
   readonly received: number
   readonly matched: number
-  /** The matches that have become rows. The others wait for their turn. */
+  /** The number of matching records that have become rows. Other matches are still buffered for sorting or paging. */
   readonly found: number
-  /** Records that are not in a range of the producers' times. */
+  /** The number of records left out because their producer's timestamp is outside the requested range. */
   readonly outside: number
-  /** Set if a live list also reads backwards. Its records are in none of the counts above. */
+  /** The progress of loading older records, if a live list does that. Those records are not included in the other counts. */
   readonly history: { readonly scanned: number; readonly found: number; readonly isDone: boolean } | undefined
-  /** The list has no room for the rest of its history. */
+  /** The list has reached its row limit, so no more older records are loaded. */
   readonly isFull: boolean
   /** Why no record has matched, as far as a sample shows. */
   readonly reasons: Reasons | undefined
-  /** The fields of a sample of the records, if the view wants them. */
+  /** The JSON fields found in a sample of the records. Empty unless the page has set `wantsFields`. */
   readonly fields: readonly KnownField[]
   /** Some producer's time is more than a second away from the time at which its record was stored. */
   readonly hasTwoTimes: boolean
@@ -115,7 +115,7 @@ export interface Snapshot {
   readonly skipped: number
   /** The number of records between the start and the end, as of the start. It shrinks as gaps are found. */
   readonly total: number
-  /** Records that were found since the rows were held. */
+  /** The number of new records that have arrived since the user froze the live list. */
   readonly missed: number
   /** The rate of new records that match. Undefined for the first second. */
   readonly perSecond: number | undefined

@@ -36,7 +36,7 @@ export function pageOf<Body extends { records: Schemas['Record'][] }>(
   return { ...page, records: page.records.map((record, index) => received(record, sources[index]!)) }
 }
 
-/** A JSON value comes from the source, because parsing has rounded its long numbers. */
+/** Converts a record of an HTTP response. A JSON value is cut from the raw text in `source`, because parsing rounds long numbers. */
 export function received({ value, text, base64, ...head }: Schemas['Record'], source: string): Received {
   if (text !== undefined) return { ...head, form: 'text', value: encoder.encode(text) }
   if (base64 !== undefined) return { ...head, form: 'bytes', value: bytesOfBase64(base64) }

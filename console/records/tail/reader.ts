@@ -8,22 +8,19 @@ type Positions = readonly Schemas['SessionPosition'][]
 /** A live tail begins with about this many records, so that a quiet topic shows its latest ones. */
 const BACKLOG = 1_000
 
-/** The last offsets may hold no record of such a query, so a `History` reads backwards instead. */
+/** Whether a live query must read backwards for its first rows: in a search, or with gaps, the last offsets may yield no record. */
 export function needsHistory(query: TailQuery): boolean {
   return query.from === undefined && (isSearch(query) || query.hasGaps)
 }
 
-/**
- * Reads each record of a query once, across any number of sockets. It first asks where the partitions end, with a
- * subscription that has no credit. The same question later tells it how far behind it is.
- */
+/** Reads each record of a query once, across reconnects. It learns the end offsets, and its lag, from subscriptions with no credit. */
 export class Reader {
   problem: Problem | undefined
   /** The number of offsets between the start and the end. Undefined until both are known. */
   total: number | undefined
-  /** The offsets that it has passed, with or without a record. Those of gap rows do not count. */
+  /** The number of offsets read so far, with or without a record. Skipped and trimmed ranges do not count. */
   passed = 0
-  /** The records that it has left out because their producer's time is not in the range. */
+  /** The number of records left out because their producer's timestamp is outside the requested range. */
   outside = 0
   startCursor: string | undefined
   /** The sum of the offsets at which reading began. */
@@ -32,7 +29,7 @@ export class Reader {
   readonly #producerRangeMs: readonly [from: number, to: number] | undefined
   readonly #subscriptions: Subscriptions
   readonly #onItem: (item: Received | GapRow, isOutside?: boolean) => void
-  /** A live tail may leave records out, but a search may not. */
+  /** Whether the reader may skip records to keep up. A live tail may, but a search may not. */
   readonly #maySkip: boolean
   readonly #credit: Credit
   readonly #next = new Map<number, number>()
@@ -57,7 +54,7 @@ export class Reader {
     this.#credit = new Credit(this.#maySkip)
   }
 
-  /** The partitions that have not reached the end that they had at the start. */
+  /** The partitions that have not yet been read up to the end offset that they had when the query started. */
   get behind(): number[] {
     const ends = [...(this.#ends ?? [])]
     return ends
@@ -157,7 +154,7 @@ export class Reader {
     for (const record of records) {
       const { partition, offset } = record
       bytes += creditBytesOf(record)
-      // After a skip, a quiet partition sends its last record again.
+      // Ignore a record that was already read. After skipping ahead, a quiet partition sends its last record again.
       if (offset < (this.#next.get(partition) ?? 0)) continue
       this.#pass(partition, offset + 1)
       if (offset >= this.#endOf(partition)) continue
@@ -189,7 +186,7 @@ export class Reader {
     return timeMs < this.#producerRangeMs[0] || timeMs >= this.#producerRangeMs[1]
   }
 
-  /** The last record of each partition is still read, so that a burst that has ended leaves something to see. */
+  /** If the lag is too large, jumps to the last record of each partition, so that there is something to see if the burst has ended. */
   #skipIfFarBehind(): void {
     const recordBytes = this.#sinceCheck.bytes / this.#sinceCheck.records
     this.#sinceCheck = NOTHING

@@ -10,7 +10,7 @@ export function keyOf({ key, keyBase64 }: Received): string | undefined {
 export interface Header {
   readonly name: string
   readonly text: string
-  /** Set if the text alone may not give the same bytes. */
+  /** The exact bytes of the header's value. Set if they may not be recoverable from `text`. */
   readonly base64?: string
 }
 

@@ -20,7 +20,7 @@ export interface RecordPosition {
 export type Notation = 'json' | 'text' | 'hex' | 'image'
 
 export interface Presentation {
-  /** A notation that does not suit the value is ignored. */
+  /** How to display the value: json, text, hex or image. A choice that does not suit the value is ignored. */
   readonly notation: string | undefined
   /** How often the user has asked for more of a large value. */
   readonly more: number
@@ -34,7 +34,7 @@ export interface ShownRecord {
   /** The ways to show this value, the best one first. */
   readonly notations: readonly Notation[]
   readonly isWhole: boolean
-  /** JSON has lines, and text and hex have blocks. */
+  /** The formatted value is in `lines` for JSON, and in `blocks` for text and hex. */
   readonly lines: readonly Line[]
   readonly blocks: readonly Block[]
 }
@@ -63,7 +63,7 @@ export function recordStream(
     const { value } = record
     link.post(shown(record, presentation, () => (tree ??= new Tree(textOf(value)))))
   }
-  /** A subscription just goes on with the next record. A request for this one says why it is gone. */
+  /** Requests a missing record over HTTP, whose error says why it is gone. A subscription silently skips to the next record. */
   const explainGap = (): void =>
     void link
       .get(`/v1/topics/${topic}/partitions/${partition}/records/${offset}`)

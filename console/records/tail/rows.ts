@@ -8,14 +8,14 @@ import { marked } from '../values/marks.ts'
 import type { Received, RecordRow } from './messages.ts'
 import { keyOf, timesOf } from './received.ts'
 
-/** With these limits, a ring of 5,000 entries stays below 32 MB, however large the records are. */
+/** The most bytes of a value that a row keeps. With these limits, 5,000 buffered rows stay below 32 MB for any record size. */
 const VALUE_BYTES_MAX = 2_048
 const LABEL_CHARACTERS_MAX = 100
 const CELL_VALUES_MAX = 5
-/** More than a wide screen shows in one line. */
+/** The most characters of a value in a row, which is more than a wide screen can show. */
 const LINE_CHARACTERS_MAX = 200
 const CONTEXT_CHARACTERS = 24
-/** A string that looks like this keeps its quotes in a cell. */
+/** Matches strings that are empty or look like another JSON value, such as "42". They keep their quotes in a cell. */
 const AMBIGUOUS = /^(?:|-?\d[\d.e+-]*|true|false|null|\{\}|\[\])$/i
 
 /** As much of a record as a row can show. */
@@ -23,9 +23,9 @@ export interface Entry extends Pick<RecordRow, 'partition' | 'offset' | 'storedM
   readonly key: string | undefined
   readonly form: Received['form']
   readonly size: number
-  /** The beginning of the value, or the content type of bytes. */
+  /** The beginning of the value or, for a binary value, its content type. */
   readonly head: string
-  /** What the row needs from beyond the head: the line with the match, and the fields of the chosen columns. */
+  /** For a value longer than `head`: the excerpt with the filter's match, and the fields of the chosen columns. */
   readonly beyond: { readonly line: Token[] | undefined; readonly members: Members } | undefined
 }
 
@@ -57,14 +57,14 @@ function beyondHead({ form, value }: Received, terms: readonly Term[], chosen: r
           : field.text,
     })),
   )
-  // A slice would keep the whole value in memory.
+  // Copy the strings, because a substring would keep the whole value in memory.
   return structuredClone({
     line: terms.length > 0 ? excerpt(tokensOf(form, text), terms) : undefined,
     members: byPath(members),
   })
 }
 
-/** A slice would keep the whole string in memory. */
+/** Truncates a long text. It builds a new string, because a substring would keep the whole original in memory. */
 function shortened(text: string): string {
   if (text.length <= LABEL_CHARACTERS_MAX) return text
   return `${Array.from(text.slice(0, 2 * LABEL_CHARACTERS_MAX))
@@ -72,7 +72,7 @@ function shortened(text: string): string {
     .join('')}…`
 }
 
-/** Automatic columns stand for the whole value, so they need an object without any text around it. */
+/** The JSON fields for a row's columns. Automatic columns replace the whole value, so they require it to be just one JSON object. */
 export function membersOf({ form, head, beyond }: Entry, isChosen: boolean): Members | undefined {
   if (beyond !== undefined) return isChosen ? beyond.members : undefined
   const isWanted = isChosen ? form !== 'bytes' : /^\s*\{/.test(head) && (form === 'json' || isContainer(head))
@@ -127,7 +127,7 @@ function tokensOf(form: Received['form'], text: string): Iterable<JsonToken> {
   return form === 'json' || isContainer(text) ? inline(text) : [{ kind: 'plain', text }]
 }
 
-/** As much as fits a line. It begins shortly before the first match, if that would be out of sight. */
+/** An excerpt of the value that fits one line. It begins shortly before the first match, if that would be out of sight. */
 function excerpt(source: Iterable<JsonToken>, terms: readonly Term[]): Token[] {
   const tokens: Token[] = []
   let matchAt = terms.length === 0 ? 0 : undefined
@@ -145,7 +145,7 @@ function excerpt(source: Iterable<JsonToken>, terms: readonly Term[]): Token[] {
   let at = -start
   for (const token of tokens) {
     const text = token.text.slice(Math.max(0, -at), Math.max(0, LINE_CHARACTERS_MAX - at))
-    // Half of a character would get a sign.
+    // Drop half of a surrogate pair at a cut, which would otherwise be shown as an escape code.
     const whole = text === token.text ? text : text.replaceAll(/^\p{Cs}|\p{Cs}$/gu, '')
     if (whole !== '') line.push({ ...token, text: whole })
     at += token.text.length

@@ -14,9 +14,9 @@ const EXAMPLE_CHARACTERS_MAX = 60
 const LISTED = { first: 200, every: 100, bytesMax: 65_536 }
 const UNFILTERED_RECORDS = 500
 
-/** What a few records show: the fields that can be columns, and why a filter may match nothing. */
+/** Samples records to find the JSON fields that can be columns, and to explain why a filter matches nothing. */
 export class Sample {
-  /** Undefined until `explain` has read its records. */
+  /** Why the filter matches nothing. Undefined until `explain` has read its sample. */
   reasons: Reasons | undefined
   readonly #examples = new Map<string, string>()
   #listedCount = 0
@@ -30,7 +30,7 @@ export class Sample {
     if (this.#listedCount++ < LISTED.first || this.#listedCount % LISTED.every === 0) this.#noteFields(record)
   }
 
-  /** The broker sends only matches, so this reads one page without the filter, once. A failure only costs the explanation. */
+  /** Finds out why the filter matches nothing, by reading one page without it. Runs once; a failure only means no explanation. */
   explain(get: Get, query: TailQuery): void {
     if (this.#isAsked) return
     this.#isAsked = true
@@ -58,7 +58,7 @@ export class Sample {
     for (const { path, text } of fieldsOf(textOf(value))) {
       if (examples.size >= FIELDS_MAX) return
       if (path === '' || path.length > PATH_CHARACTERS_MAX || examples.has(path)) continue
-      // A slice would keep the whole value in memory.
+      // Copy the strings, because a substring would keep the whole value in memory.
       examples.set(structuredClone(path), structuredClone(unquoted(text).slice(0, EXAMPLE_CHARACTERS_MAX)))
     }
   }

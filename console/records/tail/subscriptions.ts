@@ -18,7 +18,7 @@ export type Subscribe = Pick<
   'topic' | 'partitions' | 'from' | 'cursor' | 'selection' | 'credit'
 >
 
-/** It receives nothing after `close`, not even the frames that were on their way. */
+/** A handle to one subscription. After `close`, its listener gets no more frames, not even those already in flight. */
 export interface Subscription {
   grant(amount: Amount): void
   close(): void

@@ -4,7 +4,7 @@ import { Subscriptions } from './subscriptions.ts'
 import { Tail } from './tail.ts'
 
 const TICK_MS = 100
-/** A list whose rows are all replaced at each tick is unreadable, and costs the most to draw. */
+/** The slower update interval for when each update replaces all rows. Such a list is unreadable, and the most costly to draw. */
 const FLOOD_TICK_MS = 300
 
 /** Runs a tail in the worker. The page gets a snapshot at each tick and after each command, if it has changed. */
@@ -36,7 +36,7 @@ export function tailStream(
     onFrame(frame, values, part) {
       subscriptions.receive(frame, values, part)
       tail.advance(performance.now())
-      // The first rows do not wait for the timer.
+      // Send the first rows as soon as the reader has caught up, without waiting for the timer.
       if (hasCaughtUp || !tail.reader.isCaughtUp) return
       hasCaughtUp = true
       tick()

@@ -22,9 +22,9 @@ import type { Subscriptions } from './subscriptions.ts'
 const RING_ROWS = 5_000
 const RATE_WINDOW_MS = 3_000
 const RETRY_MS = 1_000
-/** A search learns no times from a partition without matches, so the matches of the others wait only this long. */
+/** The longest that a search delays matches to sort them by time. A partition without matches would otherwise block the merge. */
 const MERGE_WAIT_MS = 2_000
-/** Many producers set the current time. That is no reason for a second column. */
+/** A producer's timestamp within this distance of the append time gets no column of its own. Many producers set the current time. */
 const SAME_TIME_MS = 1_000
 
 /** The list of records behind the Records tab. It runs in the worker, and hands out only the rows that are in view. */
@@ -35,7 +35,7 @@ export class Tail {
   readonly #get: Get
   readonly #sample = new Sample()
   readonly #history: History | undefined
-  /** The rows of the history, the newest first. They follow those of the ring. */
+  /** The rows loaded by reading backwards, newest first. They are listed after the live rows in the ring buffer. */
   readonly #older: Entry[] = []
   readonly #merge = new TimeMerge<Entry>()
   readonly #ring = new Ring<Entry | GapRow>(RING_ROWS)
@@ -48,7 +48,7 @@ export class Tail {
   #mergedAtMs = 0
   #isSuspended = false
   #hasTwoTimes = false
-  /** The columns that every entry of a long value has kept. Undefined until there is such an entry. */
+  /** The columns whose fields were saved for every row with a truncated value. Undefined until there is such a row. */
   #kept: readonly string[] | undefined
 
   constructor(query: TailQuery, view: TailView, subscriptions: Subscriptions, get: Get) {
@@ -66,12 +66,12 @@ export class Tail {
     this.#history?.stop()
   }
 
-  /** False if a new column needs parts of long values that the ring has not kept. Then the records must be read again. */
+  /** False if a new column needs parts of long values that were not buffered. Then the records must be read again. */
   canShow({ columns }: TailView): boolean {
     return columns === 'automatic' || columns.every((name) => this.#kept?.includes(name) ?? true)
   }
 
-  /** The ring changes only at a tick, so holding keeps exactly the rows that the user saw. */
+  /** Applies the page's view. Freezing a live list copies the buffer, which changes only at a tick and so is what the user saw. */
   show(view: TailView): void {
     this.#view = view
     if (!view.isHeld || !this.#isLive) this.#held = undefined
@@ -96,7 +96,7 @@ export class Tail {
     this.#history?.advance(nowMs, wanted, this.reader.startCursor)
   }
 
-  /** Once rows have left the ring, the history would no longer continue the list. */
+  /** Whether to stop loading older records: the row limit is reached, or evicted live rows would leave a hole in the list. */
   get #isFull(): boolean {
     return this.#history?.isDone === false && (this.#older.length >= RING_ROWS || this.#ring.droppedCount > 0)
   }
@@ -107,10 +107,10 @@ export class Tail {
     const [query, history] = [this.#query, this.#history]
     if (this.#merge.size === 0) this.#mergedAtMs = nowMs
     const isOverdue = isSearch(query) && nowMs - this.#mergedAtMs > MERGE_WAIT_MS
-    // A stopped search shows all that it has found.
+    // A search that is stopped, or has waited too long, lists all its matches without waiting for slower partitions.
     this.#release(isOverdue || (this.#view.isHeld && !this.#isLive) ? [] : behind)
     this.advance(nowMs)
-    // A tail that is held from its start first gets its rows.
+    // Apply the view again: a list that was frozen from the start can only be frozen once its first rows have arrived.
     this.show(this.#view)
     if (problem?.retryable === true && nowMs >= this.#retryAtMs) {
       this.#retryAtMs = nowMs + (problem.retryAfterMs ?? RETRY_MS)
@@ -118,7 +118,7 @@ export class Tail {
     }
     const isDone = isCaughtUp && this.#merge.size === 0
     const hasEnded = isDone && query.to !== undefined
-    // A broker scans without credit for as long as nothing matches.
+    // A paused search must unsubscribe. Withholding credit is not enough, because the broker keeps scanning while nothing matches.
     const isSuspended = hasEnded || (isSearch(query) && this.#isPaused)
     if (isSuspended) this.reader.close()
     else if (this.#isSuspended) this.reader.open()
@@ -187,7 +187,7 @@ export class Tail {
     }
   }
 
-  /** The records that existed at the start do not count. */
+  /** New matching records per second. Records that already existed when the query started do not count. */
   #rate(atMs: number, isCaughtUp: boolean): number | undefined {
     const last = this.#samples.at(-1)
     if (isCaughtUp && (last === undefined || atMs - last.atMs >= 1_000)) {

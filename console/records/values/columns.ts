@@ -6,14 +6,14 @@ const COLUMNS_MAX = 8
 const CHARACTERS_MAX = 40
 
 export interface Column {
-  /** The path of its field. */
+  /** The path of the JSON field that the column shows, such as `user.name`. */
   readonly name: string
   readonly isNumeric: boolean
   /** The length of its longest text, including the name. */
   readonly characters: number
 }
 
-/** The fields of a value by their path. An array or a repeated name gives a path several. */
+/** The fields of a JSON value by their path. Arrays and repeated names give several fields for one path. */
 export type Members = ReadonlyMap<string, readonly Field[]>
 
 export function byPath(fields: readonly Field[]): Members {
@@ -23,8 +23,8 @@ export function byPath(fields: readonly Field[]): Members {
 }
 
 /**
- * The paths that make good columns: all of them, if most values have the same few. `values` has undefined for a value
- * that is not a whole object. The names from `before` stay while they fit.
+ * Chooses the automatic columns: if most values have the same few fields, returns their paths. `values` has undefined for a value that is
+ * not a complete JSON object. The previous columns in `before` are kept while they still fit.
  */
 export function commonNames(values: readonly (Members | undefined)[], before: readonly Column[]): string[] {
   const isEnough = (names: readonly string[]) =>
@@ -35,7 +35,7 @@ export function commonNames(values: readonly (Members | undefined)[], before: re
   return [before.map(({ name }) => name), ...candidates].find(isEnough) ?? []
 }
 
-/** Columns from `before` never shrink, so that the table keeps still while records arrive. */
+/** Computes each column's width and alignment. Columns in `before` never shrink, so the table does not jitter as records arrive. */
 export function measure(
   names: readonly string[],
   values: readonly (Members | undefined)[],
@@ -50,7 +50,7 @@ export function measure(
     const known = cells.flat().filter(({ text }) => text !== 'null')
     return {
       name,
-      // A stray text among numbers must not turn the column around.
+      // The majority decides, so that a stray string among numbers does not change the column's alignment.
       isNumeric: known.filter(({ kind }) => kind === 'number').length * 2 > known.length,
       characters: Math.min(CHARACTERS_MAX, Math.max(least, ...lengths)),
     }

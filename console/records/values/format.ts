@@ -1,9 +1,9 @@
 import { hexLines, textOf } from './bytes.ts'
 import type { Token } from './json.ts'
 
-/** A larger value is shown up to here, until the user asks for all of it. */
+/** Only this many bytes of a value are shown, until the user asks for all of it. */
 export const HEAD_BYTES = 64 * 1024
-/** Each coloured token becomes an element, and the page must create all of them in one short task. */
+/** The most tokens that are coloured. Each becomes a DOM element, and the page must create all of them in one short task. */
 const COLOURED_TOKENS_MAX = 2_000
 const BLOCK_CHARACTERS = 4_096
 
@@ -24,7 +24,7 @@ export function formatValue(value: Uint8Array, notation: 'text' | 'hex', bytesMa
     characters += token.text.length
   }
   for (const { kind, text } of tokensOf(value, notation, bytesMax)) {
-    // A block begins on a new line, so it ends at a line break where it can.
+    // End blocks at line breaks where possible, because the browser starts each block on a new line.
     for (const [piece] of text.matchAll(/[^\n]{1,4096}\n?|\n/gu)) {
       add({ kind, text: piece })
       if (characters < BLOCK_CHARACTERS * (piece.endsWith('\n') ? 1 : 2)) continue

@@ -4,7 +4,7 @@
  */
 import { unquoted, walkFields } from '../../../src/base/filter/fields.ts'
 
-/** A `remark` is the console's own text. */
+/** A `remark` is an annotation by the console, such as "empty", and not part of the record. */
 export type TokenKind = 'name' | 'string' | 'number' | 'literal' | 'punctuation' | 'plain' | 'remark'
 
 /** A piece of text with one colour. */
@@ -25,7 +25,7 @@ export interface Field extends Token {
   readonly path: string
 }
 
-/** In deeper JSON, the paths alone would take time that grows with the square of its size. */
+/** The longest field path that is kept. Without a limit, building the paths of deeply nested JSON would take quadratic time. */
 const PATH_CHARACTERS_MAX = 1_000
 const TOKEN = /"[^"\\\n]*(?:\\.[^"\\\n]*)*"?|\s+|[{}[\]:,]|[^\s"{}[\]:,]+/g
 const BEFORE_COLON = /\s*:/y

@@ -24,7 +24,7 @@ export function marked(terms: readonly Term[], token: JsonToken, isKey = false):
       const { parts } = pattern
       if (parts.join('') === '') continue
       const lower = text.toLowerCase()
-      // Lower case can be longer, and then the positions differ.
+      // Locate the match only if lowercasing has kept the text's length. Otherwise the index would not fit the original.
       const start = parts.length === 1 && lower.length === text.length ? lower.indexOf(parts[0]!) : -1
       if (start < 0 && pattern.isIn(folded(unquoted(text), keepsInvisible), steps)) return whole
       if (start < 0) continue

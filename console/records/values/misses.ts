@@ -9,13 +9,13 @@ import type { Searchable } from '../../../src/base/filter/searchable.ts'
 const EXAMPLES_MAX = 4
 const EXAMPLE_CHARACTERS_MAX = 40
 
-/** A term that no record has met. */
+/** A filter term that none of the sampled records matches. */
 export interface Miss {
   readonly source: string
   readonly subject: Term['subject']
   readonly name: string
   readonly isNegated: boolean
-  /** Some values of its field. Empty if no record has the field. */
+  /** Sample values of the field that the term tests. Empty if no record has that field. */
   readonly examples: readonly string[]
   /** A term that the user may have meant. */
   readonly instead: string | undefined
@@ -32,7 +32,7 @@ export class Misses {
   add(record: Searchable): void {
     this.#open = this.#open.filter(({ term }) => !matchesFilter([term], record))
     for (const miss of this.#open) {
-      // Looking at a huge record once more could exceed its limit of steps.
+      // Stop analysing a huge record, because another pass could exceed the filter's limit on evaluation steps per record.
       if (record.steps.count > RECORD_STEPS_MAX / 10) return
       someValue(miss.term, record, (value) => {
         if (miss.examples.size < EXAMPLES_MAX)
@@ -45,7 +45,7 @@ export class Misses {
     }
   }
 
-  /** `paths` are the fields that records are known to have. */
+  /** The filter terms that matched no record. `paths` lists the known fields, for suggesting the correction of a misspelled name. */
   list(paths: readonly string[]): Miss[] {
     return this.#open.map(({ term, examples, instead }) => {
       const { source, subject, isNegated, name, comparison, operand } = term
@@ -58,7 +58,7 @@ export class Misses {
   }
 }
 
-/** The same value under a simpler path, as a part of the field, or anywhere. */
+/** Looser variants of a filter term, to suggest: its value under a simpler path, as a substring of the field, or anywhere. */
 function looserTerms({ subject, name, comparison, operand, isNegated }: Term): readonly Term[] {
   if (subject === 'text' || isNegated) return []
   const last = subject === 'key' ? '"key"' : name.split('.').at(-1)

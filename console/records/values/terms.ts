@@ -1,15 +1,15 @@
 import { parseFilter, type Term } from '../../../src/base/filter/parse.ts'
 
-/** A filter's length is limited, so a longer value is found by its beginning. */
+/** A longer value is matched by its prefix in a generated filter term, because the length of a filter is limited. */
 const VALUE_CHARACTERS_MAX = 160
 
-/** No terms if the filter has a mistake. */
+/** Parses a filter into its terms. An invalid filter has none. */
 export function termsOf(filter: string): readonly Term[] {
   const parsed = parseFilter(filter)
   return 'terms' in parsed ? parsed.terms : []
 }
 
-/** The term that finds this value, in a field or else in the key. */
+/** Builds a filter term that matches this value in the field at `path` or, without a path, in the record's key. */
 export function termFor(path: string | undefined, value: string): string {
   const isBare = (text: string) => /^\w[\w.@/+-]*$/.test(text)
   const quoted = (text: string) =>
@@ -27,7 +27,7 @@ export function termFor(path: string | undefined, value: string): string {
   return `${name}:${isBare(value) ? value : quoted(value)}`
 }
 
-/** The term that finds the keys that begin with this text. */
+/** Builds a filter term that matches the keys that begin with this text. */
 export function prefixTerm(text: string): string {
   return termFor(undefined, text).replace(/\*?("?)$/, '*$1')
 }

@@ -10,7 +10,7 @@ const LARGE_PART_LINES = 20
 
 /** One line of indented JSON. */
 export interface Line {
-  /** Its place among all lines, also the hidden ones. */
+  /** The line's index among all lines, including those hidden by folding. */
   readonly index: number
   readonly depth: number
   readonly tokens: readonly Token[]
@@ -24,12 +24,12 @@ interface Built {
   readonly tokens: Token[]
   field?: Field
   remark?: string
-  /** For a line that opens: the index of the line that closes, and the number of members. */
+  /** If the line opens an object or array: the index of its closing line. `count` is the number of its members. */
   end?: number
   count: number
 }
 
-/** Valid JSON as lines that fold. */
+/** Valid JSON as indented lines, whose objects and arrays can be collapsed. */
 export class Tree {
   readonly #lines: Built[] = []
 
@@ -53,7 +53,7 @@ export class Tree {
       if (kind === 'number' && /^-?\d{16,}$/.test(piece) && !Number.isSafeInteger(Number(piece)))
         line.remark = 'beyond 2^53'
       if (kind === 'name') {
-        // Parsers differ in which of the two they keep.
+        // Flag a name that occurs twice in an object, because JSON parsers differ in which value they keep.
         const twin = parent!.names.get(unquoted(piece))
         if (twin) twin.remark = line.remark = 'repeated name'
         parent!.names.set(unquoted(piece), line)

@@ -1,13 +1,13 @@
 import { revealed, textOfBase64, type Revealing } from './signs.ts'
 
-/** The text with signs, for a caller that has its own element. */
+/** Renders text with visible escapes for misleading characters, like `ExactText` but without a wrapping element. */
 export function withSigns(text: string, options?: Revealing) {
   return revealed(text, options).map((piece) =>
     piece.isSign ? <span class="sign">{piece.text}</span> : piece.text,
   )
 }
 
-/** Says something about a value, such as "empty", in a look that no value can have. */
+/** An annotation about a value, such as "empty", styled so that it cannot be mistaken for the value itself. */
 export function Remark({ children }: { children: string }) {
   return <span class="remark">{children}</span>
 }
@@ -19,7 +19,7 @@ interface ExactTextProps {
   keepsLines?: boolean
 }
 
-/** Shows a key, a header, a value or an error that someone else wrote, so that it cannot pass for another text. */
+/** Shows untrusted text, such as a key or a value. Invisible and look-alike characters are escaped, so it cannot mislead. */
 export function ExactText({ text, base64, keepsLines = false }: ExactTextProps) {
   const whole = base64 === undefined ? text : textOfBase64(base64)
   if (whole === undefined || whole === '') return <Remark>{whole === undefined ? 'none' : 'empty'}</Remark>

@@ -11,15 +11,15 @@ export interface Piece {
 export interface Revealing {
   /** Leaves line feeds and tabs as they are. */
   readonly keepsLines?: boolean
-  /** Whether the text begins, and whether it ends, a value. A space there gets a sign. */
+  /** Whether the text is at the start, and at the end, of the whole value. Leading or trailing spaces there are shown as ␣. */
   readonly edges?: readonly [start: boolean, end: boolean]
 }
 
-/** Each sign becomes an element. Further signs of the same text are written in brackets instead. */
+/** The most escapes per text that get their own styled DOM element. Further ones are written as plain text in brackets. */
 const SIGNS_MAX = 100
 const NAMED: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t', ' ': '␣' }
 const INVISIBLE = String.raw`(?! )[\p{Cc}\p{Cf}\p{Cs}\p{Co}\p{Z}\p{Default_Ignorable_Code_Point}\u2800]`
-/** Joiners and variation selectors belong to the emoji that they form. */
+/** Matches joiners and variation selectors that are part of an emoji, and so are not escaped. */
 const IN_EMOJI = String.raw`(?<=(?![©®™])[\p{Extended_Pictographic}\p{Emoji_Modifier}])\ufe0f|(?<=[\p{Extended_Pictographic}\p{Emoji_Modifier}]\ufe0f?)\u200d(?=\p{Extended_Pictographic})`
 /** A Cyrillic or Greek letter that looks like the Latin ones next to it. */
 const TWIN = '[аеорсухіјѕАВЕКМНОРСТХοΑΒΕΖΗΙΚΜΝΟΡΤΥΧ]'
@@ -27,7 +27,7 @@ const SUSPECT = `(?!${IN_EMOJI})${INVISIBLE}|(?<=[A-Za-z])${TWIN}|${TWIN}(?=[A-Z
 const ON_ONE_LINE = new RegExp(SUSPECT, 'gu')
 const ON_LINES = new RegExp(`(?![\\n\\t])(?:${SUSPECT})`, 'gu')
 
-/** Splits a text into what can be shown as it is, and signs for the rest. */
+/** Splits a text into pieces that are safe to show, and visible escapes ("signs") for the misleading characters. */
 export function revealed(
   text: string,
   { keepsLines = false, edges = [true, true] }: Revealing = {},
@@ -58,7 +58,7 @@ export function revealed(
   return pieces
 }
 
-/** About how many characters wide the text is with its signs. */
+/** The approximate width of the text in characters, once its misleading characters are escaped. */
 export function shownLength(text: string): number {
   return revealed(text).reduce((sum, piece) => sum + piece.text.length + Number(piece.isSign), 0)
 }
@@ -74,7 +74,7 @@ const UTF8 =
   /([^\x80-\xff]+|[\xc2-\xdf][\x80-\xbf]|(?:\xe0[\xa0-\xbf]|\xed[\x80-\x9f]|[\xe1-\xec\xee\xef][\x80-\xbf])[\x80-\xbf]|(?:\xf0[\x90-\xbf]|\xf4[\x80-\x8f]|[\xf1-\xf3][\x80-\xbf])[\x80-\xbf]{2})|./gs
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
 
-/** Decodes a `keyBase64` or the like. A byte that is not UTF-8 becomes a lone surrogate, whose sign is `\xFF`. */
+/** Decodes base64 to text. A byte that is not valid UTF-8 becomes a lone surrogate, which is displayed as an escape like `\xFF`. */
 export function textOfBase64(base64: string): string {
   return atob(base64).replaceAll(UTF8, (found, valid: string | undefined) =>
     valid === undefined

@@ -78,7 +78,7 @@ function AmountInput({ name, label, value, onChange }: SettingInputProps & { val
   const change = (text: string, size: number): void => {
     setAmount({ text, size })
     const number = text === '' ? Number.NaN : Number(text)
-    // 1.1 hours is a whole number of milliseconds, but not in floating point.
+    // Round after converting units: 1.1 hours is a whole number of milliseconds, but not in floating point.
     onChange(size === 1 ? number : Math.round(number * size))
   }
   return (

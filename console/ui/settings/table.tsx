@@ -88,7 +88,7 @@ export function Row({ name, doc, value, note, byDefault, children }: RowProps) {
   )
 }
 
-/** The documentation of a setting puts code in backticks. */
+/** Renders the description of a setting, with the parts in backticks as code. */
 export function Meaning({ doc }: { doc: string }) {
   return (
     <p class="muted">{doc.split('`').map((part, index) => (index % 2 === 0 ? part : <code>{part}</code>))}</p>

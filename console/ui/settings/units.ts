@@ -18,7 +18,7 @@ const SIZE: readonly Unit[] = [
 ]
 const COUNT: readonly Unit[] = [['', 1]]
 
-/** The name of a setting contains its unit. */
+/** The units to offer for a setting. Its name shows whether it is a time (`…Ms`), a size (`…Bytes`) or a count. */
 export function unitsOf(name: string): readonly Unit[] {
   return name.endsWith('Ms') ? TIME : name.includes('Bytes') ? SIZE : COUNT
 }
@@ -28,7 +28,7 @@ export function unitFor(name: string, value: number): Unit {
   return unitsOf(name).findLast(([, size]) => value % size === 0 && (value > 0 || size === 1))!
 }
 
-/** 7 days, 1 hour, 90 seconds, 1 MiB, 1,000 */
+/** Formats a setting's value with its unit, such as "7 days", "90 seconds", "1 MiB" or "1,000". */
 export function amountText(name: string, value: number): string {
   const [unit, size] = unitFor(name, value)
   return `${countText(value / size)} ${value === size && unit !== 'ms' ? unit.replace(/s$/, '') : unit}`.trim()

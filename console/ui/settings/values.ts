@@ -3,7 +3,7 @@ import type { Setting } from '../../../src/base/settings.ts'
 import { TOPIC_SETTINGS } from '../../../src/base/topic-settings.ts'
 import { amountText } from './units.ts'
 
-/** Topics and consumer groups have no setting name in common. */
+/** The settings of topics and consumer groups. They can share one table, because no name occurs in both. */
 const SETTINGS = { ...TOPIC_SETTINGS, ...GROUP_SETTINGS }
 
 export type SettingName = keyof typeof SETTINGS

@@ -23,12 +23,13 @@ interface Env {
 
 export type App = Hono<Env>
 
-/** Serves all endpoints. Each gets the same chain: caller, query and body, audit, validation, handler. */
+/** Builds the Hono app. Every endpoint runs the same chain: authorize, read the query and body, audit, validate, handle. */
 export function createApp(endpoints: readonly Endpoint[], bodies: BodyReader): App {
   const app = new Hono<Env>({
-    // This router rejects a path parameter beside a fixed segment. Hono's default would fall back to one that slows page reads by 4%.
+    // RegExpRouter throws if one route has a parameter where another has a fixed segment. Hono's default router would instead fall back to
+    // a slower one, which costs page reads 4%.
     router: new RegExpRouter(),
-    // Hono would decode the path. `/%761/…` would then reach the API, unseen by the checks of origins, which look for `/v1/`.
+    // Route on the undecoded path. Otherwise `/%761/…` would reach the API but escape the origin checks, which look for `/v1/`.
     getPath: (_, options) => options!.env!.path,
   })
   const methodsByPath = new Map<string, string[]>()
@@ -51,7 +52,7 @@ export function createApp(endpoints: readonly Endpoint[], bodies: BodyReader): A
       isKey ? { hint: 'In a key, write / as %2F.' } : {},
     )
   })
-  // The dispatcher reports all errors, because produce requests bypass the app.
+  // Rethrow to the dispatcher. It reports the errors of all requests, including produce requests, which bypass Hono.
   app.onError((error) => {
     throw error
   })
@@ -73,11 +74,11 @@ function chainOf(endpoint: Endpoint, steps: Steps): Handler<Env>[] {
   return [...common, ({ env }) => endpoint.serve(env).then(() => ALREADY_SENT)]
 }
 
-/** Records the success of a change. `rejectRequest` records all errors. */
+/** Middleware that writes a successful change to the audit log. Failures are logged by `rejectRequest`. */
 function audit(route: Route): MiddlewareHandler<Env> {
   return async ({ env }, next) => {
     for (const [name, value] of env.query) env.changes?.set(name, value)
-    // Only a PUT can create a resource with a name from the path.
+    // Reject names that look like a credential, which the audit log would redact. Only a PUT can create a resource named in its path.
     if (route.method === 'put') checkRecordable(env.params)
     await next()
     auditSuccess(env)
@@ -94,7 +95,7 @@ function validation({ route, hidesBody }: Endpoint): MiddlewareHandler<Env> {
   const [media] = Object.values(body?.content ?? {})
   const schema = media !== undefined && 'schema' in media ? media.schema : undefined
   return ({ req, env }, next) => {
-    // Direct endpoints accept '#', because shell scripts put keys and reasons into the query as they are.
+    // Reject '#' in the query. Only endpoints that bypass Hono accept it, because shell scripts send them unescaped keys and reasons.
     if (env.search.includes('#')) throw ambiguous(env.path)
     const { params, query, headers } = readInput(env.params, env.query, env.incoming.headers)
     req.addValidatedData('param', params)
@@ -111,7 +112,7 @@ function validation({ route, hidesBody }: Endpoint): MiddlewareHandler<Env> {
   }
 }
 
-/** Hono drops the body of a response to HEAD before the adapter can measure it. */
+/** Sets Content-Length for HEAD requests, because Hono drops the body before its Node adapter can measure it. */
 const headLength: MiddlewareHandler<Env> = (c, next) => {
   if (c.req.method !== 'HEAD') return next()
   return next().then(async () => {
@@ -130,7 +131,7 @@ function otherMethods(methods: readonly string[]): Handler<Env> {
         `'${env.path.slice(0, 300)}' does not support ${method.slice(0, 20)}.`,
         { hint: `Use one of: ${allow.join(', ')}.`, facts: { allow } },
       )
-    // A preflight has no credentials, so every caller is unauthenticated.
+    // A CORS preflight never has credentials, so apply the rate limit for unauthenticated callers.
     await strangersTurn(env.service, env)
     sendOptions(env.incoming, env.outgoing, allow)
     return ALREADY_SENT
@@ -143,7 +144,7 @@ export function serve(app: App, exchange: Exchange): Promise<void> {
   checkPath(path)
   setCommonHeaders(outgoing, exchange)
   return new Promise((resolve, reject) => {
-    // The adapter builds a URL, which the app does not use. It would reject a valid Host that is not in canonical form.
+    // Give Hono's Node adapter a dummy URL and Host. It would reject a valid but non-canonical Host, and its URL is never used.
     const { url, headers } = incoming
     const { host } = headers
     incoming.url = '/'
@@ -165,7 +166,7 @@ const AMBIGUOUS = /[#\\]|\/(?:\.|%2e){1,2}(?:\/|$)/i
 /** Rejects paths that a proxy may read differently: a DELETE of `orders#old` must not delete `orders`. */
 function checkPath(path: string): void {
   if (AMBIGUOUS.test(path)) throw ambiguous(path)
-  // Hono would pass a malformed parameter on as it is. The console has none, and explains a malformed link itself.
+  // Reject malformed percent-encoding, which Hono would let through. The console has no path parameters, and reports bad links itself.
   if (!path.startsWith(CONSOLE_PATH)) decodePath(path)
 }
 

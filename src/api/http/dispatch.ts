@@ -35,8 +35,8 @@ const EVENT_STREAMS = new Set(
 )
 
 /**
- * The requests that bypass the app, whose 10 microseconds would be 5% of their time or more. These patterns capture the path
- * parameters. They take only plain names, and leave all others to the app.
+ * Path patterns of the operations that bypass Hono, whose 10 microseconds would be 5% or more of their time. The patterns capture the path
+ * parameters. They match only names without special characters; all other requests go through Hono.
  */
 const SHORTCUTS = {
   produceRecord: /^\/v1\/topics\/(\w[\w.-]*)\/records$/,
@@ -61,12 +61,12 @@ export interface ProduceTarget {
   readonly params: readonly string[]
 }
 
-/** A produce request that has arrived with all of its body, outside Node's server. It must have no Origin header. */
+/** A produce request that the fast path has read in full from the raw socket, bypassing Node's server. It must have no Origin header. */
 export interface WholeRequest {
   readonly head: RequestHead
   readonly target: ProduceTarget
   readonly account: ConnectionAccount
-  /** Until this call, the body's memory is charged to the connection. */
+  /** Hands over the body. Until this call, its memory is charged to the connection. */
   takeBody(): Buffer
   respond(response: TextResponse): void
   /** Ends the connection without a response. */
@@ -96,7 +96,7 @@ export class Dispatcher {
     })
   }
 
-  /** `awaitsContinue`: the client waits for `100 Continue` before it sends the body. Never throws. */
+  /** Serves a request, and never throws. `awaitsContinue`: the client waits for `100 Continue` before it sends the body. */
   dispatch(response: ServerResponse, account: ConnectionAccount, awaitsContinue: boolean): void {
     const exchange = new Exchange(this.#gateway, response, account, awaitsContinue)
     const { service, options } = this.#gateway
@@ -122,7 +122,7 @@ export class Dispatcher {
     return undefined
   }
 
-  /** Like `dispatch`, with the same checks, steps and handler. Never throws. */
+  /** Serves a produce request that bypassed Node's HTTP server, with the same checks and handler as `dispatch`. Never throws. */
   dispatchWhole(whole: WholeRequest): void {
     const { head, target, account } = whole
     const request = new ApiRequest(this.#gateway, head, account)
@@ -145,7 +145,7 @@ export class Dispatcher {
     const claim = steps.accept(request, endpoint.body, whole.takeBody())
     const fail = (error: unknown): void => {
       claim.release()
-      // Drop the body now, because the error response may have to wait for its turn.
+      // Free the body now, because rate limiting may delay the error response.
       request.body = NO_BODY
       rejectWhole(request, whole, error)
     }
@@ -165,7 +165,7 @@ export class Dispatcher {
       throw new SynodError('headers-too-large', `The request has ${request.rawHeaders.length / 2} headers.`, {
         hint: `Send at most ${REQUEST_HEADERS_MAX}.`,
       })
-    // HTTP/0.9 has no headers, but Node reads them, and a body too. A proxy would not.
+    // Reject headers without an HTTP version (HTTP/0.9). Node would read them and a body, but a proxy would not.
     if (request.httpVersion === '0.9' && request.rawHeaders.length > 0)
       throw new SynodError('malformed-request', 'The request line has no HTTP version.')
     if (request.headers.host === undefined && request.httpVersion === '1.1')
@@ -173,19 +173,19 @@ export class Dispatcher {
         hint: 'HTTP/1.1 requires one, such as Host: localhost:8080.',
       })
     this.#origins.admit(request, response)
-    // Let the CORS preflight pass, so that a web page can see this error.
+    // Reject credentials in the URL, except in a CORS preflight: if that failed, a web page could not see the error.
     if (request.method !== 'OPTIONS') rejectCredentialsInUrl(request)
   }
 
   #route(exchange: Exchange): Promise<void> {
     const { incoming: request } = exchange
-    // The fast path takes no request with a repeated header.
+    // Only requests from Node's server need this check, because the raw-socket fast path accepts no repeated header.
     rejectSecondHost(request)
     this.#checkHead(request, exchange.outgoing)
     for (const { method, pattern, steps, endpoint } of this.#shortcuts) {
       const match = method === request.method ? pattern.exec(exchange.path) : null
       if (match === null) continue
-      // A produce writes all its headers at once, which is faster.
+      // Produce endpoints skip this: they write the common headers together with their own, which is faster.
       if (endpoint.route.access !== 'produce-keys') setCommonHeaders(exchange.outgoing, exchange)
       const waiting = steps.admit(exchange, match.slice(1))
       return waiting?.then(() => steps.read(exchange, endpoint.serve)) ?? steps.read(exchange, endpoint.serve)

@@ -135,11 +135,11 @@ export class Gateway {
       headersTimeout: options.headersTimeoutMs,
       // Twice Node's default, so that the longest JWT fits.
       maxHeaderSize: 32 * 1024,
-      // Node's timeout would also end long-running ingests. BodyReader times out all other bodies.
+      // Disabled, because it would also end long-running streaming uploads. `BodyReader` times out all other bodies.
       requestTimeout: 0,
       connectionsCheckingInterval: options.sweepMs,
       keepAliveTimeout: options.keepAliveMs,
-      // Node would send an empty 400. The dispatcher sends a problem document.
+      // Let the dispatcher reject a missing Host with a problem document. Node would send an empty 400.
       requireHostHeader: false,
     })
     respondAfterHalfClose(server)
@@ -148,11 +148,11 @@ export class Gateway {
     bufferEncryptedInput(server)
     server.on('request', (request, response) => this.#take(request, response, false))
     server.on('checkContinue', (request, response) => this.#take(request, response, true))
-    // Other expectations may be ignored (RFC 9110, 10.1.1).
+    // Ignore `Expect` values other than 100-continue, as RFC 9110, 10.1.1 allows.
     server.on('checkExpectation', (request, response) => this.#take(request, response, false))
     server.on('clientError', (error, socket) => handleConnectionError(error, socket, errorParts))
     server.on('upgrade', (request: IncomingMessage, socket: Socket, head: Buffer) => {
-      // Marking the socket keeps HTTP errors from being written to it.
+      // Mark the upgraded socket as unusable for HTTP, so that no HTTP error response is written to it.
       if (socket.destroyed || !this.#connections.markBroken(socket)) socket.destroy()
       else void this.#subscribe.upgrade(request, this.#connections.accountOf(socket), head)
     })
@@ -177,14 +177,14 @@ export class Gateway {
       if (!socket.destroyed && !isRejected)
         this.#dispatcher.dispatch(response, this.#connections.accountOf(socket), awaitsContinue)
     }
-    // Pipelined produce requests run concurrently to share an fsync. Other requests wait for the previous response, so
-    // that a connection buffers only one.
+    // Pipelined produce requests run concurrently to share an fsync. Other requests wait for the previous response, so that a connection
+    // buffers only one response.
     if (earlier === undefined || (request.method === 'POST' && PRODUCE_PATH.test(request.url ?? '')))
       dispatch()
     else earlier.once('close', dispatch)
   }
 
-  /** Port 0 picks a free port. Rejects with socket errors such as EADDRINUSE. */
+  /** Starts listening. Port 0 picks a free port. Rejects with socket errors such as EADDRINUSE. */
   async listen(address: {
     readonly host: string
     readonly port: number
@@ -194,14 +194,14 @@ export class Gateway {
     return { port: this.#listener.port }
   }
 
-  /** Serves a connection to the port that the processes of a machine share. False if the gateway has closed. */
+  /** Takes over a connection that arrived on the port shared by this machine's broker processes. False if the gateway has closed. */
   adopt(socket: Socket): boolean {
     return this.#listener.adopt(socket)
   }
 
   /**
-   * Stops accepting connections, waits up to `drainMs` for running requests, then closes all connections. While writes are
-   * among them, it waits up to `writesMs`, because their clients would not know whether they were stored.
+   * Stops accepting connections, waits up to `drainMs` for running requests, then closes all connections. While a write is still running,
+   * it waits up to `writesMs`, because the client would not know whether its records were stored.
    */
   async close({
     drainMs,

@@ -15,7 +15,7 @@ export interface ManagementOptions
   readonly health: () => Health
 }
 
-/** Kept low, so that this port cannot use up the file descriptors of the store. */
+/** The management port's connection limit. It is low, so that this port cannot use up the file descriptors that the store needs. */
 const CONNECTIONS_MAX = 64
 const TIMEOUT_MS = 5_000
 const NO_NAMES = { allowed: [], publicUrl: undefined }
@@ -34,7 +34,7 @@ export class ManagementServer {
     // The broker can be embedded, so it must not replace the global Request and Response.
     const listener = getRequestListener(managementApp(options).fetch, {
       overrideGlobalObjects: false,
-      // For probes in HTTP/1.0, which have no Host header.
+      // The fallback host name for HTTP/1.0 probes, which send no Host header.
       hostname: 'localhost',
     })
     this.#server = createSingleRequestServer(
@@ -73,14 +73,14 @@ function managementApp({ health, metrics, log, machine }: ManagementOptions) {
     c.header('Cache-Control', 'no-store')
     c.header('X-Content-Type-Options', 'nosniff')
     c.header('Cross-Origin-Resource-Policy', 'same-origin')
-    // A web page whose host name resolves to this broker could otherwise read the names of all topics.
+    // Prevent DNS rebinding: a web page whose host name resolves to this broker could otherwise read the names of all topics.
     if (!mayBeRebound(c.env.incoming, () => NO_NAMES)) return next()
     return reject(c, 403, 'The management port does not know this host name.', 'Use its IP address.')
   })
   app.get('/metrics', async (c) => c.text(await metrics()))
   for (const path of PROBE_PATHS)
     app.get(path, (c) => {
-      // The broker reports that it is not ready before it closes any port.
+      // `isClosing` can stay false, because `health()` already reports "not ready" before the broker closes any port.
       const { status, body } = probeResponse(path, health(), { isClosing: false, isShown: true, machine })
       return c.json(body, status)
     })

@@ -11,15 +11,15 @@ export const STALL_MS_MAX = 120_000
 
 /** The `synod dev` process that has started this broker and its peers. */
 export interface DevSupervisor {
-  /** Undefined if it does not restart brokers. */
+  /** The delay after which the supervisor restarts a dead broker. Undefined if it does not restart brokers. */
   readonly restartAfterMs: number | undefined
   kill(broker: string): void
 }
 
-/** The machine whose processes share a port with this broker. */
+/** A machine that runs several broker processes, including this one, behind one shared port. */
 export interface SharedMachine {
   readonly sharedPort: number
-  /** Undefined if all its processes are ready. */
+  /** Why a broker process of this machine is not ready. Undefined if all are ready. */
   whyNotReady(): string | undefined
 }
 
@@ -27,11 +27,11 @@ const MIB = 1024 * 1024
 
 export const DEFAULT_GATEWAY_OPTIONS = {
   ...DEFAULT_SERVICE_OPTIONS,
-  /** With `read-only`, the broker rejects changes that come from the cluster's own pages. */
+  /** The mode of the web console. With `read-only`, the broker rejects changes that come from the cluster's own web pages. */
   console: 'on' as 'on' | 'read-only' | 'off',
-  /** Set only under `synod dev`. */
+  /** The supervisor that started this broker. Set only under `synod dev`. */
   dev: undefined as DevSupervisor | undefined,
-  /** Set only with several `processes`. */
+  /** Set only if the `processes` setting runs several brokers on this machine behind one shared port. */
   machine: undefined as SharedMachine | undefined,
   /** Allowed browser origins, as `https://host[:port]`. `loopback` allows all local origins. */
   allowedOrigins: [] as readonly string[],
@@ -45,11 +45,11 @@ export const DEFAULT_GATEWAY_OPTIONS = {
   linesBytesMax: 10 * MIB,
   /** The size limit for the body of an admin request. */
   adminBytesMax: 64 * 1024,
-  /** A chunked ingest that sends no record for this long gets the response headers early. */
+  /** A chunked streaming upload that sends no record for this long gets the response headers early, in case it is waiting for them. */
   ingestSilenceMs: 1_000,
   /** Whether simple produce requests bypass Node's HTTP server. */
   fastPath: true,
-  /** Undefined for plain HTTP. */
+  /** The listener's TLS settings. Undefined for plain HTTP. */
   tls: undefined as ListenerTls | undefined,
   connectionsMax: 20_000,
   headersTimeoutMs: 5_000,

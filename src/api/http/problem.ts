@@ -104,7 +104,7 @@ export interface Problem {
   readonly [fact: string]: unknown
 }
 
-/** The error of a request that stores its records in several steps, for a client that looks only at the status. */
+/** Wraps an error with another HTTP status and the number of records already stored, for clients that look only at the status. */
 export class RestatedError extends SynodError {
   readonly status: number
   /** Records that the request has certainly stored. */
@@ -122,11 +122,11 @@ const IDEMPOTENT_RETRY_HINT =
   'Retry the same request. Its idempotency headers prevent duplicates (an Idempotency-Key does so for 10 ' +
   'minutes by default).'
 const DEFAULT_RETRY_AFTER_MS = 1_000
-/** Problems quote the request, and the problem of a batch repeats them for each record. */
+/** The length limit of each text in a problem document. Texts quote the request, and a failed batch repeats them for each record. */
 const TEXT_LENGTH_MAX = 1_000
 
 /**
- * Converts any error. Errors other than SynodError become 'internal' without details, so the caller must log them.
+ * Converts any error to a problem document. Errors other than SynodError become 'internal' without details, so the caller must log them.
  * `isIdempotent`: the request had idempotency headers, so a retry is safe even if it was stored.
  */
 export function toProblem(
@@ -144,7 +144,7 @@ export function toProblem(
   const status =
     restated?.status ?? (code === 'partial-append' ? worstStatus(known?.facts['results']) : HTTP_STATUS[code])
   const retryAfterMs = known?.retryAfterMs ?? (status === 503 ? DEFAULT_RETRY_AFTER_MS : undefined)
-  // Problems quote the request, and clients and proxies log them.
+  // Redact secrets, because the document quotes the request, and clients and proxies log it.
   return redactJson({
     ...known?.facts,
     type: `/problems/${code}`,
@@ -182,7 +182,7 @@ export function problemHeaders(problem: Problem): Record<string, string> {
   return headers
 }
 
-/** RFC 6750, 3. A request without credentials gets no error code. */
+/** The WWW-Authenticate header for an error, if it needs one (RFC 6750, 3). It has no `error` if the request had no credentials. */
 function challengeOf({ code, scope, resourceMetadata }: Problem): string | undefined {
   const metadata = typeof resourceMetadata === 'string' ? `, resource_metadata="${resourceMetadata}"` : ''
   const needed = typeof scope === 'string' && scope !== '' ? `, scope="${scope}"` : ''
@@ -199,7 +199,7 @@ export function severity(status: number): number {
   return status
 }
 
-/** Each of the `results` of a partial append is a receipt or a problem. */
+/** The most severe HTTP status among the `results` of a partial append, each of which is a receipt or a problem document. */
 function worstStatus(results: unknown): number {
   const statuses = (Array.isArray(results) ? results : []).flatMap((result) => statusOf(result) ?? [])
   return statuses.sort((a, b) => severity(b) - severity(a))[0] ?? HTTP_STATUS['partial-append']

@@ -15,7 +15,7 @@ import { checkEncoding, isGzipped, parseQuery, type RequestHead } from './server
 
 const COPY_VALUES_MAX = 20_000
 
-/** The steps of a request between routing and its handler. The Hono app and the requests that bypass it all use these steps. */
+/** The work between routing and the handler: authorization, parsing the query and buffering the body. Used with and without Hono. */
 export class Steps {
   readonly #bodies: BodyReader
   readonly #endpoint: Endpoint
@@ -53,7 +53,7 @@ export class Steps {
     return body === undefined ? next(exchange) : this.#withBody(exchange, body, next)
   }
 
-  /** Like `read`, for a body that has arrived. Release the claim when the handler has ended. */
+  /** Checks a request whose body has already arrived. Returns the body's memory reservation; release it when the handler has ended. */
   accept(request: ApiRequest, kind: BodyKind, bytes: Buffer): Claim {
     this.#checkHead(request)
     const claim = this.#bodies.accept(kind, request.meter, bytes.length)
@@ -74,7 +74,7 @@ export class Steps {
       checkEncoding(incoming)
     if (body === undefined || body === 'admin') return
     const byteCount = Number(incoming.headers['content-length'] ?? 0)
-    // Lines are stored one batch at a time.
+    // A `lines` body is stored one batch at a time, so the write queue needs space for only one batch.
     checkWriteRoom(request, body === 'lines' ? Math.min(byteCount, LINE_BATCH_BYTES) : byteCount)
   }
 
@@ -86,14 +86,14 @@ export class Steps {
     request.body = bytes
   }
 
-  /** The body counts against the memory budget until `next` has ended. */
+  /** Buffers the body, then calls `next`. The body counts against the memory budget until `next` has ended. */
   async #withBody(
     exchange: Exchange,
     kind: BodyKind,
     next: (exchange: Exchange) => Promise<void>,
   ): Promise<void> {
     const { incoming, outgoing, meter, awaitsContinue, need } = exchange
-    // A client could send the headers early, and the body after its key was revoked.
+    // Authorize again while the body arrives: a client could send the headers early, and the body after its key was revoked.
     const recheck = (): void => exchange.authorize(need)
     const body = await this.#bodies.read(incoming, outgoing, { kind, meter, awaitsContinue, recheck })
     try {
@@ -102,20 +102,20 @@ export class Steps {
       await next(exchange)
     } finally {
       body.claim.release()
-      // A slow client keeps the exchange alive.
+      // Drop the body now, because a slow client keeps the request object in memory.
       exchange.body = NO_BODY
     }
   }
 }
 
-/** Streams and ingests are slowed down later instead of being rejected. */
+/** The byte rate limit to check before a request runs. Streaming reads and uploads have none: they are slowed down, not rejected. */
 function limitOf({ route: { access }, body, isStream }: Endpoint): Terms['limit'] {
   if (body !== undefined && body !== 'admin') return 'produceBytesPerSecond'
   const isRead = ['read', 'read-keys', 'consume'].includes(access) && body === undefined && isStream !== true
   return isRead ? 'readBytesPerSecond' : undefined
 }
 
-/** The caller pays when the response is ready, not when it has read it. HEAD costs the broker as much as GET. */
+/** Charges the read rate limit when the response is ready, not when it is read. HEAD is charged too, as it costs the broker as much. */
 function payWhenSent({ meter, principal, outgoing }: Exchange): void {
   if (principal.limits.readBytesPerSecond === undefined) return
   outgoing.once('prefinish', () => {
@@ -124,7 +124,7 @@ function payWhenSent({ meter, principal, outgoing }: Exchange): void {
   })
 }
 
-/** The JSON body of a copy may be large only because of one string. The same size in small values would be slow to parse. */
+/** Limits the number of JSON values in a restore request. Its size limit allows for one long string; many small values parse slowly. */
 function checkCopyBody(request: RequestHead, route: Route, body: Buffer): void {
   if (route.request?.body?.content['application/json'] === undefined) return
   checkJsonType(request, route, body)
@@ -137,7 +137,7 @@ function checkCopyBody(request: RequestHead, route: Route, body: Buffer): void {
         })
 }
 
-/** A body without a content type, or with curl's default type, counts as JSON. */
+/** Throws 'unsupported-media-type' unless the content type is JSON. A missing type, or curl's default, counts as JSON. */
 function checkJsonType(request: RequestHead, route: Route, body: Buffer): void {
   const type = namedContentType(request.headers['content-type'])
   if (type === undefined || (body.length === 0 && route.request?.body?.required !== true)) return

@@ -1,6 +1,6 @@
 import type { KafkaCall } from './handler.ts'
 
-/** About as long as Kafka lists a broker that has crashed. */
+/** How long Metadata still lists a dead broker. This is about as long as Kafka does. */
 const LISTED_AFTER_DEATH_MS = 10_000
 
 export interface KafkaNode {
@@ -16,8 +16,8 @@ export class KafkaNodes {
   /** The live brokers that have a Kafka port. This broker is always included. */
   readonly all: readonly KafkaNode[]
   /**
-   * The brokers that Metadata lists, including those that were alive a moment ago. A transactional producer of librdkafka waits
-   * for ever if its group's coordinator leaves the list before it has asked for another.
+   * The brokers that Metadata lists, including those that died a moment ago. A transactional librdkafka producer hangs forever if its
+   * group's coordinator disappears from the list before it has looked up a new one.
    */
   readonly listed: readonly KafkaNode[]
   readonly #byId: ReadonlyMap<number, KafkaNode>
@@ -35,7 +35,7 @@ export class KafkaNodes {
     this.#alive = new Set(alive.map(({ id }) => id))
     const nowMs = performance.now()
     const others = members.flatMap(({ id, kafka, membership }) => {
-      // A broker that has just started cannot know how long another has been down, so it counts from its own start.
+      // If this broker has never seen the other one alive, count the downtime from this process's start (time 0).
       const aliveAtMs = membership === 'removed' ? -Infinity : (options.aliveAtMs.get(id) ?? 0)
       const isRecent = this.#alive.has(id) || nowMs - aliveAtMs < LISTED_AFTER_DEATH_MS
       return kafka === undefined || id === cluster.broker || options.isOnlyAddress || !isRecent

@@ -36,7 +36,7 @@ export class KafkaGateway {
     this.#listener = new Listener({
       serve: (socket) => this.#accept(socket),
       connections,
-      // The TLS front sends no HTTP refusal, because a Kafka client would take the letters "HTTP" for a length of 1.2 GB.
+      // Send no HTTP error to a plaintext client on a TLS port: a Kafka client would read the letters "HTTP" as a length of 1.2 GB.
       front: options.tls && {
         tls: options.tls,
         onPlaintext: (address) => this.#parts.onViolation(address, NEEDS_TLS),
@@ -45,7 +45,7 @@ export class KafkaGateway {
     })
   }
 
-  /** Port 0 picks a free port. Rejects with socket errors such as EADDRINUSE. */
+  /** Starts listening, and returns the port. Port 0 picks a free one. Rejects with socket errors such as EADDRINUSE. */
   async listen(address: { readonly host: string; readonly port: number }): Promise<number> {
     await this.#listener.listen(address)
     this.#watchingBrokers = setInterval(() => this.#noteLiveBrokers(), BROKER_CHECK_MS).unref()
@@ -62,7 +62,7 @@ export class KafkaGateway {
     clearTimeout(cutOff)
   }
 
-  /** The protocol cannot say that a broker is not ready. A client that is disconnected tries another one. */
+  /** Serves a new connection. A starting broker drops it, so that the client tries another: the protocol cannot say "not ready". */
   #accept(socket: Socket): void {
     const isStarting = this.#parts.service.ports.cluster.featureLevel() === undefined
     if (isStarting) return void socket.destroy()

@@ -6,14 +6,14 @@ import type { KafkaOptions } from './options.ts'
 import type { ErrorScope, KafkaFailure } from './wire/errors.ts'
 import type { ApiName, Request, Response } from './wire/messages.ts'
 
-/** Handling this many elements of a request or a response costs about as much as one request. */
+/** For fair scheduling: handling this many array elements of a request or response costs about as much as one small request. */
 export const ELEMENTS_PER_TURN = 64
 
 export type SaslSecret = Pick<PresentedCredentials, 'authorization' | 'scram'>
 
 /** A handler's interface to its connection. */
 export interface KafkaClient {
-  /** The connection's instance of a class, which is created on first use. Its `close`, if any, runs when the connection ends. */
+  /** Per-connection state: returns this connection's instance of `kind`, created on first use. Its `close`, if any, runs on disconnect. */
   state<State extends object>(kind: new () => State): State
   /** Ends the connection at once, without further responses. */
   close(): void
@@ -21,13 +21,13 @@ export interface KafkaClient {
   closeAfterResponse(): void
   /** Identifies the caller by a key, a token or a JWT. A caller that has credentials can only renew them. */
   authenticate(secret: SaslSecret): Promise<void>
-  /** The next frame and its reply have no headers. */
+  /** Passes the next frame to `answer`, and sends its reply, both without Kafka headers. SASL needs this after SaslHandshake version 0. */
   answerNextFrame(answer: (frame: Buffer) => Promise<Buffer>): void
 }
 
-/** One request. */
+/** The context that a handler gets for one Kafka request. */
 export interface KafkaCall {
-  /** The same for all requests of the connection. Its `operationId` names the API. */
+  /** The client's identity, rights and limits, shared by all requests of the connection. Its `operationId` names the current API. */
   readonly caller: Caller
   readonly connection: KafkaClient
   readonly options: KafkaOptions
@@ -35,9 +35,9 @@ export interface KafkaCall {
   readonly clientId: string
   /** The size of the request. */
   readonly byteCount: number
-  /** Ends waits when the client leaves or the broker shuts down. Writes ignore it. It outlives the request, so remove listeners. */
+  /** Aborts on disconnect or shutdown, to end long polls; writes ignore it. It outlives the request, so remove any listeners. */
   readonly signal: AbortSignal
-  /** Converts an error for the response, and records it in the audit log. The defaults are the API's scope and the request. */
+  /** Converts an error to Kafka's code and message, and audits it. `scope` defaults to this API's, and `subject` to this request. */
   failure(
     error: unknown,
     more?: { readonly scope?: ErrorScope; readonly subject?: AuditSubject },
@@ -48,18 +48,16 @@ export interface KafkaHandler<Name extends ApiName> {
   readonly scope: ErrorScope
   /** The API is served even before the caller has any rights. */
   readonly isPublic?: boolean
-  /**
-   * A request starts as soon as the previous one has started, if that one is pipelined too. `handle` is called in the order of the requests.
-   */
+  /** If true, consecutive requests of this API run concurrently on a connection. `handle` is still called in request order. */
   readonly isPipelined?: boolean
-  /** The request waits while the caller is above this limit. The handler pays for its bytes. */
+  /** The rate limit that delays this API's requests while the caller exceeds it. The handler must charge its own bytes to it. */
   readonly rate?: Rate
   /** Handles a request, and must authorize the caller. If it returns undefined, no response is sent. */
   handle(
     request: Request<Name>,
     call: KafkaCall,
   ): Response<Name> | undefined | Promise<Response<Name> | undefined>
-  /** The response if `handle` throws, or the caller has no rights at all. It must reveal nothing. */
+  /** Builds the error response if `handle` throws, or the caller has no rights at all. It must not reveal any protected data. */
   reject(request: Request<Name>, failure: KafkaFailure, call: KafkaCall): Response<Name> | undefined
 }
 

@@ -4,7 +4,7 @@ import { Traffic } from '../../base/observability/traffic.ts'
 import type { KafkaAddress } from '../../base/topic.ts'
 
 export const DEFAULT_KAFKA_OPTIONS = {
-  /** Clients learn of no other broker, and this one forwards their requests. */
+  /** If true, this broker advertises only itself to Kafka clients, and forwards their requests to the other brokers. */
   isOnlyAddress: false,
   /** The default partition count of a topic that a Kafka client creates. */
   partitions: 1,
@@ -12,7 +12,7 @@ export const DEFAULT_KAFKA_OPTIONS = {
   tls: undefined as ListenerTls | undefined,
   /** A connection that moves no bytes and waits for no response is closed after this time, as in Kafka. */
   idleMs: 600_000,
-  /** Like `idleMs`, for a connection whose caller has no rights yet. */
+  /** The idle timeout of a connection whose caller has no rights yet, such as before its SASL login. */
   strangerIdleMs: 30_000,
 }
 

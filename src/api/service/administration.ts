@@ -9,7 +9,7 @@ import { checkName } from './topics.ts'
 /** The maximum number of attempts at a change while other requests keep changing its topic. */
 const ALTER_ATTEMPTS_MAX = 10
 
-/** A change, under the names that its HTTP route has in the audit log. */
+/** An admin change: the operation id and path of the equivalent HTTP route, for the audit log, and the right that it requires. */
 interface Change {
   readonly operationId: string
   readonly path: string
@@ -18,10 +18,7 @@ interface Change {
 
 type Work<Result> = (by: Author, note: (fields: object) => void) => Promise<Result>
 
-/**
- * Runs the changes of a request that may contain many. Each is authorized, charged and recorded as its own HTTP request would be.
- * A dry run records nothing.
- */
+/** Runs the changes of one admin request. Each is authorized, charged and (unless it is a dry run) audited like its own HTTP request. */
 export class AdminRequest {
   readonly #caller: Caller
   readonly #isDryRun: boolean
@@ -50,7 +47,7 @@ export class AdminRequest {
     return (this.#caughtUp ??= this.#caller.ports.topics.catchUp())
   }
 
-  /** Returns the new topic, or undefined for a dry run. Errors: 'topic-config-differs' if it exists at all, and those of `Topics.create`. */
+  /** Returns the new topic, or undefined for a dry run. Throws 'topic-config-differs' if it exists, even with the same settings. */
   createTopic(name: string, spec: TopicSpec): Promise<Topic | undefined> {
     const { topics } = this.#caller.ports
     return this.#run(ofTopic('createTopic', name), async (by, note) => {
@@ -77,7 +74,7 @@ export class AdminRequest {
         const topic = await this.topic(name)
         const change = changeOf(topic)
         note(change)
-        // Tools that mirror settings send the same ones every few minutes.
+        // Skip a change that changes nothing. Tools that mirror settings send the same values every few minutes.
         if (change.partitions === undefined && Object.keys(change.config).length === 0) return
         try {
           if (this.#isDryRun) await topics.checkAlter(name, change, by)
@@ -136,7 +133,7 @@ export class AdminRequest {
     if (this.#hasChanged) await this.#caller.ports.topics.propagate()
   }
 
-  /** The protocol records denials, as it does for every operation. */
+  /** Authorizes, charges, runs and audits one change. Denials are not audited here, because the protocol handler does that. */
   async #run<Result>({ need, ...operation }: Change, work: Work<Result>): Promise<Result> {
     const caller = this.#caller
     caller.authorizeAgain(need)

@@ -5,7 +5,7 @@ import { UNKNOWN_CALLER } from '../../services/access/principal.ts'
 import { Refusal } from '../../services/access/requirements.ts'
 import { ClientGone, type AccessRule, type Caller } from './caller.ts'
 
-/** Operations with these rules only move records, or create credentials that are not stored. */
+/** The access rules whose operations are not audited as changes: they only move records, or create credentials that are not stored. */
 const ROUTINE_RULES: readonly AccessRule[] = [
   'produce',
   'produce-keys',
@@ -16,7 +16,7 @@ const ROUTINE_RULES: readonly AccessRule[] = [
   'public',
 ]
 const REFUSAL_CODES: readonly ErrorCode[] = ['unauthenticated', 'token-expired', 'forbidden', 'rate-limited']
-/** Input that was rejected may contain anything, such as a private key, so it is not copied. */
+/** Matches the error codes for invalid input. Such input stays out of the audit log, as it may hold anything, even a private key. */
 const INVALID_INPUT = /^(?:malformed|unknown|invalid|unsupported)-|-too-large$|^not-enough-brokers$/
 
 /** The subject of an audit log entry. By default it is the caller's request. */
@@ -40,7 +40,7 @@ export function auditSuccess(caller: Caller, subject: AuditSubject = caller): vo
   caller.ports.audit.record({ ...eventOf(caller, subject, 'done'), changes: changesOf(subject) })
 }
 
-/** Records that the caller was admitted, if it used the cluster secret. That should be rare, so even reads count. */
+/** Audits an admitted request if it used the cluster secret. That should be rare, so even reads are audited. */
 export function auditSecretUse(caller: Caller, subject: AuditSubject = caller): void {
   if (caller.principal.identity.kind === 'cluster-secret') auditSuccess(caller, subject)
 }
@@ -62,7 +62,7 @@ export function auditError(caller: Caller, error: unknown, subject: AuditSubject
   }
 }
 
-/** Records a topic or a group that is created by its first use, like one that is created explicitly. */
+/** Runs `create` for a topic or group that is created automatically on first use, and audits it like an explicit creation. */
 export async function auditFirstUse<Result extends { readonly created: boolean }>(
   caller: Caller,
   { fields, ...operation }: AuditSubject & { readonly fields?: object },
@@ -80,10 +80,7 @@ export async function auditFirstUse<Result extends { readonly created: boolean }
   }
 }
 
-/**
- * The audit log hides text that looks like a credential, so a change must not contain any: it could hide what it does.
- * Errors: 'invalid-parameter'.
- */
+/** Throws 'invalid-parameter' if the value has text like a credential. The audit log would redact it, and so hide what was changed. */
 export function checkRecordable(value: unknown): void {
   const text = JSON.stringify(value)
   if (redact(text) === text) return
@@ -108,7 +105,7 @@ function eventOf(
   return { event, outcome, target: plainPath(path), ...names, address, proxy, requestId }
 }
 
-/** Decodes the characters that names consist of, so that a search for `orders` also finds `%6frders`. */
+/** Percent-decodes the characters allowed in names, so that a search of the audit log for `orders` also finds `%6frders`. */
 function plainPath(path: string): string {
   return path.replaceAll(/%(?:2[de]|3\d|[46][1-9a-f]|[57][\da]|5f)/gi, decodeURIComponent)
 }

@@ -26,9 +26,9 @@ import type { ConnectionAccount } from './resources/connection-account.ts'
  */
 export type AccessRule = Requirement | 'public' | 'anyone' | 'credentials' | 'writer'
 
-/** A rule, and the names that it applies to. */
+/** The right that an operation requires: an access rule, and the topic, group or record keys that it applies to. */
 export interface Need extends Target {
-  /** `known`: valid credentials, or any grant for anonymous callers. An open connection needs that much. */
+  /** The extra rule `known` is the minimum for an open connection: valid credentials, or an anonymous caller with at least one grant. */
   readonly rule: AccessRule | 'known'
 }
 
@@ -61,7 +61,7 @@ export interface Watcher {
   expiring?(inMs: number): void
 }
 
-/** Ends a wait. Call `release` when the wait is over. */
+/** A signal that cuts a long wait short, for example at shutdown. Call `release` when the wait is over. */
 export interface Interrupt {
   readonly signal: AbortSignal
   release(): void
@@ -86,13 +86,13 @@ export class Caller implements Arrival {
   readonly meter: Meter
   /** Names the request in the audit log and in metrics. */
   operationId = ''
-  /** Present if the request is a change. The audit log records what its handler adds. */
+  /** The changed fields, which the handler adds for the audit log. Undefined unless the request is audited as a change. */
   changes: Map<string, unknown> | undefined
   readonly #claimedHost: string | undefined
   #principal = UNKNOWN_CALLER
-  /** `LongRequests.changeCount` when the principal was resolved. */
+  /** The number of credential changes seen when the principal was last looked up. If it has risen, the rights may be stale. */
   #changeCount = -1
-  /** The latest need that this principal has met. */
+  /** The last access check that this principal passed, cached so that repeating it is cheap. */
   #granted: Need | undefined
   #watchers: Map<Watcher, Need> | undefined
   #unregister: (() => void) | undefined
@@ -114,7 +114,7 @@ export class Caller implements Arrival {
     return this.#principal
   }
 
-  /** Undefined if the client sent none, or a malformed one. Few requests need it, so it is checked only here. */
+  /** The host by which the client addressed this broker; undefined if missing or malformed. Validated lazily, as few requests need it. */
   get host(): string | undefined {
     return wellFormedHost(this.#claimedHost)
   }
@@ -152,24 +152,24 @@ export class Caller implements Arrival {
     })
   }
 
-  /** Takes on a principal that was just identified, if it meets the need. Errors: 'unauthenticated', 'forbidden'. */
+  /** Sets the caller's newly identified principal, if it has the required right. Errors: 'unauthenticated', 'forbidden'. */
   become(principal: Principal, need: Need): void {
     checkNeed(principal, need)
     this.#setPrincipal(principal)
     this.account.identify(this.meter.holder)
-    // A starting broker serves public requests before it can count changes.
+    // Public requests skip the rest: a starting broker serves them before it can track changes of credentials.
     if (need.rule === 'public') return
     this.#changeCount = this.service.longRequests.changeCount
     this.#granted = need
     if (this.#unregister === undefined) return
-    // Work that is being watched now depends on the new credentials.
+    // Check the caller's long-running work, such as subscriptions, against the new credentials.
     this.#register()
     this.#review()
   }
 
   /**
    * Gives an open connection new credentials, and ends the work that they do not allow. An error leaves the caller as it was.
-   * Errors: 'forbidden' for another key or subject, and those of `authorizeAgain`.
+   * Errors: 'forbidden' for another key or subject, and any from `authorizeAgain`.
    */
   renew(identified: Principal): void {
     const before = this.#principal
@@ -181,7 +181,7 @@ export class Caller implements Arrival {
     this.become(this.ports.access.resolve(identified.identity), { rule: 'known' })
   }
 
-  /** Checks a need. While no credentials change, repeating a check costs five comparisons, so it does not notice expiry. */
+  /** Throws unless the caller has the right. A repeated check is cached until credentials change, so it does not notice expiry. */
   authorize(need: Need): void {
     if (this.#changeCount !== this.service.longRequests.changeCount) return this.authorizeAgain(need)
     const granted = this.#granted
@@ -199,8 +199,8 @@ export class Caller implements Arrival {
   }
 
   /**
-   * Checks a need now and after each change of credentials, before the broker confirms that change. Watchers end in the order of
-   * these calls. Returns a function that stops watching.
+   * Checks the right now and after each change of credentials, and ends `watcher` if it is lost, before the broker confirms the change.
+   * Watchers are ended in the order in which they were added. Returns a function that stops watching.
    */
   watch(need: Need, watcher: Watcher): () => void {
     this.authorizeAgain(need)
@@ -210,8 +210,8 @@ export class Caller implements Arrival {
   }
 
   /**
-   * For a wait. The signal aborts when the caller loses its right or the broker shuts down, with the error for the client as its
-   * reason, and when `left` aborts.
+   * Returns a signal for cutting a wait short. It aborts when `left` does (the client has gone), when the caller loses the right, or at
+   * shutdown. In the last two cases, its reason is the error to send to the client.
    */
   interrupt(need: Need, left?: AbortSignal): Interrupt {
     const ended = new AbortController()
@@ -226,7 +226,7 @@ export class Caller implements Arrival {
     return { signal: ended.signal, release }
   }
 
-  /** Like `interrupt`, for a wait that has its own controller. Returns the function to call when the wait is over. */
+  /** Aborts `wait` when the caller loses the right or the broker shuts down. Returns the function to call when the wait is over. */
   abortWhenEnded(need: Need, wait: Pick<AbortController, 'abort'>): () => void {
     const { closing, waits } = this.service
     const unwatch = this.watch(need, { end: (error) => wait.abort(error) })
@@ -314,10 +314,7 @@ function subjectOf({ identity }: Principal): string | undefined {
 
 const HOST_AND_PORT = /^(?:[\w.-]{1,253}|\[[\da-f:.]{2,45}\])(?::\d{1,5})?$/i
 
-/**
- * The text, if it is a host name or an IP address with an optional port. Responses repeat the host in commands, which
- * people paste into a shell.
- */
+/** Returns the text only if it is a host name or IP address with an optional port. Hints put the host into shell commands. */
 export function wellFormedHost(text = ''): string | undefined {
   return HOST_AND_PORT.test(text) ? text : undefined
 }

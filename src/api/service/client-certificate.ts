@@ -5,7 +5,7 @@ import { TLSSocket } from 'node:tls'
 import { SUBJECT } from '../../services/access/issuers.ts'
 import type { Statement } from '../../services/access/statement.ts'
 
-/** The certificate of a connection cannot change, because the listener refuses renegotiation. */
+/** Caches the identity in each connection's client certificate. It cannot change, because the listener refuses renegotiation. */
 const certificates = new WeakMap<TLSSocket, Statement | string | undefined>()
 
 /** The identity in the client's certificate. A string says why it is not valid. */
@@ -35,8 +35,8 @@ function faultOf(code: string): string {
 }
 
 /**
- * Node gives the alternative names as one text. It quotes a name that contains a comma, a quote or another special
- * character, and escapes the commas in it, so splitting is safe. Such names are ignored.
+ * Extracts the certificate's common names, URIs and DNS names. Node gives the alternative names as one text. It quotes a name that contains
+ * a comma, a quote or another special character, and escapes the commas in it, so splitting is safe. Such names are ignored.
  */
 function namesOf(certificate: X509Certificate): Record<'cn' | 'uri' | 'dns', string[]> {
   const usable = (names: string[]) => names.filter((name) => SUBJECT.test(name) && !/["\\]/.test(name))

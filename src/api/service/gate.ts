@@ -11,12 +11,9 @@ import type { ApiService } from './service.ts'
 /** The access rule, limit and audit policy of an operation. */
 export interface Terms {
   readonly need: Need
-  /**
-   * The limit that the caller must not have used up, besides its rate of requests. A request that slows down at a limit
-   * on bytes, such as a stream, names none.
-   */
+  /** The limit to check at admission, besides the request rate. A request that is throttled at its byte limit instead names none. */
   readonly limit: 'produceBytesPerSecond' | 'readBytesPerSecond' | 'streams' | undefined
-  /** The audit log records every outcome of a change, and any other use of the cluster secret. */
+  /** What to audit: every outcome of the request (`change`), only a use of the cluster secret (`secret-use`), or nothing. */
   readonly audit: 'change' | 'secret-use' | 'nothing'
 }
 
@@ -30,7 +27,7 @@ export function admit(
   credentials: PresentedCredentials,
   terms: Terms,
 ): Promise<void> | undefined {
-  // Otherwise a client could hide its address from the audit log and the limits by resetting the connection.
+  // Drop a request whose socket has no address. Otherwise a client could evade the audit log and limits by resetting its connection.
   if (caller.peer === '') throw new ClientGone('The client went away before its request began.')
   const { ports } = caller
   const found =
@@ -45,7 +42,7 @@ export function admit(
  */
 export async function chargeFailure(caller: Caller, error: unknown): Promise<unknown> {
   const limited = chargeRefusal(caller, error)
-  // Limits cannot stop a caller that ignores them.
+  // Pace the error responses to unauthenticated and rate-limited callers, because a limit alone cannot stop them from retrying.
   if (isStranger(caller.principal) || hasCode(error, 'rate-limited'))
     await strangersTurn(caller.service, caller)
   return limited ?? error
@@ -88,7 +85,7 @@ function enter(
   })
 }
 
-/** A probe must respond at once, even while the broker starts. */
+/** Identifies the caller if that needs no wait, and else treats it as unknown. Health probes need an answer even during startup. */
 function identifyIfPossible(ports: Ports, credentials: PresentedCredentials): Principal {
   try {
     const found = ports.access.identify(credentials)
@@ -100,7 +97,7 @@ function identifyIfPossible(ports: Ports, credentials: PresentedCredentials): Pr
   return UNKNOWN_CALLER
 }
 
-/** A request that lacks a grant counts like any other. Returns the error if the caller has reached its limit. */
+/** Counts a request that was denied for a missing grant against the caller's rate limit. Returns the error if that is exceeded. */
 function chargeRefusal({ principal, meter }: Caller, error: unknown): unknown {
   if (principal !== UNKNOWN_CALLER || !(error instanceof Refusal)) return undefined
   try {

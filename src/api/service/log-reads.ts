@@ -2,7 +2,7 @@ import { hasCode, isTransient } from '../../base/errors.ts'
 import { sleep, type Timers } from '../../base/time/clock.ts'
 import { matcherOf, type Selection } from '../../services/log/port/selection.ts'
 
-// Helpers for all readers of the log, including an ingest that looks for its earlier lines.
+// Helpers for all code that reads the log: retries, trimmed offsets and the cost of a reader.
 
 /** A subscription fails if none of its partitions is readable for this long. The client can then try another broker. */
 export const UNREADABLE_MS_MAX = 30_000
@@ -12,7 +12,7 @@ export const ONE_BATCH = { recordsMax: 1, bytesMax: 1, waitMs: 0, signal: undefi
 const RETRY_FIRST_MS = 100
 const RETRY_MS_MAX = 2_000
 
-/** A reader's slots in the pool of readers. One slot covers the memory of a waiting read, 8 watched keys, or one filter term. */
+/** A reader's cost in units of the reader pool. One unit covers the memory of a waiting read, 8 watched keys, or one filter term. */
 export function readerPlaces(partitionCount: number, selection: Selection | undefined): number {
   if (selection === undefined) return partitionCount
   const keyCount = (selection.keys?.length ?? 0) + (selection.keysBase64?.length ?? 0)

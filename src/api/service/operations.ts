@@ -1,4 +1,4 @@
-// The long-running operations that have rules of their own.
+// Starting erasures and looking up long-running operations. Both need more than the basic access check of their HTTP routes.
 import { afterChange } from '../../base/errors.ts'
 import { authorOf } from '../../services/access/principal.ts'
 import { authorize, permits } from '../../services/access/requirements.ts'
@@ -6,7 +6,7 @@ import { requireWhole } from '../../services/log/port/copy.ts'
 import type { Caller } from './caller.ts'
 import { checkName, findTopic } from './topics.ts'
 
-/** The caller must already be authorized. Without keys, the topic may already be deleted. */
+/** Starts erasing the records of these keys, for an authorized caller. With no keys, it also works on a deleted topic. */
 export async function startErasure(caller: Caller, name: string, keys: readonly (string | Buffer)[]) {
   const { topics, schedules, operations } = caller.ports
   checkName('topic', name)
@@ -19,7 +19,7 @@ export async function startErasure(caller: Caller, name: string, keys: readonly 
   })
 }
 
-/** The caller needs the grant `observe`, or for an erasure `manage` on its topic. */
+/** Finds a long-running operation. The caller needs the grant `observe`, or for an erasure `manage` on its topic. */
 export async function findOperation({ principal, ports }: Caller, id: string) {
   // Only a caller who may start an erasure gets as far as the lookup without `observe`.
   if (!principal.grants.some((grant) => grant.startsWith('manage'))) authorize(principal, 'observe')

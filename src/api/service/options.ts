@@ -22,7 +22,7 @@ export const DEFAULT_SERVICE_OPTIONS = {
   ingestBytesMax: 64 * MIB,
   /** The limit on all pages and records that were read but not yet sent. */
   responseBytesMax: 64 * MIB,
-  /** The limit on all records and other bytes that wait for clients of streams, subscriptions and documents. */
+  /** The limit on all bytes buffered for slow clients of streams, subscriptions and documents. */
   backlogBytesMax: 128 * MIB,
   /** The limit on all streams, subscriptions and long polls, each counted once for every partition that it reads. */
   followedPartitionsMax: 43_690,

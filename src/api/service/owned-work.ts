@@ -1,4 +1,4 @@
-// The work that a key or an issuer owns, which continues after its requests have ended.
+// Background work that runs with the rights of an API key or issuer: transactions, schedules, webhooks and dead-letter copying.
 import { afterChange, ignoreExpected, SynodError } from '../../base/errors.ts'
 import { keyOwner, whyStopped } from '../../services/access/owner.ts'
 import { ANONYMOUS, authorOf } from '../../services/access/principal.ts'
@@ -13,7 +13,7 @@ import type { WebhookInfo } from '../../services/webhooks/port/webhooks.ts'
 import type { Caller } from './caller.ts'
 import { findTopic } from './topics.ts'
 
-/** A revocation is urgent, so a shard that does not respond delays it only this long. */
+/** How long to wait for the list of affected work, before and after a change of credentials. Short, as a revocation is urgent. */
 const COUNTING_MS = { before: 1_000, after: 3_000 }
 
 export interface OwnedWork {
@@ -22,11 +22,11 @@ export interface OwnedWork {
   schedules: OwnedSchedules[]
   webhooks: WebhookInfo[]
   deadLetters: OwnedDeadLetters[]
-  /** There may be more, for example because a shard did not respond. */
+  /** The lists may lack some work, for example because a shard did not respond. */
   isIncomplete: boolean
 }
 
-/** Lists the work of an owner, identified by its `Owner.group`. */
+/** Lists the background work of an owner. `group` names the owner, such as `key:ID` or `issuer:NAME`. */
 export async function ownedWork(caller: Caller, group: string): Promise<OwnedWork> {
   const { work, counted } = startCounting(caller, group)
   await counted
@@ -34,8 +34,8 @@ export async function ownedWork(caller: Caller, group: string): Promise<OwnedWor
 }
 
 /**
- * Runs a change of the credentials of `changed`, and says which work that ends, if any. Without `changed`, the change takes no
- * right away, except that the first credentials close an open cluster to anonymous callers.
+ * Runs a change of credentials, and also returns the background work that it stops. `changed` names the owner that may lose rights. If it
+ * is undefined, none does, except that a cluster's first credentials lock out anonymous callers.
  */
 export async function endingWork<Result>(
   caller: Caller,
@@ -70,7 +70,7 @@ function endedAmong({ ports: { access } }: Caller, group: string, work: OwnedWor
   const deadLetters = work.deadLetters.filter(
     ({ owner, topic, target }) => whyCopyingStopped(access, owner, topic, target) !== undefined,
   )
-  // Schedules are counted only by topic, but their rights can also depend on their subject and their record's key.
+  // Report an issuer's stopped schedules as unknown: they are counted only by topic, but rights can also depend on subject and key.
   if (access.issuers().some(({ name }) => group === `issuer:${name}`))
     return {
       transactions,
@@ -93,8 +93,8 @@ function endedAmong({ ports: { access } }: Caller, group: string, work: OwnedWor
 }
 
 /**
- * Makes a key the owner of all schedules, webhooks and dead letters of `group`, and resolves with them. It is safe to repeat.
- * Errors: 'not-found', 'invalid-field', 'no-quorum', and those of `Schedules.transfer`, `Webhooks.transfer` and `ConsumerGroups.alter`.
+ * Gives an API key all schedules, webhooks and dead letters of the owner named `group`, and returns them. It is safe to repeat. Errors:
+ * 'not-found', 'invalid-field', 'no-quorum', and any from `Schedules.transfer`, `Webhooks.transfer` and `ConsumerGroups.alter`.
  */
 export async function transferWork(caller: Caller, group: string, keyId: string): Promise<OwnedWork> {
   const { access, topics, webhooks, schedules, groups } = caller.ports
@@ -128,7 +128,7 @@ export async function transferWork(caller: Caller, group: string, keyId: string)
     if (work.schedules.length > 0) await schedules.transfer(group, owner, caller.meter.holder)
     for (const { topic, group: name, id, revision, target } of work.deadLetters) {
       const ref = { topic: await findTopic(caller, topic), name, id, holder: caller.meter.holder }
-      // With the revision, this cannot undo a change of the target that was made meanwhile.
+      // Pass the group's revision, so that this cannot undo a concurrent change of its dead-letter topic.
       await groups.alter(ref, { config: { deadLetterTopic: target }, deadLetterOwner: owner }, revision)
     }
     await topics.propagate()
@@ -136,7 +136,7 @@ export async function transferWork(caller: Caller, group: string, keyId: string)
   return { ...work, transactions: [] }
 }
 
-/** `work` grows until `counted` resolves. */
+/** Starts listing an owner's background work. The returned `work` is filled in gradually, until `counted` resolves. */
 function startCounting(caller: Caller, group: string) {
   caller.authorize({ rule: 'admin' })
   const { ports, meter } = caller

@@ -32,7 +32,7 @@ export interface Ports {
   readonly kafkaConsumers: KafkaConsumers
   readonly transactions: Transactions
   readonly schedules: Schedules
-  /** Reading this member or the next throws 'no-leader' until the broker belongs to a cluster. */
+  /** Reading `access` or `statistics` throws 'no-leader' until the broker belongs to a cluster. */
   readonly access: Access
   readonly statistics: Statistics
   readonly audit: Audit

@@ -13,9 +13,9 @@ import { StickyPartitioner } from './resources/sticky-partitioner.ts'
 
 /** Responses to unauthenticated callers per event loop iteration: about a millisecond of work. */
 const STRANGERS_PER_ITERATION = 4
-/** Requests of known callers, except produces, which have their own admission. Some take a millisecond. */
+/** How many authenticated requests start per event loop iteration; some take a millisecond. Produces are limited separately. */
 export const REQUESTS_PER_ITERATION = 16
-/** The budget for unpacking batches that arrive in a protocol's own format. A few milliseconds of work. */
+/** How many bytes of Kafka batches and streamed lines are parsed per event loop iteration: a few milliseconds of work. */
 const UNPACKED_BYTES_PER_ITERATION = 1024 * 1024
 
 /** The state that all callers of one broker share, whatever their protocol. Each `Caller` refers to it. */
@@ -31,7 +31,7 @@ export class ApiService {
   /** The topics that are being created by their first use. */
   readonly newTopics = new Map<string, Promise<Topic>>()
   readonly appends = new PendingAppends()
-  /** The waits that a shutdown ends. As listeners of `closing`, each would take longer to add than the one before. */
+  /** The waits to abort at shutdown. They are not listeners of the `closing` signal, where each new listener takes longer to add. */
   readonly waits = new Set<Pick<AbortController, 'abort'>>()
   readonly strangerTurns = new FairScheduler(STRANGERS_PER_ITERATION)
   readonly requestTurns = new FairScheduler(REQUESTS_PER_ITERATION)

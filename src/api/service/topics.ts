@@ -17,12 +17,12 @@ import { GROUP_NAME_HINT, isGroupName } from '../../services/groups/port/name.ts
 import { auditFirstUse, isDenial } from './audit.ts'
 import { hintUrl, type Caller } from './caller.ts'
 
-// Except for `findTopics` and the lists of visible topics, authorize the caller first: errors reveal whether a topic exists.
+// Topic lookups. Their errors reveal whether a topic exists, so authorize first. Only `findTopics` and the lists do that themselves.
 
 const DEFAULT_SPEC: TopicSpec = { partitions: undefined, replicationFactor: undefined, config: {} }
 const CREATIONS_PER_LOOKUP_MAX = 100
 
-/** Errors: 'invalid-parameter'. */
+/** Throws 'invalid-parameter' unless the name is valid for a topic or group. */
 export function checkName(kind: 'topic' | 'group', name: string): void {
   if (TOPIC_NAME.test(name) || (kind === 'group' && isGroupName(name))) return
   const isPattern = kind === 'topic' && name.endsWith('*')
@@ -33,7 +33,7 @@ export function checkName(kind: 'topic' | 'group', name: string): void {
   })
 }
 
-/** Errors: 'invalid-parameter', 'topic-not-found'. */
+/** Looks up a topic by name. Throws 'invalid-parameter' for a malformed name, and 'topic-not-found' for an unknown one. */
 export async function findTopic(
   caller: Caller,
   name: string,
@@ -45,7 +45,7 @@ export async function findTopic(
   throw topicNotFound(caller, name)
 }
 
-/** Like `findTopic`, and charges for a request that goes on to ask each partition. */
+/** Looks up a topic, and charges the caller per partition. For requests that go on to query every partition. */
 export async function findWholeTopic(caller: Caller, name: string, linearizable: boolean): Promise<Topic> {
   const topic = await findTopic(caller, name, { linearizable })
   caller.meter.payPartitions(topic.partitions.length)
@@ -61,7 +61,7 @@ export async function findTopicWith(caller: Caller, name: string, partition: num
 /**
  * Creates a missing topic if `autoCreateTopics` is on and the caller may manage it. Concurrent requests share one creation.
  * Returns a promise only if this broker does not know the topic, or a partition that a record names, which may just have been
- * added. Errors: 'overloaded', and those of `findTopic` and `Topics.create`.
+ * added. Errors: 'overloaded', and any from `findTopic` and `Topics.create`.
  */
 export function findOrCreateTopic(
   caller: Caller,
@@ -85,8 +85,8 @@ async function findOrCreateUnknown(caller: Caller, name: string): Promise<Topic>
 }
 
 /**
- * Finds many topics, and asks the controller at most once. With `spec`, it creates missing ones as `findOrCreateTopic` does. A name
- * gets an error in place of its topic if the caller may not see it, and as in `findOrCreateTopic`.
+ * Maps each name to its topic, or to an error if it is invalid, missing or hidden from the caller. Asks the controller at most once. With
+ * `spec`, missing topics are created if `autoCreateTopics` is on and the caller may manage them.
  */
 export async function findTopics(
   caller: Caller,
@@ -121,7 +121,7 @@ export async function findTopics(
   return found
 }
 
-/** Lists each of the caller's patterns, so that neither the time nor a page token depends on hidden topics. */
+/** Lists the topics that the caller may see. It queries by granted pattern, so neither timing nor page tokens reveal hidden topics. */
 export function visibleTopics(
   { ports, principal }: Caller,
   range: Partial<TopicQuery> = {},
@@ -138,7 +138,7 @@ export function visibleTopics(
   return [...new Set(found)].sort((a, b) => (a.name < b.name ? -1 : 1)).slice(0, query.limit)
 }
 
-/** Leaves out the names that this broker does not list, or that the caller may not see. */
+/** Looks up topics by name, and leaves out those that this broker does not list or the caller may not see. */
 export function visibleTopicsNamed({ ports, principal }: Caller, names: readonly string[]): Topic[] {
   const first = (prefix: string) => ports.topics.list({ prefix, after: '', limit: 1 })
   return [...new Set(names)]
@@ -178,7 +178,7 @@ export function topicNotFound(caller: Caller, name: string, config?: object): Sy
   })
 }
 
-/** Errors: 'partition-not-found'. */
+/** Returns the partition number if the topic has that partition, and otherwise throws 'partition-not-found'. */
 export function findPartition(topic: Topic, partition: number): number {
   if (partition < topic.partitions.length) return partition
   throw new SynodError('partition-not-found', `Topic '${topic.name}' has no partition ${partition}.`, {
@@ -188,14 +188,14 @@ export function findPartition(topic: Topic, partition: number): number {
 
 export async function changeTopic(caller: Caller, name: string, change: TopicChange, ifRevision?: number) {
   const topic = await caller.ports.topics.alter(name, change, ifRevision, authorOf(caller.principal))
-  // A broker that does not know the new partitions yet would send a key to its former partition.
+  // Wait until the other brokers know the new partitions. Until then, they would send a key to its former partition.
   if (change.partitions !== undefined) await caller.ports.topics.propagate()
   return topic
 }
 
 /**
- * Opens a term at the ends of the partitions. With `inherited`, that is the topic's own first term, which then follows those of a
- * backup. Errors: 'forbidden', and those of `findTopic`, `Log.resolve` and `Topics.inheritTerms`.
+ * Begins a new topic term at the current end of each partition. A restore passes the backup's terms as `inherited`, and the topic's own
+ * first term then follows them. Errors: 'forbidden', and any from `findTopic`, `Log.resolve` and `Topics.inheritTerms`.
  */
 export async function beginTerm(
   caller: Caller,
@@ -204,7 +204,7 @@ export async function beginTerm(
 ): Promise<Topic> {
   const { ports, principal } = caller
   rejectInternalTopic(name)
-  // A new term ends each running backup that has the topic, so a tenant could prevent the backups of all others.
+  // Require `operate`: a new term fails every running backup that includes the topic, so a tenant could block the backups of others.
   if (inherited === undefined) caller.authorize({ rule: 'operate' })
   const found = await findWholeTopic(caller, name, true)
   const ends: number[] = []

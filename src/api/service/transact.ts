@@ -30,7 +30,7 @@ export interface GroupAck extends GroupAddress {
 interface TransactionRequest {
   readonly records: readonly TopicDraft[]
   readonly settle: readonly GroupAck[]
-  /** The protocol computes the fingerprint. */
+  /** The idempotency key, if any, with a hash of the request that the protocol handler computes. */
   readonly idempotency: BeginRequest['idempotency']
 }
 
@@ -42,7 +42,7 @@ interface Committed {
   readonly isReplay: boolean
 }
 
-/** The records of one topic. `indexes` turns a position in the plan into one in the request. */
+/** The planned append to one topic. `indexes` maps each record's index in the plan to its index in the whole request. */
 interface TopicPlan {
   readonly plan: AppendPlan
   readonly indexes: readonly number[]
@@ -56,17 +56,17 @@ interface Prepared {
   readonly refusal?: SynodError
 }
 
-/** The summary that the coordinator keeps for a retry, which may choose other partitions. A thousand receipts would not fit. */
+/** A compact form of the receipts, which the coordinator stores to answer a retry. A thousand full receipts would not fit. */
 interface StoredReceipts {
   readonly parts: (readonly [partition: number, baseOffset: number, appendedAtMs: number])[]
-  /** For each record, the index of its part. */
+  /** For each record, the index in `parts` of the batch that stored it. */
   readonly partOf: number[]
 }
 
 /**
  * Stores the records and acknowledges the inputs, all or nothing. `parse` runs after admission, and `byteCount` is the size of
  * what it parses. Only after 'outcome-unknown' may the transaction have committed. Errors: 'overloaded', 'batch-too-large',
- * 'invalid-field', and those of `Caller.authorize`, `planAppend`, `Log.append`, `ConsumerGroups.stage` and `Transactions.begin`.
+ * 'invalid-field', and any from `Caller.authorize`, `planAppend`, `Log.append`, `ConsumerGroups.stage` and `Transactions.begin`.
  */
 export async function transact(
   caller: Caller,
@@ -94,7 +94,7 @@ async function run(caller: Caller, request: TransactionRequest) {
   const { idempotency } = request
   const prepared = await prepare(caller, request).catch((error: unknown): Prepared => {
     if (idempotency === undefined || !isChangeableRefusal(error)) return throwAborted(error)
-    // Only the coordinator knows whether an earlier attempt has committed.
+    // Defer the error and ask the coordinator first, because an earlier attempt with this idempotency key may have committed.
     return { plans: [], acks: [], participants: [], refusal: error }
   })
   const begun = await caller.ports.transactions
@@ -156,7 +156,7 @@ async function prepare(caller: Caller, { records, settle }: TransactionRequest):
   return { plans, acks, participants: [...participants] }
 }
 
-/** The acks come first, so a worker that has lost its lease appends nothing. */
+/** Stages the acks, then appends the records. In this order, a worker that has lost its lease appends nothing. */
 async function write(
   caller: Caller,
   transaction: TransactionRef,
@@ -193,7 +193,7 @@ async function commit(begun: SingleTransaction, stored: StoredReceipts): Promise
   }
 }
 
-/** Before the commit, the fate of a single write does not matter: without a commit, no reader gets it. */
+/** Rethrows an error from before the commit. 'outcome-unknown' becomes 'no-quorum', since an uncommitted write is never visible. */
 function throwAborted(cause: unknown): never {
   if (!hasCode(cause, 'outcome-unknown')) throw cause
   throw new SynodError(
@@ -224,7 +224,7 @@ function receiptsOf(
   })
 }
 
-/** A second settlement of an ordered partition would wait for the first, and so for its own transaction. */
+/** Rejects two acks for the same delivery or ordered partition. The second could wait for the first, and so for its own transaction. */
 function checkAcks(settle: readonly GroupAck[]): void {
   const seen = new Set<string>()
   for (const each of settle) {
@@ -258,7 +258,7 @@ function addressText({ topic, group }: GroupAddress): string {
   return JSON.stringify([topic, group])
 }
 
-/** Waits for all, because the request's memory is charged only until it ends. */
+/** Like `Promise.all`, but rejects only after all have settled, because the request's memory is charged only until it ends. */
 async function allOrFirstError<Value>(promises: readonly Promise<Value>[]): Promise<Value[]> {
   await Promise.allSettled(promises)
   return Promise.all(promises)

@@ -97,7 +97,7 @@ export class ByteReader {
     return readU32(this.#bytes, this.#advance(4))
   }
 
-  /** Limited to safe integers. */
+  /** Reads a u64, and throws if it exceeds `Number.MAX_SAFE_INTEGER`. */
   u64(): number {
     const value = readU64(this.#bytes, this.#advance(8))
     if (value > Number.MAX_SAFE_INTEGER) throw new MalformedBytesError('A number is above 2^53 - 1.')

@@ -42,7 +42,7 @@ export function sizedBytes(length: Layout<number>): Layout<Uint8Array> {
   }
 }
 
-/** Exactly `byteLength` bytes, which are a string in memory. */
+/** A field of exactly `byteLength` bytes, which is decoded to a string. */
 export function fixedText(byteLength: number, encoding: 'hex' | 'latin1'): Layout<string> {
   return {
     write(writer, value) {
@@ -57,7 +57,7 @@ export function implied<const Value>(value: Value): Layout<Value> {
   return { write: () => {}, read: () => value }
 }
 
-/** One byte with the index of the choice, so never reorder the choices. */
+/** An enum, encoded as one byte with the index of the value in `choices`. Never reorder the choices. */
 export function oneOf<const Choice>(choices: readonly Choice[]): Layout<Choice> {
   return mapped(
     ranged(u8, 0, choices.length - 1),
@@ -66,7 +66,7 @@ export function oneOf<const Choice>(choices: readonly Choice[]): Layout<Choice> 
   )
 }
 
-/** The fields in the order in which they are listed. */
+/** An object, encoded as its fields in the order in which they are listed. */
 export function struct<Value>(fields: FieldLayouts<Value>): Layout<Value> {
   const names = Object.keys(fields) as (keyof Value)[]
   const layouts = names.map((name) => fields[name] as Layout<Value[keyof Value]>)
@@ -140,7 +140,7 @@ export function mapped<Value, Raw>(
   }
 }
 
-/** A value that breaks the `rule` is a bug when it is written, and malformed input when it is read. */
+/** Adds validation to a layout. An invalid value is a bug when written, and malformed input when read. `rule` is the error's text. */
 export function checked<Raw, Value extends Raw = Raw>(
   layout: Layout<Raw>,
   isValid: (value: Raw) => boolean,
@@ -159,7 +159,7 @@ export function checked<Raw, Value extends Raw = Raw>(
   }
 }
 
-/** Both limits are inclusive. */
+/** A number that must be between `min` and `max`, both inclusive. */
 export function ranged<Value extends number = number>(
   layout: Layout<number>,
   min: number,
@@ -168,7 +168,7 @@ export function ranged<Value extends number = number>(
   return checked(layout, (value) => value >= min && value <= max, `A number is from ${min} to ${max}.`)
 }
 
-/** For a number or string with a brand, such as `Slot`. Every value of the layout must be valid. */
+/** Casts a layout to a branded type, such as `Slot`. Nothing is checked, so every value that it can decode must be valid. */
 export function branded<Value extends number | string>(
   layout: Layout<Value extends number ? number : string>,
 ): Layout<Value> {
@@ -176,7 +176,7 @@ export function branded<Value extends number | string>(
 }
 
 const SCRATCH_BYTES = 4_096
-/** Most values fit into this buffer, and then cost one allocation of their exact size. Undefined while it is in use. */
+/** A reusable buffer for encoding, so that most values cost one allocation of their exact size. Undefined while it is in use. */
 let idleScratch: Buffer | undefined
 
 /** The value's bytes, after `prefixBytes` bytes that the caller must fill. */

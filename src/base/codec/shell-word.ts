@@ -1,4 +1,4 @@
-// Commands that Synod suggests are pasted into an administrator's shell, and their values often come from another tenant.
+// Shell quoting for the commands that Synod suggests. Administrators paste them, and their values often come from another tenant.
 
 const PLAIN_WORD = /^[\w%+,./:@-]+$/
 /** Characters that a terminal obeys or hides, so that the reader would run something other than what the screen shows. */
@@ -22,7 +22,7 @@ export function sh(
   }, literals[0]!)
 }
 
-/** A program would take an argument that begins with `-` for an option. No name may begin that way, so it is a path. */
+/** Prefixes `./` to an argument that begins with `-`, so that it is not taken for an option. Only a path can begin that way. */
 function asArgument(value: string | number, before: string): string {
   const isArgument = before.endsWith(' ') && !ENDS_WITH_OPTION.test(before)
   return isArgument && typeof value === 'string' && /^-./.test(value) ? `./${value}` : String(value)
@@ -33,19 +33,19 @@ function shellWord(text: string): string {
   return HIDDEN.test(text) ? escaped(text) : quotedWord(text)
 }
 
-/** Like a value of `sh`, but it keeps line feeds and tabs, for the body of a request. */
+/** Quotes text as one shell word, but keeps line feeds and tabs unescaped. For request bodies. */
 export function multilineWord(text: string): string {
   return /[\t\n]/.test(text) && !HIDDEN.test(text.replaceAll(/[\t\n]/g, ''))
     ? quotedWord(text)
     : shellWord(text)
 }
 
-/** Between single quotes, fish reads `\\` and `\'` as escapes. Such a backslash goes outside the quotes, where all shells agree. */
+/** Single-quotes the text. Fish reads `\\` and `\'` as escapes inside quotes, so such backslashes go outside, where all shells agree. */
 function quotedWord(text: string): string {
   return `'${text.replaceAll(/'|\\(?=['\\]|$)/g, (special) => `'\\${special}'`)}'`
 }
 
-/** The result contains none of the text's quote characters, so it is harmless even in a shell that does not know `$'…'`. */
+/** Quotes the text as `$'…'`. Single quotes become hex escapes too, so the result is harmless even in a shell without that syntax. */
 function escaped(text: string): string {
   const hex = (byte: number) => `\\x${byte.toString(16).padStart(2, '0')}`
   const characters = Array.from(text, (each) =>

@@ -1,7 +1,7 @@
 // Figures of a consumer group that the console and the command both derive from its status.
 import { plural } from './words.ts'
 
-/** `count` is the lag of the group that tracks the redrive, or without one the number of records in the dead-letter topic. */
+/** Says how many dead letters have not been copied back. `count` is the redrive group's lag, or else the dead-letter topic's size. */
 export function unredrivenText(count: number): string {
   if (count === 0) return 'No dead letter awaits a redrive.'
   const records = plural(count, 'record there has', 'records there have')
@@ -9,8 +9,8 @@ export function unredrivenText(count: number): string {
 }
 
 /**
- * The waiting records that a forward seek skips besides its `records`. Those already include the records that wait for their
- * key. The partition's status is from before the seek.
+ * How many records awaiting a retry a forward seek skips, on top of the `records` that it reports. That count already includes records
+ * queued behind an earlier one of their key. `partition` is the status before the seek.
  */
 export function alsoSkipped(
   { before, after, records }: Readonly<Record<'before' | 'after' | 'records', number>>,

@@ -28,7 +28,7 @@ export interface Loss {
   readonly count: number
   /** The number of records before the change. */
   readonly total: number
-  /** A limit deletes only whole batches, so its count is an estimate. */
+  /** Set if `count` is an estimate, as for a retention limit, which deletes only whole batches. */
   readonly precision?: 'about'
   /** Partitions whose records could not be counted. */
   readonly unknownCount: number
@@ -47,7 +47,7 @@ export function limitsOf({ cleanup, retentionMs, retentionBytes, onFull }: Topic
   }
 }
 
-/** The limits that a change lowers, including by turning them on or by ending a restore. Undefined if it lowers none. */
+/** The retention limits that a change lowers, including by turning them on or by ending a restore. Undefined if it lowers none. */
 export function loweredLimits(before: TopicConfig, after: TopicConfig) {
   const [old, { ageMs, bytes }] = [limitsOf(cleanupOf(before)), limitsOf(cleanupOf(after))]
   if (ageMs >= old.ageMs && bytes >= old.bytes) return undefined
@@ -67,7 +67,7 @@ export function heldCountIn(partitions: readonly Partition[], beforeMs = Infinit
   return held.reduce((sum, { since, count }) => sum + (Date.parse(since) < beforeMs ? count : 0), 0)
 }
 
-/** `share` says how many of a partition's records are deleted. */
+/** Sums the deleted records over the partitions. `share` returns how many of one partition's records are deleted. */
 export function lossIn(
   partitions: readonly Partition[],
   share: (records: number, partition: Partition) => number = (records) => records,
@@ -82,7 +82,7 @@ export function lossIn(
   return loss
 }
 
-/** `old` counts the records beyond a new age limit, if there is one. Both limits take the oldest records first. */
+/** Estimates what new retention limits delete. `old` counts the records beyond the age limit. Both limits take the oldest first. */
 export function lossAtLimits(partitions: readonly Partition[], bytes: number, old?: Histogram): Loss {
   const bySize = lossIn(partitions, (records, { sizeBytes = 0 }) =>
     sizeBytes > bytes ? Math.ceil(records * (1 - bytes / sizeBytes)) : 0,
@@ -96,7 +96,7 @@ export function lossAtLimits(partitions: readonly Partition[], bytes: number, ol
   }
 }
 
-/** `nowMs` is the time at which an age limit is applied. `histogram` calls the topic's route of that name. */
+/** Counts the records that a change would delete at `nowMs`. `histogram` fetches the topic's record counts by time from the API. */
 export async function countLoss(
   { partitions, config }: { readonly partitions: readonly Partition[]; readonly config: TopicConfig },
   deletion: Deletion,

@@ -4,11 +4,11 @@ const DATE = /^\d{4}([-/])\d\d(?:\1\d\d|$)/
 const INSTANT = /^(\d{4}-\d\d-\d\d)[t ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(?:z|([+-]\d\d):?(\d\d))$/
 
 /**
- * Orders two folded texts as times, numbers or texts. NaN if a number is compared with text, so that `delay>60` does not
- * match `"delay":null`. `isAfter` says that the comparison is `>`.
+ * Orders two normalized texts as times, numbers or texts. NaN if a number is compared with text, so that `delay>60` does not match
+ * `"delay":null`. `isAfter` says that the comparison is `>`.
  */
 export function compareToOperand(value: string, operand: string, isAfter: boolean): number {
-  // An id such as 123e4567 is also a number, but too large to compute with.
+  // Test for equal text first: an id such as 123e4567 also parses as a number, but overflows to Infinity.
   if (value === operand) return 0
   if (DATE.test(operand)) return compareTimes(value, operand, isAfter)
   const isNumber = NUMBER.test(operand)
@@ -43,7 +43,7 @@ function compareTimes(value: string, operand: string, isAfter: boolean): number 
   return start === wanted ? 0 : start < wanted ? -1 : 1
 }
 
-/** Date.parse gets the one format that every runtime reads alike. */
+/** Parses a time with a zone. It is first rewritten to the one format that `Date.parse` reads alike in every runtime. */
 function instantMs(text: string): number {
   const [, day, time, hours = '+00', minutes = '00'] = INSTANT.exec(text)!
   return Date.parse(`${day}T${time!.slice(0, 12)}${hours}:${minutes}`)

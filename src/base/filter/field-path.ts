@@ -1,13 +1,13 @@
 import { folded } from './fold.ts'
 import type { FilterSteps } from './steps.ts'
 
-/** Each name of a path takes one bit of a mask. If a path is longer, only its last names count. */
+/** The most segments of a field path that are matched, since each takes one bit of a mask. A longer path keeps its last segments. */
 const NAMES_MAX = 30
 const NAME_STEPS = 8
 
-/** How the names that lead to a value relate to a path. Its size does not grow with the depth of the value. */
+/** How far the field names above a JSON value match a filter's path. This state has a fixed size, however deep the value is. */
 export interface PathProgress {
-  /** `exact`: the names begin with the path. `deeper`: they contain the path further down. */
+  /** Set once the filter's path has matched: `exact` if it starts at the root of the JSON, `deeper` if it starts further down. */
   readonly found: 'exact' | 'deeper' | undefined
   readonly depth: number
   /** Bit n is set if the names so far end with the first n + 1 names of the path. */
@@ -16,7 +16,7 @@ export interface PathProgress {
 
 export const PATH_START: PathProgress = { found: undefined, depth: 0, ends: 0 }
 
-/** The path of a term, such as `customer.name`. A dot inside a name of the record counts as a step down too. */
+/** The field path of a filter term, such as `customer.name`. A dot inside a record's field name also counts as nesting. */
 export class FieldPath {
   readonly #length: number
   /** For each name, a bit for each of its positions in the path. */

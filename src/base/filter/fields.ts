@@ -14,14 +14,14 @@ const ENDS_WORD = Uint8Array.from({ length: 128 }, (_, code) =>
   Number(code <= SPACE || '"{}[]:,'.includes(String.fromCharCode(code))),
 )
 
-/** `Path` is whatever the visitor wants to know about the names that lead to a value. Arrays add nothing to it. */
+/** Callbacks for walking JSON. `Path` is the visitor's own state for the field names above a value; arrays leave it unchanged. */
 export interface FieldVisitor<Path> {
   enter(parent: Path, name: string): Path
   /** `source` is a string with its quotes, a number, a literal, `{}` or `[]`. Returns true to end the walk. */
   visit(path: Path, source: string): boolean
 }
 
-/** A string that holds JSON is a field, and so are its parts. Returns true if the visitor ended the walk. */
+/** Visits each JSON value in the text, including JSON nested in strings. Returns true if the visitor ended the walk. */
 export function walkFields<Path>(
   text: string,
   root: Path,
@@ -72,7 +72,7 @@ function afterSpace(text: string, from: number): number {
   return at
 }
 
-/** A string that is not closed ends with its line. */
+/** The position after a JSON string. A string without a closing quote ends at the end of its line. */
 function endOfString(text: string, start: number): number {
   for (let at = start + 1; at < text.length; at++) {
     const code = text.charCodeAt(at)
@@ -83,7 +83,7 @@ function endOfString(text: string, start: number): number {
   return text.length
 }
 
-/** Punctuation is a word of one character. */
+/** The position after an unquoted token. A punctuation character is a token by itself. */
 function endOfWord(text: string, start: number): number {
   let at = start
   for (let code; at < text.length && ((code = text.charCodeAt(at)) > 127 || ENDS_WORD[code] === 0);) at++

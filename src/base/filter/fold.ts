@@ -2,10 +2,10 @@ import { FilterSteps } from './steps.ts'
 
 const INVISIBLE = /[\0\p{Default_Ignorable_Code_Point}]/gu
 const ACCENTS = /[\u0300-\u036f]/g
-/** Normalizing sorts each run of marks in quadratic time. U+034F ends a run, and is later removed with the accents. */
+/** Matches 8 combining marks in a row. Normalizing such a run takes quadratic time, so it is split with a temporary U+034F. */
 const MANY_MARKS = /[\p{M}\uff9e\uff9f]{8}/gu
 const WHITE_SPACE = /[^\S\ufeff]{2,}|[^\S\ufeff ]/g
-/** Normalizing can expand one character to 18, so the work on a long text is counted piece by piece. */
+/** Long texts are normalized in pieces of this size, checking the work limit after each: one character can expand to 18. */
 const PIECE_CHARACTERS = 4_096
 
 /**

@@ -29,7 +29,7 @@ function isMet(term: Term, record: Searchable): boolean {
   )
 }
 
-/** Whether a value that the term is about passes the test. A record without the exact path may have it further down. */
+/** Whether the key or field that the term names passes the test. If the exact path is absent, more deeply nested matches count. */
 export function someValue(
   { subject, path }: Term,
   record: Searchable,
@@ -66,7 +66,7 @@ export function valueMeets(
     steps.take(COMPARISON_STEPS)
     if (comparison === ':' && pattern.parts.length > 1)
       return pattern.fits(value, steps) || (trimmed.length < value.length && pattern.fits(trimmed, steps))
-    // Comparing times costs several times as much as comparing numbers, and a time has at least seven characters.
+    // Charge extra work for a long operand, which may be a time (7 characters or more). Times cost much more to compare than numbers.
     steps.take(trimmed.length + 8 * pattern.text.length)
     const order = compareToOperand(trimmed, pattern.text, comparison === '>')
     if (comparison === ':') return order === 0

@@ -15,7 +15,7 @@ const CLASSES = new Map(Object.entries({
 
 export class RegexMistake extends Error {}
 
-/** Maps the positions in the name where this part may begin to those where it may end. */
+/** A compiled piece of a regex. It maps the positions in the name where its match may begin to those where it may end. */
 type Part = (starts: ReadonlySet<number>, name: string, steps: FilterSteps) => ReadonlySet<number>
 
 /**
@@ -114,7 +114,7 @@ class RegexParser {
     return isNegated ? table.map((bit) => 1 - bit) : table
   }
 
-  /** A character, a range or a named class, in the form of `CLASSES`. */
+  /** Parses a character, a range or a named class. Returns ranges as pairs of first and last character, such as '09AZ'. */
   #ranges(isList: boolean): string {
     const [, className] = (isList && this.#match(CLASS_NAME)) || []
     const [, letter] = this.#match(/\\([a-z\d])/iy) ?? []
@@ -171,7 +171,7 @@ const NOTHING: Part = (starts, _name, steps) => {
   return starts
 }
 
-/** The ranges must be ascending. */
+/** The ASCII characters outside the given ranges. Ranges are ascending pairs of first and last character, such as '09AZ'. */
 function complementOf(ranges: string): string {
   const inner = Array.from(ranges, (edge, at) => edge.charCodeAt(0) + (at % 2 === 0 ? -1 : 1))
   return String.fromCharCode(0, ...inner, 127)

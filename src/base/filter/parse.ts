@@ -8,35 +8,35 @@ const FILTER_TERMS_MAX = 16
 
 type Comparison = ':' | '>' | '>=' | '<' | '<='
 
-/** One condition. A record passes a filter if it meets all of them. */
+/** One condition of a filter, such as `delay>60`. A record passes the filter if it meets all of its terms. */
 export interface Term {
   /** The term as the user wrote it. */
   readonly source: string
   /** `text` is searched in the whole record. A header is the field `header.NAME`. */
   readonly subject: 'text' | 'key' | 'field'
-  /** The folded path of the field. */
+  /** The path of the field, normalized for comparison (no case or accents). */
   readonly name: string
-  /** Set for a field. */
+  /** The matcher for the field's path. Set only if `subject` is 'field'. */
   readonly path?: FieldPath
   readonly comparison: Comparison
   /** The operand, as the user wrote it. */
   readonly operand: string
   /** The possible interpretations of the operand: "C:\temp" may hold a tab, or a backslash. */
   readonly patterns: readonly Pattern[]
-  /** A record that contains one of these also meets the term, because a URL or a time looks like `field:value`. */
+  /** Literal texts that also satisfy the term anywhere in a record, because a URL or a time only looks like `field:value`. */
   readonly texts: readonly Pattern[]
-  /** The term has invisible characters, so they count. */
+  /** Whether invisible characters are compared instead of ignored. True if the term itself contains some. */
   readonly keepsInvisible: boolean
   readonly isNegated: boolean
 }
 
-/** `mistake` tells the user what to write instead. `position` is the character where it is, counted from 1. */
+/** The terms of a filter, or a syntax error: `mistake` says what to write instead, and `position` is its column, counted from 1. */
 export type ParsedFilter =
   | { readonly terms: readonly Term[] }
   | { readonly mistake: string; readonly position: number }
 
 const QUOTED = String.raw`"(?:[^"\\]|\\.)*"`
-/** A line that was copied from JSON is one word, despite the space after its colon. */
+/** Matches one term of a filter. `"name": value`, as copied from JSON, is one term despite the space after the colon. */
 const WORD = new RegExp(String.raw`(?:${QUOTED}(?::\s+(?=\S))?|[^\s"])+|"`, 'g')
 const CONDITION = new RegExp(String.raw`^(${QUOTED}|[^:=<>!"]*)(!=|>=|<=|==|[:=<>])\s*(.*)$`, 's')
 const ONE_OPERAND = new RegExp(String.raw`^(?:${QUOTED}|[^"]*)$`, 's')
@@ -74,7 +74,7 @@ function parseTerm(source: string, isAlone: boolean): Term | string {
     return `There is no ${source}. Search for one alternative at a time.`
   if (source === 'NOT' || source === '-')
     return 'To exclude records, put - directly before a term: -origin:ORD.'
-  // -12.50 is an amount, and --force is an option.
+  // A leading minus negates the term, except in a number such as -12.50 or an option such as --force.
   const isNegated = /^-(?!-|[\d.,]+$)/.test(source)
   const rest = (isNegated ? source.slice(1) : source).replace(/^(".*),$/s, '$1')
   const [, field, sign, operand = rest] = CONDITION.exec(rest) ?? []
@@ -83,7 +83,7 @@ function parseTerm(source: string, isAlone: boolean): Term | string {
   if (/^[“„‘']/.test(operand)) return `In ${source}, use straight double quotes: city:"New York".`
   const common = { source, isNegated, keepsInvisible: hasInvisible(unquoted(operand)) }
   const read = (text: string) => patternsOf(text, common.keepsInvisible)
-  // Neither <order> nor the end of base64 is a comparison.
+  // Treat a tag such as <order>, or base64 that ends in =, as text to search for and not as a comparison.
   const isText = (isAlone && field === '') || (/^==?$/.test(sign ?? '') && operand === '' && field !== '')
   if (field === undefined || sign === undefined || isText)
     return {
@@ -102,7 +102,7 @@ function parseTerm(source: string, isAlone: boolean): Term | string {
   const comparison = sign === '=' || sign === '==' ? ':' : (sign as Comparison)
   const mistake = foreignSyntaxIn(field, comparison, operand)
   if (mistake !== undefined) return mistake
-  // Text with a wildcard would match far beyond the field.
+  // Also search for the whole term as literal text, unless it has a wildcard, which would match far beyond the field.
   const texts = rest.includes('*') ? [] : [new Pattern([folded(rest, common.keepsInvisible)])]
   return { ...common, ...subjectOf(field), comparison, operand, patterns: read(operand), texts }
 }
@@ -129,7 +129,7 @@ function patternsOf(operand: string, keepsInvisible: boolean): Pattern[] {
   return readings.map((reading) => new Pattern(reading.map((part) => folded(part, keepsInvisible))))
 }
 
-/** A field that is itself called `key` is written in quotes. Paths in the style of jq and JSONPath also work. */
+/** Parses a term's left side: `key` for the record key, or a field path (also in jq or JSONPath style). Quoted, "key" is a field. */
 function subjectOf(field: string): Pick<Term, 'subject' | 'name' | 'path'> {
   if (field.toLowerCase() === 'key') return { subject: 'key', name: '' }
   const path = field.startsWith('"') ? unquoted(field) : field.replaceAll(/^\$?\.|\[\*?\]/g, '')

@@ -2,7 +2,7 @@ import type { FilterSteps } from './steps.ts'
 
 /** Text with wildcards. It is not a regular expression, which could backtrack for minutes. */
 export class Pattern {
-  /** The folded text, split at each `*`. */
+  /** The pattern's text, normalized (no case or accents) and split at each `*`. */
   readonly parts: readonly string[]
   /** The whole text without the spaces around it, for comparisons. */
   readonly text: string
@@ -39,7 +39,7 @@ function endOfAll(needles: readonly Needle[], text: string, from: number, steps:
   return at
 }
 
-/** The search of Knuth, Morris and Pratt. The worst case of `indexOf` is the product of both lengths. */
+/** A substring search in linear time (Knuth-Morris-Pratt). In the worst case, `indexOf` takes the product of both lengths. */
 class Needle {
   readonly #text: string
   /** For each number of matched characters, how many still match after a mismatch. */

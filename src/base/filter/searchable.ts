@@ -12,7 +12,7 @@ export interface FilteredRecord {
 const BINARY_BYTE_STEPS = 16
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
 
-/** The texts of one record. Each is worked out when a term first needs it. */
+/** A record's key, headers and value as searchable text. Each is decoded when a filter term first needs it. */
 export class Searchable {
   /** The work that filters have done on this record. */
   readonly steps = new FilterSteps(RECORD_STEPS_MAX)
@@ -44,7 +44,7 @@ export class Searchable {
     return (this.#value ??= decoder.decode(this.#record.value))
   }
 
-  /** Every text of the record, folded. */
+  /** The record's key, value and headers as text, normalized for comparison (no case or accents). */
   texts(keepsInvisible: boolean): readonly string[] {
     return keepsInvisible
       ? (this.#wholeTexts ??= this.#fold(true))
@@ -61,7 +61,7 @@ export class Searchable {
       texts.push(folded(text, keepsInvisible, steps))
       return false
     }
-    // A producer may have written ü as \u00fc, and / as \/.
+    // Also search the unescaped JSON strings, because a producer may have written ü as \u00fc, and / as \/.
     if (value.includes('\\'))
       walkFields(
         value,

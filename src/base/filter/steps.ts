@@ -1,6 +1,6 @@
 /** The work limit per record: a few tenths of a second. Ordinary JSON takes about 5 steps per byte for each term that names a field. */
 export const RECORD_STEPS_MAX = 2 ** 25
-/** The runtime's own functions copy or search this many characters in the time of one step. */
+/** Native string functions copy or search this many characters in the time of one step, the filter's unit of work. */
 const NATIVE_CHARACTERS_PER_STEP = 8
 
 export class TooManySteps extends Error {}

@@ -18,7 +18,7 @@ export interface TlsFiles {
 export interface Certificates {
   /** The broker's own certificate. */
   readonly own: X509Certificate
-  /** When the first certificate in `certFile` expires. It may be that of a CA. */
+  /** The earliest expiry among the certificates in `certFile`, which may be that of a CA. */
   readonly expiresAtMs: number
   readonly listen: TlsOptions
   readonly dial: ConnectionOptions
@@ -29,10 +29,7 @@ export const EXPIRY_WARNING_MS = 14 * 86_400_000
 
 const USAGES = { serverAuth: '1.3.6.1.5.5.7.3.1', clientAuth: '1.3.6.1.5.5.7.3.2' }
 
-/**
- * `dialledHost` is the name by which other brokers connect to the port. Errors: 'invalid-config', with a sentence that
- * names the setting and its file.
- */
+/** Reads and checks a port's TLS files, or throws 'invalid-config'. `dialledHost` is the name that other brokers connect to. */
 export function loadCertificates(port: Port, files: TlsFiles, dialledHost?: string): Certificates {
   const read = <T>(setting: keyof TlsFiles, parse: (text: string) => T): T => {
     try {

@@ -1,7 +1,7 @@
 import { FairQueue } from '../pools/fair-queue.ts'
 
 export const HANDSHAKE_LIMITS = {
-  /** A client can postpone the costly part of its handshake, so this many can become due at the same moment. */
+  /** The most handshakes in progress. Clients can delay the costly part, so this many could need the CPU at the same moment. */
   runningMax: 200,
   /** A handshake that has run this long gives up its slot to a waiting one. */
   graceMs: 1_000,
@@ -84,7 +84,7 @@ export class HandshakeQueue<Connection> {
       this.#timer = setTimeout(() => this.#schedule(), Math.max(1, dueAtMs - performance.now())).unref()
   }
 
-  /** Returns false if the limit is reached and every running handshake is still within `graceMs`. */
+  /** Frees a slot, if needed, by taking it from the oldest handshake. Returns false if even that one is still within `graceMs`. */
   #makeRoom(): boolean {
     const { runningMax, graceMs } = this.#options.limits
     const [oldest] = this.#running

@@ -9,7 +9,7 @@ import type { Socket } from 'node:net'
 import { withParserHooks } from './node-internals.ts'
 import { chargeParser, endPace, PARSER_WORK } from './read-pace.ts'
 
-/** The parser spends more time on a smaller chunk than the broker spends on its bytes. */
+/** Body chunks below this size are charged as parser work, because parsing them takes longer than processing their bytes. */
 const SMALL_CHUNK_BYTES = 256
 
 /**
@@ -60,7 +60,7 @@ export function createSingleRequestServer(options: ServerOptions, handle: Reques
     handle(request, response)
   })
   server.on('clientError', (_error, socket: Socket) => {
-    // After a request has begun, these bytes could land in the middle of its response.
+    // Send the 400 only if nothing was written yet. Otherwise it could land in the middle of another response.
     if (socket.writable && socket.bytesWritten === 0) socket.write(BAD_REQUEST)
     socket.destroySoon()
   })

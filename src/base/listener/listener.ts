@@ -14,7 +14,7 @@ interface HttpPort {
   readonly name: 'public' | 'internal' | 'management'
   /** Serves the plain and the decrypted connections. It must not listen itself. */
   readonly http: HttpServer
-  /** Gets each connection before `http` does. `serveHttp` passes it on, with the bytes in its stream. */
+  /** Gets each connection before the HTTP server does. Calling `serveHttp` passes it on, along with any unread bytes. */
   readonly intercept?: ((socket: Socket, serveHttp: () => void) => void) | undefined
   /** Includes connections that are still in their handshake. */
   readonly connectionsMax: number
@@ -28,7 +28,7 @@ interface OtherPort {
 }
 
 export type ListenerOptions = (HttpPort | OtherPort) & {
-  /** Undefined without TLS. */
+  /** The options for TLS handshakes. Undefined if the port has no TLS. */
   readonly front: Omit<TlsFrontOptions, 'serve'> | undefined
   /** Accepting a connection failed. The listener continues. */
   onError(error: Error): void
@@ -36,7 +36,7 @@ export type ListenerOptions = (HttpPort | OtherPort) & {
 
 /** The idle time after which TCP sends keep-alive probes. They detect clients that vanish while they wait. */
 const KEEP_ALIVE_PROBE_MS = 30_000
-/** Linux's default limit. A client that finds the backlog full tries again only after seconds. */
+/** The length of the TCP accept queue, set to Linux's default maximum. A client that finds it full retries only after seconds. */
 export const BACKLOG = 4_096
 export const TCP_OPTIONS = {
   allowHalfOpen: true,
@@ -78,7 +78,7 @@ export class Listener {
       socket.destroy()
       return false
     }
-    // The kernel has kept the other options.
+    // Only this option must be set again on a socket from another process. The kernel keeps the other TCP options.
     socket.allowHalfOpen = TCP_OPTIONS.allowHalfOpen
     this.#adopted.add(socket.once('close', () => this.#adopted.delete(socket)))
     this.#accept(socket)

@@ -67,7 +67,7 @@ export function allowPartialTrustChain(server: TlsServer): void {
   context.setAllowPartialTrustChain()
 }
 
-/** Without this, an HTTP server that never listens checks no header timeout, and cannot close its connections. */
+/** Starts connection tracking in an HTTP server that never listens. It needs that for header timeouts and to close connections. */
 export function trackConnections(server: Server): void {
   expectMember(server.emit('listening'), "the 'listening' handler of http.Server")
 }
@@ -104,7 +104,7 @@ export function withParserHooks(
     declare isUpgradeOffered: boolean | null
     declare isUpgradeTaken: boolean | undefined
 
-    /** Node asks again after parsing, and must get the same answer. */
+    /** Decided once and cached, because Node reads this property again after parsing, and must get the same answer. */
     get upgrade(): boolean {
       return (this.isUpgradeTaken ??= isUpgrade(this, this.isUpgradeOffered === true))
     }
@@ -139,13 +139,13 @@ export function suspendReading(socket: Socket): () => void {
   let isWanted = !socket.isPaused()
   const pauseAgain = (): void => {
     isWanted = true
-    // The HTTP server stops reading at this event, which a stream omits if it is paused already.
+    // Emit 'pause' explicitly: the HTTP server stops reading at that event, and an already paused stream does not emit it.
     socket.pause().emit('pause')
   }
   socket.pause().on('resume', pauseAgain)
   return () => {
     socket.off('resume', pauseAgain)
-    // If Node has paused the parser until the client reads, data would trip an assertion. Node then resumes the socket itself.
+    // Do not resume if Node has paused its parser for backpressure, as new data would trip an assertion. Node resumes it later.
     if (isWanted && (socket as { _paused?: boolean })._paused !== true) socket.resume()
   }
 }
@@ -168,11 +168,11 @@ const observedParsers = new WeakSet<Parser>()
  */
 export function observeHeaders(socket: Socket, onHeaders: (socket: Socket) => void): void {
   const { parser, _paused: isPaused } = socket as { parser?: Parser | null; _paused?: boolean }
-  // The server has already given the socket up.
+  // The HTTP server has already detached its parser from this socket, so there is nothing to observe.
   if (parser === null) return
   const index = parser?.constructor.kOnHeaders
   expectMember(parser !== undefined && index !== undefined, 'HTTPParser.kOnHeaders')
-  // `suspendReading` needs this member. Checking it there would fail only during a flood.
+  // Check early for `_paused`, which `suspendReading` needs. That runs only during a flood, too late to find the member missing.
   expectMember(isPaused !== undefined, 'Socket._paused')
   headerObservers.set(socket, onHeaders)
   if (observedParsers.has(parser)) return

@@ -7,32 +7,32 @@ import { observeHeaders, resumeBeforeUpgrade, suspendReading } from './node-inte
 
 /** The cost of each kind of small input to Node's HTTP parser, in units of about two microseconds. */
 export const PARSER_WORK = { smallChunk: 1, manyHeaders: 2, pipelinedRequest: 8 } as const
-/** Each iteration of the event loop pays off this much of a group's debt. */
+/** The HTTP parser work allowed per event loop iteration to one group of callers (a key or issuer). Any excess is its debt. */
 const WORK_PER_ITERATION = 512
-/** A caller that adds to a larger debt has to wait. */
+/** Once a group's excess parser work (its debt) is above this, each caller that adds to it has its connections paused. */
 const CALLER_DEBT_MAX = 8_192
-/** Above this debt, the whole group waits, because it can have any number of callers. */
+/** Above this much excess parser work, all callers of the key or issuer are paused, because it can have any number of them. */
 const GROUP_DEBT_MAX = 4 * CALLER_DEBT_MAX
 const DEBTORS_MAX = 10_000
 const USUAL_LINES_MAX = 256
-/** The memory of an idle connection. */
+/** The memory of an idle connection. A waiting connection's buffered input counts as one more connection per this many bytes. */
 const PLACE_BYTES = 11 * 1024
 const WAITING_CHECK_MS = 1_000
 
-/** The parser's work for one group of callers. It exists until it is paid off and no connection waits. */
+/** The excess HTTP parser work of one group of callers. It shrinks with each event loop iteration; paused connections wait for zero. */
 interface Debt {
   work: number
   readonly debtors: Set<string>
   readonly waiting: FairQueue<() => void>
-  /** How many connections continue next. Their cost is unknown until they are read, so it starts at one and doubles. */
+  /** How many paused connections are resumed next. Their cost is unknown until they are read, so this starts at one and doubles. */
   window: number
 }
 
 interface Connection {
   readonly place: Claim
   /**
-   * The holder of the connection's pool slot as of the latest pause. A request can change the holder in the middle of a read. Charging the
-   * new one would leave the other connections of the old one unpaused, and each could do the same.
+   * The caller that is charged for parsing, updated only when connections are paused. A request can change the connection's caller in the
+   * middle of a read. Charging the new one would leave the old one's other connections unpaused, free to do the same.
    */
   payer: Holder
 }
@@ -44,7 +44,7 @@ export function chargeParser(socket: Socket, work: number): void {
   paceOf.get(socket)?.charge(socket, work)
 }
 
-/** Call it when the socket leaves the HTTP parser. */
+/** Stops throttling a socket's input. Call it when the socket leaves the HTTP parser, as at an upgrade. */
 export function endPace(socket: Socket): void {
   paceOf.get(socket)?.forget(socket)
 }
@@ -66,7 +66,7 @@ export class ReadPace {
   /** For each connection that waits, the function that lets it continue. */
   readonly #turns = new Map<Socket, () => void>()
 
-  /** Passes a new connection to an HTTP server, when its caller may be read. */
+  /** Passes a new connection to an HTTP server. If its address is being throttled, the connection may have to wait first. */
   serve(socket: Socket, place: Claim, http: Server): void {
     paceOf.set(socket, this)
     const connection = { place, payer: place.holder }
@@ -79,7 +79,7 @@ export class ReadPace {
     }
     const debt = this.#debtOf(place.holder)
     if (debt === undefined) return start()
-    // Many clients can share an indebted address, so an ordinary request skips the queue. Its key then identifies the real caller.
+    // Many clients can share a throttled address, so an ordinary request skips the queue. Its key then identifies the real caller.
     const inspect = (first: Buffer): void => {
       socket.pause().unshift(first)
       if (!isUsual(first)) return void (place.take(Math.ceil(first.length / PLACE_BYTES)) || socket.destroy())
@@ -133,7 +133,7 @@ export class ReadPace {
 
   #open(group: string): Debt {
     const debt: Debt = { work: 0, debtors: new Set(), waiting: new FairQueue(), window: 1 }
-    // These iterations are short, so Node, which accepts one connection in each, keeps up with new clients.
+    // Reduce the debt once per event loop iteration. Iterations stay short, so Node, which accepts one connection in each, keeps up.
     const payOff = (): void => {
       debt.work = Math.max(0, debt.work - WORK_PER_ITERATION)
       if (debt.work === 0) {
@@ -171,7 +171,7 @@ function chargeHeaders(socket: Socket): void {
   chargeParser(socket, PARSER_WORK.manyHeaders)
 }
 
-/** Each header, chunk and request has a line of its own, so the lines predict the parser's work. */
+/** Whether the input is cheap to parse, judged by its number of lines: each header, chunk and request has a line of its own. */
 function isUsual(bytes: Buffer): boolean {
   for (let count = 0, at = -1; count <= USUAL_LINES_MAX; count++)
     if ((at = bytes.indexOf('\r\n', at + 1)) === -1) return true

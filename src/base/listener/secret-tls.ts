@@ -7,7 +7,7 @@ import { protocolOptions } from './tls-options.ts'
 /** TLS 1.3 without certificates: both ends derive a pre-shared key (RFC 8446, 2.2) from the cluster secret. */
 
 const IDENTITY_PREFIX = 'synod-'
-/** OpenSSL ties a key from Node's callback to SHA-256. With another suite, the listener would ignore the key. */
+/** The cipher suite for pre-shared keys. OpenSSL ties a key from Node's callback to SHA-256, and ignores it with another hash. */
 const CIPHER = 'TLS_AES_128_GCM_SHA256'
 
 const derive = (secret: Buffer, purpose: string): Buffer =>
@@ -17,7 +17,7 @@ const keyOf = (secret: Buffer): Buffer => derive(secret, 'key')
 const identityOf = (secret: Buffer): string =>
   IDENTITY_PREFIX + derive(secret, 'identity').toString('hex', 0, 8)
 
-/** Accepts each current secret, and also serves the certificate in `certified` to dialers that offer none. */
+/** Server options that accept each current cluster secret as a pre-shared key. Other clients get the certificate in `certified`. */
 export function listenWithSecret(
   secrets: ClusterSecrets,
   certified: TlsOptions | undefined,
@@ -29,7 +29,7 @@ export function listenWithSecret(
     // A handshake with a pre-shared key has no certificates, so a port that accepts one cannot demand them.
     requestCert: false,
     pskCallback(socket, identity) {
-      // A broker offers one identity. A hostile ClientHello can list 9,000, and OpenSSL asks for each.
+      // Stop looking after the first unknown key identity. A broker offers only one, but a hostile ClientHello can list 9,000.
       if (unknown.has(socket)) return null
       const secret = secrets.all().find((each) => identityOf(each) === identity)
       if (secret !== undefined) return keyOf(secret)
@@ -40,12 +40,12 @@ export function listenWithSecret(
   }
 }
 
-/** Uses the secret that signs at the time of each handshake. */
+/** Client options for TLS with a pre-shared key. Each handshake derives it from the cluster secret that is first in the list. */
 export function dialWithSecret(secrets: ClusterSecrets): ConnectionOptions {
   return {
     secureContext: createSecureContext({ ...protocolOptions('internal'), ciphers: CIPHER }),
     rejectUnauthorized: true,
-    // A listener may ignore the key and present a certificate instead. Node calls this only in that case.
+    // Reject every certificate. Node calls this only if the server has ignored the pre-shared key and presented one instead.
     checkServerIdentity: () => new Error('The peer presented a certificate instead of the key.'),
     pskCallback() {
       const [secret] = secrets.all()

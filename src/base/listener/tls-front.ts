@@ -30,17 +30,17 @@ export interface TlsFrontOptions {
   serve(socket: Socket, http?: HttpServer): void
   /** Responds to a plain request on a port that requires TLS. The connection is then closed. */
   readonly refusePlaintext?: (request: IncomingMessage, response: ServerResponse) => void
-  /** A port without `refusePlaintext` is about to close a plain connection, with no response. */
+  /** Called before an unencrypted connection is closed without a response, on a port that has no `refusePlaintext` handler. */
   onPlaintext?(address: string): void
   /** The port demands client certificates, and has rejected one. */
   onUntrustedClient?(reason: string): void
-  /** A dialer has offered a key from a secret that is not among `tls.secrets`. */
+  /** Called when a connecting broker offers a pre-shared key from a cluster secret that this broker does not have. */
   readonly onUnknownSecret?: () => void
 }
 
 /** The content type of the record with which every TLS connection begins. No HTTP request begins with this byte. */
 const HANDSHAKE_RECORD = 0x16
-/** A HelloRetryRequest is shorter than this, and a response with the certificate is longer. */
+/** Once the server has sent this many bytes, it has done the costly part of a handshake. A HelloRetryRequest is shorter. */
 export const ANSWER_BYTES_MIN = 400
 
 /** Takes new TCP connections through the TLS handshake. */
@@ -50,7 +50,7 @@ export class TlsFront {
   readonly #queue: HandshakeQueue<Socket>
   /** The connections that have not been handed to the listener's server. */
   readonly #held = new Set<Socket>()
-  /** A separate server, so that no refused request can reach a real handler. */
+  /** Answers plain HTTP on a TLS port with an error. It is a separate server, so such requests cannot reach a real handler. */
   readonly #refusing: HttpServer | undefined
   #current: { readonly certificates: Certificates | undefined; readonly server: Server } | undefined
 
@@ -60,7 +60,7 @@ export class TlsFront {
     this.#queue = new HandshakeQueue({
       limits: this.#limits,
       start: (socket) => this.#tlsServer().emit('connection', socket),
-      // Checking a client's certificate is as costly as the first half of a handshake.
+      // The rest is cheap once the server has sent its certificate, unless it must still verify the client's, which costs as much again.
       isAlmostDone: (socket) =>
         socket.bytesWritten >= ANSWER_BYTES_MIN && options.tls.certificates()?.listen.requestCert !== true,
       drop: (socket) => {
@@ -120,7 +120,7 @@ export class TlsFront {
     this.#release(socket)
   }
 
-  /** This server never listens. A handshake that is running keeps the server and the certificates it began with. */
+  /** The TLS server for the current certificates. It never listens. Running handshakes keep the server that they began with. */
   #tlsServer(): Server {
     const { tls, onUnknownSecret = () => {} } = this.#options
     const certificates = tls.certificates()

@@ -15,7 +15,7 @@ export type Port = 'public' | 'internal'
 export interface Pems {
   readonly cert: string
   readonly key: string | Buffer
-  /** Signs the certificates of other brokers. Default: the CAs that Node trusts. */
+  /** The CAs that other brokers' certificates must be signed by. Default: the CAs that Node trusts. */
   readonly ca: TrustAnchors | undefined
   readonly clientCa: TrustAnchors | undefined
 }
@@ -33,16 +33,16 @@ const CIPHERS = [
   'ECDHE-RSA-CHACHA20-POLY1305',
 ].join(':')
 
-/** Node's default also has P-384, with which a client can make a handshake seven times as expensive. */
+/** The curves for key exchange. Node's default P-384 is left out, as it lets a client make a handshake seven times as expensive. */
 const CLASSIC_CURVES = 'X25519:P-256'
 /** The post-quantum key exchange needs OpenSSL 3.5. */
 const ALL_CURVES = `X25519MLKEM768:${CLASSIC_CURVES}`
-/** TLS 1.2 accepts a client's certificate only on a listed curve. Checking one is as costly as its key exchange. */
+/** Costly curves, enabled only where clients may send certificates: TLS 1.2 accepts those only on a listed curve. */
 const CLIENT_CERTIFICATE_CURVES = 'P-384:P-521'
 
 /**
- * Renegotiation would let a client start handshakes that bypass the queue. Session tickets save no time, and their key
- * could decrypt every recorded TLS 1.2 connection of this process.
+ * Disables renegotiation and session tickets. Renegotiation would let a client start handshakes that bypass the queue. Session tickets save
+ * no time, and their key could decrypt every recorded TLS 1.2 connection of this process.
  */
 const SECURE_OPTIONS = constants.SSL_OP_NO_RENEGOTIATION | constants.SSL_OP_NO_TICKET
 

@@ -12,9 +12,9 @@ const CERTIFICATE = /-----BEGIN CERTIFICATE-----([^-]*)(?:-----END CERTIFICATE--
 const PKCS7 = Buffer.from('06092a864886f70d010702', 'hex')
 const FROM_PKCS7 = 'it is a PKCS #7 chain, which `openssl pkcs7 -print_certs -in FILE` converts'
 
-/** Every certificate in the text of a CA file is an anchor. Throws a clause that says what is wrong with the text. */
+/** TLS options that trust every unexpired certificate in a CA file. If the file is unusable, the error's message says why. */
 export function trustAnchors(pem: string): TrustAnchors {
-  // OpenSSL would prefer an expired anchor to its renewal in the peer's chain.
+  // Drop expired CAs, because OpenSSL would prefer one to its renewed version in the peer's chain.
   const current = parseCertificates(pem).filter((certificate) => !hasExpired(certificate))
   if (current.length === 0) throw new Error('all its certificates have expired, so it needs the current CA')
   return { ca: pemOf(current), allowPartialTrustChain: true }

@@ -6,7 +6,7 @@ interface ConditionKind {
   readonly advice: string
   /** The message that is logged when the condition ends. */
   readonly ended: string
-  /** A different message means a different fault, which is logged too. */
+  /** Log again whenever the message changes while the condition lasts, because a different message means a different fault. */
   readonly logsEachMessage?: true
 }
 
@@ -152,7 +152,7 @@ export interface HealthReport {
   /** Undefined if the broker is ready. */
   readonly whyNotReady: string | undefined
   readonly controller: BrokerId | undefined
-  /** The members whose heartbeats do not arrive. */
+  /** The brokers whose heartbeats do not arrive at this one. */
   readonly unheard: readonly BrokerId[]
   readonly conditions: readonly Condition[]
   /** The fingerprints of the cluster secrets. The broker signs with the first. */
@@ -168,7 +168,7 @@ export interface FailedProbe {
   readonly outcome: 'no-response' | 'drops-large'
 }
 
-/** A part is undefined if the broker did not send it. */
+/** One broker's health report and link probes. Each is undefined if the broker did not send it. */
 export interface BrokerHealth {
   readonly id: BrokerId
   readonly report: HealthReport | undefined

@@ -58,7 +58,7 @@ export function createMetrics({ withProcess }: { readonly withProcess: boolean }
   }
 }
 
-/** Counts in an array. prom-client's histogram validates and hashes labels at each observation, even if there are none. */
+/** A histogram backed by a plain array. prom-client's validates and hashes labels at each observation, even if there are none. */
 class PlainHistogram {
   readonly name: string
   readonly #help: string

@@ -16,12 +16,12 @@ export type StageName = keyof typeof STAGES
 /** Records the duration of a stage, once per batch. */
 export type StageTime = (ms: number) => void
 
-/** A stage is undefined if it did not run recently. */
+/** The recent latency of each processing stage, or undefined for a stage that did not run recently. */
 export type StageLatencies = { readonly [Name in StageName]?: Latency | undefined }
 
 export type Stages = Readonly<Record<StageName, StageTime>> & { recent(): StageLatencies }
 
-/** In seconds. The fastest stages take tens of microseconds. */
+/** The histogram bounds, in seconds. The fastest stages take tens of microseconds. */
 const BUCKETS = [
   0.00002, 0.00005, 0.0001, 0.0002, 0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5,
 ]
@@ -54,7 +54,7 @@ export interface Latency {
   readonly p99Ms: number
 }
 
-/** A report covers the current window and the one before it. */
+/** Latencies are collected in windows of this length. A report covers the current window and the one before it. */
 const WINDOW_MS = 30_000
 const MICROS_MAX = 60_000_000
 

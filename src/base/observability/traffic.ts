@@ -1,8 +1,8 @@
 import type { Metrics, Sample } from './metrics.ts'
 
-/** Clients can create any number of topics, and each series costs memory in Prometheus. */
+/** The most topics that get metrics of their own. Clients can create any number of topics, and each costs Prometheus memory. */
 export const COUNTED_TOPICS_MAX = 1_000
-/** No topic can have this name. */
+/** The label for all topics beyond `COUNTED_TOPICS_MAX`. No real topic can have this name. */
 const OTHER_TOPICS = '(other)'
 
 interface TopicCounts {
@@ -33,7 +33,7 @@ export class Traffic {
     counts.readBytes += bytes
   }
 
-  /** `operation` is an id from the API, or empty if the request matched none. It must never be a caller's text. */
+  /** Counts a response. `operation` becomes a metric label, so it must be an API operation id or empty, never text from a client. */
   responded(operation: string, status: number): void {
     let counts = this.#requests.get(operation)
     if (counts === undefined) this.#requests.set(operation, (counts = new Map()))
@@ -49,7 +49,7 @@ export class Traffic {
     this.#errors.set(code, (this.#errors.get(code) ?? 0) + 1)
   }
 
-  /** All `errorCodes` are reported from the start, because Prometheus sees no increase in the first sample of a series. */
+  /** Registers the metrics. All `errorCodes` start at 0, because Prometheus sees no increase in the first sample of a series. */
   describe(
     { counter, labelled }: Metrics,
     { errorCodes, hasTopic }: { readonly errorCodes: readonly string[]; hasTopic(name: string): boolean },

@@ -1,14 +1,14 @@
 import { invariant } from '../invariant.ts'
 import { FairQueue } from './fair-queue.ts'
 
-/** With this many jobs waiting, the scheduler leaves some iterations without work, because Node accepts one connection in each. */
+/** From this queue length on, some event loop iterations are kept free of work, because Node accepts only one connection in each. */
 const CROWD_SIZE = 8
 /** A long queue yields to new connections for at most this long at a time. */
 const ACCEPTING_MS_MAX = 20
 
 let acceptedCount = 0
 
-/** Call it for each new connection. Others may wait behind it, and their callers cannot take turns until they are accepted. */
+/** Call it for each accepted connection. Busy schedulers then pause briefly, as more connections may be waiting to be accepted. */
 export function noteAccepted(): void {
   acceptedCount++
 }
@@ -25,7 +25,7 @@ export class FairScheduler {
   #acceptedCount = 0
   #acceptingSinceMs: number | undefined
 
-  /** `budget` is the cost of one iteration's work, in any unit. */
+  /** `budget` is the total cost of the work admitted per event loop iteration, in any unit. */
   constructor(budget: number) {
     invariant(budget > 0, 'The budget is positive.')
     this.#budget = budget

@@ -15,18 +15,18 @@ export function strangerAt(address: string): Holder {
   return { group: ANONYMOUS_GROUP, caller: networkOf(address), isAdmin: false }
 }
 
-/** The name under which a holder takes turns in a queue. The callers of a key or an issuer share theirs, because there can be any number of them. */
+/** The name under which a caller is queued for round-robin. All callers of a key or issuer share one, as their number is unbounded. */
 export function turnOf({ group, caller }: Holder): string {
   return group === ANONYMOUS_GROUP ? caller : group
 }
 
-/** A listener on `::` reports IPv4 clients as ::ffff:10.0.0.1. */
+/** Strips the prefix of an IPv4-mapped address. A listener on `::` reports IPv4 clients as ::ffff:10.0.0.1. */
 export function plainAddress(address: string): string {
   const mapped = '::ffff:'
   return address.startsWith(mapped) && address.includes('.') ? address.slice(mapped.length) : address
 }
 
-/** Names a client by its address. One IPv6 client usually owns a whole /64 network, and could use a new address for each request. */
+/** Identifies a client by its IPv4 address or its IPv6 /64 network, within which it could use a new address for each request. */
 export function networkOf(address: string): string {
   if (!address.includes(':')) return address
   const [head = [], tail = []] = address.split('::').map((part) => (part === '' ? [] : part.split(':')))

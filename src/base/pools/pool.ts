@@ -6,7 +6,7 @@ import { invariant } from '../invariant.ts'
 const CALLER_SHARE = 3 / 4
 /** The fraction of a pool's capacity that is reserved for administrators. */
 const ADMIN_ROOM = 1 / 16
-/** Anyone can be anonymous, so these callers lose until they hold only an eighth of what the largest other group holds. */
+/** A full pool evicts from its largest user. Anonymous usage counts this many times over, because anyone can be anonymous. */
 const ANONYMOUS_WEIGHT = 8
 const RETRY_AFTER_MS = 1_000
 
@@ -17,8 +17,8 @@ export interface PoolOptions {
   readonly unit: string
   readonly capacity: number
   /**
-   * Which claim loses when the caller that asks is itself the largest holder. With `newest`, work that has begun can finish.
-   * `oldest` suits things that are old only if they are stuck or unused.
+   * What happens when the pool is full and its largest user asks for more. `newest` refuses the request, so that running work can finish.
+   * `oldest` evicts the user's oldest reservation, which suits things that are old only if they are stuck or unused.
    */
   readonly loser: 'newest' | 'oldest'
 }
@@ -28,21 +28,21 @@ export interface Claim {
   readonly pool: Pool
   readonly holder: Holder
   readonly amount: number
-  /** Returns false, and takes nothing, if the holder may not have more. It may evict other claims first. */
+  /** Reserves `amount` more, evicting other reservations if needed. Returns false, and takes nothing, if the caller may not have more. */
   take(amount: number): boolean
-  /** Gives back at most what the claim holds, so it is safe after an eviction. */
+  /** Returns `amount` to the pool, but never more than is reserved, so it is safe to call after an eviction. */
   give(amount: number): void
   /** Gives everything back. The claim can be used again. */
   release(): void
-  /** The work can no longer be undone, so the claim is never evicted. Something else must bound such claims. */
+  /** Protects this reservation from eviction, for work that can no longer be undone. Another limit must bound such work. */
   pin(): void
   /** Makes the claim evictable, or changes what its eviction does. */
   unpin(onEvicted: (error: SynodError) => void): void
-  /** Moves the claim to another holder, as when a connection's caller is identified. It is evicted if it does not fit there. */
+  /** Charges this reservation to another caller, as when a connection authenticates. It is evicted if it exceeds that caller's share. */
   moveTo(holder: Holder): void
 }
 
-/** A group of callers, or one caller. It exists only while it holds something. */
+/** The pool usage of one caller, or of all callers of a key or issuer. It exists only while that usage is above zero. */
 interface Account<Part> {
   readonly name: string
   amount: number
@@ -55,14 +55,14 @@ type GroupAccount = Account<Map<string, CallerAccount>>
 
 /**
  * A limited resource that all callers share: bytes, connections or slots in a queue. Each caller holds a bounded share, and when the pool
- * is full, its largest holder loses. DESIGN.md has the rules.
+ * is full, the caller that holds the most is evicted or refused. DESIGN.md has the rules.
  */
 export class Pool {
   readonly name: string
   readonly capacity: number
-  /** How many claims were evicted, and how many were refused more. */
+  /** How many reservations were evicted, and how many requests for more capacity were refused. */
   readonly losses = { evicted: 0, refused: 0 }
-  /** The holder of the latest claim that was evicted or refused. */
+  /** The caller whose reservation was most recently evicted or refused. */
   latestLoser: Holder | undefined
   readonly #options: PoolOptions
   readonly #callerMax: number
@@ -85,15 +85,12 @@ export class Pool {
     return this.#used
   }
 
-  /**
-   * An empty claim. `onEvicted` must end the work and drop what it holds; by then the claim is empty again. Without
-   * `onEvicted`, the claim is pinned.
-   */
+  /** Creates an empty reservation. `onEvicted` must end the work and free its resources; without it, the claim is never evicted. */
   claim(holder: Holder, onEvicted?: (error: SynodError) => void): Claim {
     return new PoolClaim(this, holder, onEvicted)
   }
 
-  /** A claim that holds `amount`. Errors: 'overloaded'. */
+  /** Reserves `amount` for a caller, or throws 'overloaded'. */
   take(holder: Holder, amount: number, onEvicted?: (error: SynodError) => void): Claim {
     const claim = this.claim(holder, onEvicted)
     if (claim.take(amount)) return claim
@@ -122,7 +119,7 @@ export class Pool {
     this.#waiting.delete(call)
   }
 
-  /** For `PoolClaim` only. Evicts claims until `amount` fits, and returns false if the claim itself has to lose. */
+  /** For `PoolClaim` only. Evicts other reservations until `amount` fits. Returns false if this request must be refused instead. */
   makeRoom(claim: PoolClaim, amount: number): boolean {
     const { holder } = claim
     const usedMax = holder.isAdmin ? this.capacity : this.#othersMax
@@ -183,7 +180,7 @@ export class Pool {
     return account
   }
 
-  /** The oldest claim of the largest caller in the largest group, unless that is the caller that asks. */
+  /** Picks a reservation to evict: the oldest of the largest caller in the largest group, unless that is the requesting caller. */
   #claimOfLarger(group: GroupAccount | undefined, own: CallerAccount | undefined): PoolClaim | undefined {
     const otherGroup = largest(this.#groups, group === undefined ? 0 : weightOf(group), weightOf)
     const callers = (otherGroup ?? group)?.parts

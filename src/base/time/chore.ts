@@ -4,7 +4,7 @@ import type { Logger } from '../observability/logger.ts'
 import type { Timer, Timers } from './clock.ts'
 
 const PAUSE_MS = { min: 1_000, max: 8_000 }
-/** Most failures pass by themselves, so a condition begins only when a chore has failed for this long. */
+/** A chore is reported as unhealthy only after it has failed for this long, because most failures clear by themselves. */
 const PATIENCE_MS = 10_000
 const LOG_EVERY_MS = 60_000
 
@@ -22,7 +22,7 @@ export interface ChoreSpec {
   readonly pauseMs?: { readonly min: number; readonly max: number }
   /** For an owner that decides itself when to call `poll`. The chore calls this after each run and pause, instead of running again. */
   readonly onFree?: () => void
-  /** The owner sets a condition of its own while this chore waits. */
+  /** Set if the chore's owner reports a blocked chore itself, so that 'background-work-waiting' is not raised as well. */
   readonly reportsWaiting?: boolean
 }
 
@@ -32,7 +32,7 @@ interface ChoreHost {
   readonly report: (chore: Chore, condition: ChoreCondition | undefined) => void
 }
 
-/** Creates the chores of one broker, and turns their lasting failures into conditions. */
+/** Creates the chores of one broker, and reports their lasting failures as health conditions. */
 export class Chores {
   readonly #conditions: Pick<Conditions, 'set'>
   readonly #host: ChoreHost
@@ -99,7 +99,7 @@ export class Chore {
     return this.#failure?.error
   }
 
-  /** The last failure, in sentences that any caller may read. */
+  /** Describes the last failure without internal details, so that it can be shown to any API caller. */
   get problem(): string | undefined {
     if (this.#failure === undefined) return undefined
     const { error } = this.#failure
@@ -118,7 +118,7 @@ export class Chore {
     if (this.#state === 'idle') this.#setTimer(() => this.poll(), delayMs!)
   }
 
-  /** Forgets the last failure. A long run calls it when it has got past the obstacle. */
+  /** Clears the last failure. A long-running chore calls it as soon as it gets past the step that had failed. */
   recovered(): void {
     if (this.#failure === undefined) return
     this.#failure = undefined
@@ -189,7 +189,7 @@ export class Chore {
 
   #conditionOf(error: unknown): ChoreCondition | undefined {
     if (!(error instanceof SynodError)) return 'background-work-failing'
-    // A missing leader has conditions of its own.
+    // Do not report a wait for a leader here, because other health conditions already cover that.
     return isLeaderless(error) || this.#spec.reportsWaiting === true ? undefined : 'background-work-waiting'
   }
 

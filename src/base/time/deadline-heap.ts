@@ -58,7 +58,7 @@ export class DeadlineHeap<T> {
 
   /** Counts the items due at `nowMs`, and stops at `max`. */
   countDue(nowMs: number, max: number): number {
-    // An item that was deleted and set again can have two nodes.
+    // Use a set, because an item that was deleted and set again can be in the heap twice.
     const due = new Set<T>()
     const visit = (index: number): void => {
       const node = this.#heap[index]

@@ -8,8 +8,8 @@ const BURST_MS = 100
 const JOB_MS_MAX = 250
 
 /**
- * Runs work that grows with the cluster and that only observes it. It runs one job per iteration of the event loop, and
- * pauses in proportion to the time that the jobs take. So any number of observers cannot delay writes or heartbeats.
+ * Throttles monitoring work whose cost grows with the cluster. It runs one job per iteration of the event loop, and pauses in proportion to
+ * the time that the jobs take. So any number of observers cannot delay writes or heartbeats.
  */
 export class Throttle {
   readonly #clock: Pick<Clock, 'nowMs' | 'soon' | 'later'>
@@ -21,7 +21,7 @@ export class Throttle {
     this.#clock = clock
   }
 
-  /** Only the synchronous part of a job counts. The next job does not wait for a promise that it returns. */
+  /** Runs a job when the throttle allows. Only its synchronous part is timed, and the next job does not wait for its promise. */
   async run<Result>(job: () => Result | Promise<Result>): Promise<Result> {
     const started = this.#last.then(() => this.#pause()).then(() => ({ result: this.#timed(job) }))
     this.#last = started.catch(() => {})

@@ -23,18 +23,18 @@ import { isLoopback } from '../../base/loopback.ts'
 /** Settings that are parsed or derived after validation. */
 interface DerivedSettings {
   readonly brokerId: BrokerId
-  /** Empty for a single-broker cluster. */
+  /** The cluster's initial brokers, with their internal addresses. Empty for a single-broker cluster. */
   readonly seeds: readonly Seed[]
-  /** As read at the start; a running broker follows `clusterSecretFile`. If empty, peers are not authenticated. */
+  /** The secrets at startup; a running broker reloads `clusterSecretFile`. If there are none, peers are not authenticated. */
   readonly clusterSecrets: readonly Buffer[]
   readonly memory: MemoryShares
-  /** Not settings: tests use them to imitate another version, and to trim logs, reload files and stop sampling early. */
+  /** For tests only: these imitate another version's feature levels, or make checkpoints, file reloads and idle timeouts come sooner. */
   readonly overrides?: {
     readonly levels?: LevelRange
     readonly checkpointEntries?: number
     readonly reloadMs?: number
     readonly groupIdleMs?: number
-    /** The time between two inquiries about open transactions. */
+    /** The interval at which a broker asks the coordinators about transactions that are still open. */
     readonly transactionSweepMs?: number
   }
 }
@@ -51,7 +51,7 @@ export interface ConfigInput {
   readonly env: Readonly<Record<string, string | undefined>>
   /** Command-line flags, by the path of their setting: `{ 'public.port': '8080' }`. */
   readonly flags: Readonly<Record<string, string | boolean | undefined>>
-  /** Default: the limit of this process's container. */
+  /** The memory limit that the `memory` setting must fit into. Default: the limit of this process's container. */
   readonly memoryLimitBytes?: number
 }
 
@@ -65,7 +65,7 @@ export interface LoadedConfig {
   readonly warnings: readonly string[]
 }
 
-/** For a Service named 'synod-public', Kubernetes sets SYNOD_PUBLIC_PORT to such an address in every pod. */
+/** Matches values that Kubernetes injects, which are ignored: a Service named 'synod-public' sets SYNOD_PUBLIC_PORT to `tcp://…`. */
 const SERVICE_LINK = /^(tcp|udp|sctp):\/\/.*:\d+$/
 
 /**
@@ -76,7 +76,7 @@ export function loadConfig(input: ConfigInput): LoadedConfig {
   const { raw, sources, problems, warnings } = gather(input)
   const parsed = SCHEMA.safeParse(raw)
   if (!parsed.success) problems.push(...sentencesOf(parsed.error, raw))
-  // A misspelled variable may be the cause of a problem.
+  // Include the warnings in the error, because a misspelled environment variable may be the cause.
   if (parsed.data === undefined || problems.length > 0) throw invalid([...warnings, ...problems])
   const limitBytes = input.memoryLimitBytes ?? memoryLimitBytes()
   const settings = { ...parsed.data, memory: memoryWithin(limitBytes, parsed.data.memory) }
@@ -91,7 +91,7 @@ export function loadConfig(input: ConfigInput): LoadedConfig {
   return { config: check(settings, warnings), settings, sources, warnings }
 }
 
-/** Lowers the setting instead of rejecting it, so that a broker still starts after its limit was reduced. */
+/** Caps the `memory` setting to fit the container's limit, so that a broker still starts after that limit was reduced. */
 function memoryWithin(limitBytes: number, memory: string): string {
   const budget = budgetWithin(limitBytes)
   if (budget < MEMORY_BYTES_MIN)
@@ -220,14 +220,14 @@ function check(settings: ValidSettings, warnings: readonly string[]): BrokerConf
   }
 }
 
-/** Returns a new object that the caller may modify. */
+/** Parses a YAML or JSON configuration file into a new object, which the caller may modify. */
 function readFile(file: string): Record<string, unknown> {
   let content: unknown
   try {
     // YAML is a superset of JSON, so one parser reads both.
     content = parseYaml(readFileSync(file, 'utf8'))
   } catch (error) {
-    // The first line of a parser error ends with a colon, and a source excerpt follows.
+    // Keep only the first line of a parser error, without the colon that introduces its source excerpt.
     const reason = error instanceof Error ? error.message.split('\n')[0]?.replace(/:$/, '') : String(error)
     throw invalid([`The configuration file ${file} cannot be read: ${reason}.`])
   }

@@ -3,48 +3,48 @@ const MIB = 2 ** 20
 export const DEFAULT_MEMORY = '1GiB'
 /** Node itself needs about 80 MiB, and LevelDB's buffers 40 MiB. */
 export const MEMORY_BYTES_MIN = 128 * MIB
-/** Twice the largest batch, so that smaller batches cannot starve it. */
+/** The least memory for writes that are being stored: twice the largest batch, so that smaller batches cannot starve a large one. */
 const STORING_BYTES_MIN = 8 * MIB
-/** The bodies that are being stored cannot be evicted, so their pool needs capacity beyond them. */
+/** The least memory for request bodies. Those that are being stored cannot be evicted, so the pool needs extra space for others. */
 const BODY_BYTES_MIN = 2 * STORING_BYTES_MIN
-/** Enough for the largest batch and its encoding. */
+/** The least memory for records that wait for slow readers: enough for the largest batch and its encoding. */
 const BACKLOG_BYTES_MIN = 32 * MIB
-/** Enough for the largest batch of a Kafka producer. */
+/** The least memory for records that wait to be appended: enough for the largest batch of a Kafka producer. */
 const APPEND_QUEUE_BYTES_MIN = 16 * MIB
-/** Twice the largest record. Each request counts as 64 KiB or more, so webhooks have at most 512 busy sockets. */
+/** Memory for webhook requests. `min` is twice the largest record. `max` allows 512 requests, as each counts as at least 64 KiB. */
 const WEBHOOK_BYTES = { min: 16 * MIB, max: 32 * MIB }
 /** The memory used by a read that waits at the end of a partition. */
 const READER_BYTES = 3 * 1024
-/** The largest batch must fit into the quarter of the cache that holds the newest ones. */
+/** The smallest size of the batch cache. A quarter of it holds the newest batches, and the largest batch must fit there. */
 const BATCH_CACHE_BYTES_MIN = 16 * MIB
 
 /** The limit of each cache, queue and buffer, in bytes unless noted. */
 export interface MemoryShares {
-  /** The whole budget. */
+  /** The broker's total memory budget, from which the other limits are derived. */
   readonly budgetBytes: number
-  /** The newest batches of all partitions, and older ones that are being read. */
+  /** The size of the cache for the newest batches of all partitions, and for older batches that are being read. */
   readonly batchCacheBytes: number
-  /** Records waiting to be appended. Above the limit: 'overloaded'. */
+  /** Memory for records that wait to be appended. Beyond it, writes fail with 'overloaded'. */
   readonly appendQueueBytesMax: number
-  /** Request bodies, from their first byte until they are stored. Above the limit: 'overloaded'. */
+  /** Memory for request bodies, from their first byte until they are stored. Beyond it, requests fail with 'overloaded'. */
   readonly bodyBytesMax: number
-  /** Fully received produce bodies. Above the limit: 'overloaded'. */
+  /** Memory for fully received produce requests that are being stored. Beyond it, writes fail with 'overloaded'. */
   readonly storingBytesMax: number
-  /** Unacknowledged ingest lines. Above the limit, reading pauses. */
+  /** Memory for the unacknowledged lines of streaming uploads. At the limit, reading pauses. */
   readonly ingestBytesMax: number
-  /** Unsent responses. Above the limit: 'overloaded'. */
+  /** Memory for unsent responses. Beyond it, requests fail with 'overloaded'. */
   readonly responseBytesMax: number
-  /** Partly received session frames. Above the limit: close code 1013. */
+  /** Memory for partly received WebSocket frames. Beyond it, a session is closed with code 1013. */
   readonly sessionBytesMax: number
   /** Records that wait for slow readers. Above the limit, the reader that has waited longest is disconnected. */
   readonly backlogBytesMax: number
-  /** The buffers of idle connections. They set the connection limit. */
+  /** Memory for the buffers of idle connections. The connection limit is derived from it. */
   readonly connectionBytesMax: number
   /** Pipelined requests and unread bodies. Above the limit, the connection is closed. */
   readonly waitingRequestBytesMax: number
-  /** The running requests of webhooks. At the limit, they take turns. */
+  /** Memory for webhook requests in flight. At the limit, webhooks take turns to send. */
   readonly webhookBytesMax: number
-  /** A count of readers times their partitions. Above the limit: 'overloaded'. */
+  /** The most partitions that can be followed, summed over all readers (a count, not bytes). Beyond it, reads fail with 'overloaded'. */
   readonly followedPartitionsMax: number
 }
 
@@ -70,7 +70,7 @@ export function memoryShares(bytes: number): MemoryShares {
   }
 }
 
-/** The rest of a container's limit is left to the page cache, to socket buffers, and to commands that run beside the broker. */
+/** The fraction of a container's memory that the broker may use. The rest is for the page cache, socket buffers and other commands. */
 const USABLE_PART = 0.8
 
 /** The memory limit of this process's cgroup. Without one, Node reports 0, nothing or a huge number, depending on its version. */

@@ -18,8 +18,9 @@ export interface InternalNetwork {
 type Step = NonNullable<ValidSettings['internal']['encryption']>
 
 /**
- * `internal.encryption` leads from plaintext to the secret, and `internal.tls.mode` from there to certificates. Brokers
- * that are one step apart can connect to each other, so a rolling restart can take a step in either direction.
+ * Derives which encryption this broker accepts from peers, and which it dials with. `internal.encryption` migrates from plaintext to TLS
+ * with the cluster secret, and `internal.tls.mode` on to certificates, in the steps off, allow, prefer, require. Brokers one step apart can
+ * connect, so a rolling restart can move one step in either direction.
  */
 export function internalNetwork(config: {
   readonly brokerId: number

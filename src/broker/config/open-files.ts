@@ -15,7 +15,7 @@ export function connectionsInMemory(bytes: number, hasTls: boolean): number {
 
 /** The peers' share of the file descriptors: half of those that clients may not use. The store needs the other half. */
 const BROKERS_SHARE = 1 / 8
-/** Enough for the lanes of 64 brokers, even with a low descriptor limit. */
+/** The lowest limit on peer connections: enough for 64 brokers, even with few file descriptors. */
 const BROKER_CONNECTIONS_MIN = 256
 
 /** The limit of incoming connections from peers. */

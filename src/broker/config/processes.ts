@@ -9,20 +9,20 @@ import { MEMORY_BYTES_MIN, memoryShares, sizeText } from './memory.ts'
 import { listenersOf } from './network-rules.ts'
 import type { Seed } from './values.ts'
 
-/** A busy broker uses its event loop, and half a core for the threads of the disk and the garbage collector. */
+/** The cores that a busy broker uses: one for its event loop, and half a core for disk and garbage collector threads. */
 const CORES_PER_PROCESS = 1.5
-/** With only the minimum budget, a process would have almost no memory for records. */
+/** The least memory per process with `processes: auto`. The bare minimum budget would leave almost none for records. */
 const AUTO_BYTES_PER_PROCESS = 2 * MEMORY_BYTES_MIN
 /** When a cluster has only one machine, at most this many of its processes bootstrap the cluster. */
 const FOUNDERS_MAX = 3
 
 export interface ProcessPlan {
   readonly count: number
-  /** Why `auto` differs from what the cores suggest. */
+  /** A message for the operator if `processes: auto` chose a different count than the CPU cores suggest. */
   readonly note: string | undefined
 }
 
-/** How many processes run. Every store in the data folder gets a process. Error: 'invalid-config'. */
+/** Decides how many broker processes to run. Every existing store in the data folder needs one. Error: 'invalid-config'. */
 export function planProcesses(config: BrokerConfig, cores = availableParallelism()): ProcessPlan {
   const { processes } = config
   const stored = storedIndexes(config)
@@ -89,8 +89,8 @@ function* problemsOf(config: BrokerConfig, count: number): Generator<string> {
 }
 
 /**
- * The settings of one of `count` processes. The first keeps the machine's id, folder and internal address. So the seeds name
- * machines, and a broker can get further processes later.
+ * The settings for process `index` of a machine's `count`. The first keeps the configured broker id, folder and internal address, so the
+ * seeds need to list only machines, and processes can be added later.
  */
 export function processConfig(machine: BrokerConfig, index: number, count: number): BrokerConfig {
   if (count === 1) return machine
@@ -120,8 +120,8 @@ export function isOnlyMachine({ seeds, brokerId: own }: BrokerConfig): boolean {
 }
 
 /**
- * Further processes join as any new broker does, so the founders are on different machines. A process lists itself if its machine
- * does, because that entry is its address for peers.
+ * The seeds of one process. With several machines, only each machine's first process forms the cluster; the others join like new brokers.
+ * If the machine is a seed, the process adds itself, because that entry is the address that it gives to peers.
  */
 function seedsOf(machine: BrokerConfig, index: number, count: number): readonly Seed[] {
   const own = machine.seeds.find(({ id }) => id === machine.brokerId)
@@ -134,7 +134,7 @@ function seedsOf(machine: BrokerConfig, index: number, count: number): readonly 
   return own === undefined || isListed ? seeds : [...seeds, seed(index)]
 }
 
-/** A URL whose port differs from the listener's leads through a proxy, which knows only the shared port. */
+/** The public URL of one process. A URL whose port is not the listener's is kept: it names a proxy, which knows only the shared port. */
 function urlWithPort({ publicUrl, public: shared }: BrokerConfig, port: number): string | undefined {
   if (publicUrl === undefined) return undefined
   const url = new URL(publicUrl)

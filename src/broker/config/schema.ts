@@ -271,7 +271,7 @@ export function configFields(): readonly ConfigField[] {
   }))
 }
 
-/** Other settings take 'on' and 'off', so people try them here too. */
+/** The accepted spellings of a boolean. 'on' and 'off' are included, because other settings use them and people try them here too. */
 const BOOLEANS = new Map(Object.entries({ true: true, on: true, false: false, off: false }))
 
 /** Converts a variable or flag to the type of its setting. Validation happens later. */

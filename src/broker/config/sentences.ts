@@ -37,7 +37,7 @@ export function sentencesOfIssue(issue: Issue, settings: unknown): string[] {
  * variables, so the broker does not reject unknown ones.
  */
 export function warningsOfVariable(name: string, variables: readonly string[]): string[] {
-  // The common prefix would make all short names look alike.
+  // Compare the names without `SYNOD_`, because that common prefix would make all short names look alike.
   const [given = '', ...known] = [name, ...variables].map((each) => each.replace(/^SYNOD_/, ''))
   const meant =
     suggestName(given, known) ?? known.find((each) => each === given.replace(/_(DIR|PATH)$/, '_FOLDER'))

@@ -18,7 +18,7 @@ export interface Seed extends ListenAddress {
 export type ReportProblem = (problem: string) => void
 
 const SECRET_BYTES_MIN = 32
-/** A forged message is checked against each secret, so their number is bounded. */
+/** The most cluster secrets at one time. It is limited, because a forged message must be checked against each. */
 const SECRETS_MAX = 3
 
 /** Reads `host:port`, where an IPv6 address is in brackets. */
@@ -73,7 +73,7 @@ function readSecretFile(file: string, report: ReportProblem): string | undefined
     return undefined
   }
   const { mode, uid } = statSync(file)
-  // As in PostgreSQL, root may let a group read its file. Kubernetes mounts secrets that way.
+  // Require owner-only permissions. As in PostgreSQL, a root-owned file may be group-readable, which is how Kubernetes mounts secrets.
   if ((mode & (uid === 0 ? 0o037 : 0o077)) !== 0 && process.platform !== 'win32')
     report(`${file} can be read by others: run ${sh`chmod 600 ${file}`}.`)
   return text

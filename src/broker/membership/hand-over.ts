@@ -3,16 +3,16 @@ import { SynodError } from '../../base/errors.ts'
 import { Partition } from '../../services/log/replica/partition.ts'
 import type { Node } from '../../replication/node.ts'
 
-/** The limit of concurrent transfers. Each one briefly holds back the writes of its group. */
+/** The most leadership transfers that run at once. Each one briefly holds back the writes of its group. */
 const CONCURRENT_MAX = 64
 /**
  * The total time for all transfers. It leaves time to shut down within the common grace period of 10 s. The remaining
  * leaders then resign, and their groups hold elections (docs/protocol-leaders.md#leader-transfer).
  */
 const BUDGET_MS = 5_000
-/** The part of that time in which a stopping broker waits for the appends that it has accepted. */
+/** How much of the time for leadership transfers a stopping broker may spend waiting for its accepted appends to finish. */
 const APPENDS_MS = 2_000
-/** An aborted transfer raises no event, so it is polled for. */
+/** How often to check whether a leadership transfer has ended, because an aborted one emits no event. */
 const POLL_MS = 50
 
 export type HandOverParts = Pick<Node, 'self' | 'registry' | 'heartbeats' | 'loop'>
@@ -42,7 +42,7 @@ export async function handOverAll(parts: HandOverParts, { isStopping = false } =
   await Promise.all(Array.from({ length: CONCURRENT_MAX }, work))
 }
 
-/** Tries each eligible target once. */
+/** Transfers the leadership of one group, trying each eligible replica once until one succeeds or time runs out. */
 async function handOver(
   parts: HandOverParts,
   replica: Led,
@@ -60,7 +60,7 @@ async function handOver(
       await replica.transfer(target)
     } catch (error) {
       if (!(error instanceof SynodError)) throw error
-      // Another transfer may be in progress, which serves the same purpose.
+      // Ignore a refused transfer. Another may already be in progress, which also moves the leadership away.
     }
     while (replica.paxos.transferTarget !== undefined && clock.nowMs() < untilMs)
       await parts.registry.leaderChanges.next(replica.group, POLL_MS, clock)

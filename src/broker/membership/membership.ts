@@ -42,15 +42,15 @@ const LEARNER_NUMBER = 0
  * cluster id always has that group.
  */
 export class Membership {
-  /** Excludes this broker. */
+  /** The addresses of all seeds except this broker. */
   readonly seedAddresses: ReadonlyMap<BrokerId, PeerAddress>
   readonly addresses: PeerAddresses
   readonly #options: MembershipOptions
   readonly #bootstrap: ClusterFormation
   #first: StateRecord | undefined
-  /** Before recovery, the store accepts no writes and its groups are unknown. */
+  /** Whether the store has been recovered from disk. Until then it accepts no writes, and its groups are unknown. */
   #isStoreRead = false
-  /** The store is recovered, and neither it nor the settings indicate an existing cluster. */
+  /** Whether this broker may bootstrap a new cluster: its store is loaded, and neither that nor the settings point to an existing one. */
   #mayFound = false
 
   constructor(options: MembershipOptions) {
@@ -71,7 +71,7 @@ export class Membership {
     })
   }
 
-  /** Reports `empty` only if this store may bootstrap a cluster. */
+  /** This broker's reply to a peer that asks for its identity. `empty` is true only if its store may bootstrap a new cluster. */
   hello(): Hello {
     const status = this.#status()
     return { ...status, empty: status.empty && this.#mayFound, founder: this.#bootstrap.founder }
@@ -117,7 +117,7 @@ export class Membership {
   spread(): void {
     const { clusterId } = this.#options.store.identity
     const { configuration } = this.#firstState()
-    // This broker joined later, or the voters have changed since.
+    // There is no initial configuration to send if this broker joined later, or the voters have changed since.
     if (configuration.number !== FIRST_NUMBER) return
     const voters = configuration.voters.map(({ broker, store }) => ({ broker, store }))
     void spreadConfiguration({ clusterId, voters }, this.#calls())
@@ -181,14 +181,14 @@ export class PeerAddresses {
     this.#seeds = seeds
   }
 
-  /** Returns whether the address is new. */
+  /** Records the address that a peer has announced for itself. Returns whether it is new. */
   announce(peer: BrokerId, address: PeerAddress): boolean {
     const known = this.#announced.get(peer)
     this.#announced.set(peer, address)
     return known === undefined || !isSameAddress(known, address)
   }
 
-  /** `voters` are those of the metadata group. Seeds vote before they are registered. */
+  /** The addresses of all peers. `voters`, those of the metadata group, are needed because seeds vote before they are registered. */
   peers(metadata: Metadata, voters: readonly ReplicaId[]): ReadonlyMap<BrokerId, PeerPlace> {
     const peers = new Map<BrokerId, PeerPlace>(this.#seeds)
     for (const { id, internalHost: host, internalPort: port } of metadata.brokers())

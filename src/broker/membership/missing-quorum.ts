@@ -40,8 +40,8 @@ export function missingQuorumReason({ self, configuration, leader, isVoter, view
 }
 
 /**
- * Why this broker cannot store records, judged by its links and by the disks at their ends. It does not ask for a
- * controller: writes continue during its election, and a load balancer would drop all brokers at once.
+ * Why this broker cannot store records, if it cannot, judged by its links to peers and by their disks. A missing controller is no reason:
+ * writes continue during its election, and a load balancer would otherwise drop all brokers at once.
  */
 export function writeObstacle({
   self,
@@ -61,7 +61,7 @@ export function writeObstacle({
     const ids = voters.map(({ broker }) => broker).join(', ')
     return `This broker cannot store records: it needs ${needed} of the brokers ${ids}, but ${unavailable.join(', and ')}. Check these brokers and the network.`
   }
-  // A full broker still votes, and forwards its writes to a leader that has free space.
+  // A full disk matters only if no reachable peer has space: this broker still votes, and forwards writes to a leader that has some.
   const hasRoom =
     !view.selfFull || [...view.peers.values()].some((peer) => peer.links.has(self) && !peer.full)
   return hasRoom

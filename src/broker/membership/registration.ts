@@ -21,13 +21,13 @@ interface RegistrationOptions extends Node<Metadata> {
   /** Where clients reach this broker. */
   readonly publicUrl: () => string
   readonly kafkaAddress: () => KafkaAddress | undefined
-  /** The cluster removed this broker while it was down. */
+  /** Called if the controller says that it has removed this broker, for example while the broker was down. */
   readonly onRemoved: () => void
   readonly isStopped: () => boolean
 }
 
 const RETRY_MS = 200
-/** The first controller is usually elected within moments, so the pause grows by this much up to `RETRY_MS`. */
+/** The delay between registration attempts grows by this much each time. It starts low, because a controller is usually elected quickly. */
 const BACKOFF_STEP_MS = 20
 /** How often a broker checks whether its store replacement is complete. */
 const REPLACEMENT_POLL_MS = 2_000
@@ -59,11 +59,11 @@ export class Registration {
     return missingQuorumReason({ self: self.broker, configuration, leader, isVoter, view: heartbeats.view })
   }
 
-  /** Retries until a controller responds. A rejection is fatal. */
+  /** Registers with the controller, retrying until one responds. If the promise rejects, the broker must stop. */
   async register(): Promise<void> {
     const { voteEligibility, clock } = this.#options
     const startMs = clock.nowMs()
-    // A fenced broker receives no metadata, so it would never see its own registration.
+    // Stop trying once this broker is fenced: it then receives no metadata, so it would never see its own registration.
     for (let attempt = 1; !this.#options.isStopped() && !voteEligibility.hasLostWrites; attempt++) {
       try {
         await this.#send()
@@ -114,7 +114,7 @@ export class Registration {
       }
   }
 
-  /** This broker is registered with another store. It remains a learner until the controller replaces that store. */
+  /** Asks the controller to replace this broker's registered store with its current one. Until then, the broker is only a learner. */
   async #requestReplacement(registered: string): Promise<boolean> {
     const { controller, voteEligibility, logger, self } = this.#options
     voteEligibility.registeredWith(registered)
@@ -128,7 +128,7 @@ export class Registration {
     }
   }
 
-  /** Retries in the background, so that the broker can serve reads meanwhile. */
+  /** Retries the registration in the background until the store is replaced, so that the broker can serve reads meanwhile. */
   #awaitReplacement(): void {
     const { clock, isStopped, fatal } = this.#options
     clock.later(() => {
@@ -174,9 +174,9 @@ export class Registration {
   }
 }
 
-/** Peers also reject a restarted broker while they consider its old process alive, but for 5 s at most. */
+/** Rejections must last this long to prove a duplicate broker id. A restarted broker is rejected as one too, but for at most 5 s. */
 const CERTAIN_AFTER_MS = 15_000
-/** A rejected broker redials several times per second, so a longer gap means that it was accepted. */
+/** A gap this long ends a series of duplicate-id rejections. A rejected broker redials several times per second, so it was accepted. */
 const SERIES_GAP_MS = 3_000
 
 /** Detects another process with this broker's id by how long peers keep rejecting this one as a duplicate. */

@@ -7,7 +7,7 @@ import type { Timers } from '../../base/time/clock.ts'
 import { Ticker } from '../../base/time/ticker.ts'
 
 const INTERVAL_MS = 2_000
-/** How long `synod doctor` still reports a jump. */
+/** How long after a jump of the system clock `synod doctor` still reports it. */
 const JUMP_REPORTED_MS = 3_600_000
 
 interface Parts {
@@ -17,7 +17,7 @@ interface Parts {
   readonly conditions: Conditions
 }
 
-/** Reports clock faults: as conditions, and as `warning` for `/readyz`. */
+/** Detects clock skew, clock jumps and records dated in the future. Reports them as health conditions, and as a warning in `/readyz`. */
 export class ClockMonitor {
   readonly #ticker: Ticker
   readonly #parts: Parts

@@ -6,7 +6,7 @@ import { Ticker } from '../../base/time/ticker.ts'
 
 /** At this rate, scrubbing 100 GiB takes four hours. */
 const SCRUB_BYTES_PER_SECOND = 8 * 1024 * 1024
-/** Gives the broker time to join and catch up first. */
+/** The delay before the first disk scrub, which gives the broker time to join and catch up. */
 const FIRST_SCRUB_MS = 60_000
 
 interface Parts {
@@ -37,7 +37,7 @@ export class DamageMonitor {
     this.#ticker.stop()
   }
 
-  /** A read or a scrub found damage. If the replica is not running yet, a later one will find it again. */
+  /** Passes corruption found by a read or scrub to its replica. If that is not running yet, a later read or scrub finds it again. */
   onDamage(report: DamageReport): void {
     const { registry } = this.#parts
     const { group, entries, isStateLost } = report
@@ -47,7 +47,7 @@ export class DamageMonitor {
     else if (isStateLost) this.#warn(1, `the state record of group ${group}`)
   }
 
-  /** Logs the damage that recovery found. The replicas get it with their recovered state. */
+  /** Logs the corrupt entries found while loading the store. The replicas learn of them from their loaded state. */
   recovered(groups: readonly RecoveredGroup[]): void {
     const damaged = groups.flatMap((group) => group.damaged.map(({ slot }) => ({ slot, group: group.group })))
     const [first] = damaged

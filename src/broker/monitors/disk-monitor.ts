@@ -37,7 +37,7 @@ export class DiskMonitor {
     this.#ticker.stop()
   }
 
-  /** Keeps the previous values if the query fails. A write that then fails stops the broker anyway. */
+  /** Reads the free disk space. If that fails, the previous values are kept; a write that then fails stops the broker anyway. */
   async #check(): Promise<void> {
     const { store, diskRoom, fullDisk, conditions } = this.#parts
     try {
@@ -53,9 +53,9 @@ export class DiskMonitor {
   }
 }
 
-/** Transfers are repeated while the disk is full: this broker may be elected again, or a follower may catch up. */
+/** How often leadership transfers are retried while the disk is full. This broker may be elected again, or a follower may catch up. */
 const RETRY_MS = 500
-/** Writes are still accepted for this long while the transfers run. They fit into the reserved space. */
+/** How long a nearly full disk still accepts writes while leaderships are transferred. These writes fit into the reserved space. */
 const GRACE_MS = 2_000
 
 interface FullDiskParts extends HandOverParts {

@@ -9,19 +9,19 @@ import { inSyncNeeded, majority } from '../../base/majority.ts'
 import { replicationFactorOf } from '../../base/topic.ts'
 
 const INTERVAL_MS = 1_000
-/** Longer than an election, a leader transfer, or the first contact with a peer. */
+/** How long a problem must last before it is reported: longer than an election, a leader transfer, or the first contact with a peer. */
 const HOLD_MS = 3_000
-/** A disk that is slow now and then counts as slow throughout. */
+/** How long the disk is reported as slow after a slow sync, so that an intermittently slow disk is reported continuously. */
 const SLOW_DISK_REPORTED_MS = 30_000
-/** After a shorter pause, the other brokers have hardly reacted. */
+/** The shortest pause of this process that is logged. The other brokers hardly react to a shorter one. */
 const PAUSE_MS_MIN = 3_000
 const EXAMPLES_MAX = 3
 
-/** Turns what the failure detector and the replicas know into conditions: peers, links, disk, controller, partitions. */
+/** Reports unhealthy peers, links, disk, controller and partitions, based on what the failure detector and the replicas know. */
 export class HealthMonitor {
   readonly #node: Node<Metadata>
   readonly #ticker: Ticker
-  /** An outage can be shorter than the interval. */
+  /** Also checks on every change in the failure detector, because an outage can be shorter than the polling interval. */
   readonly #onChange = () => this.#checkView()
   readonly #pauses = new PauseDetector(INTERVAL_MS + PAUSE_MS_MIN)
   #peers: readonly BrokerId[] = []
@@ -138,12 +138,12 @@ export class HealthMonitor {
 
 /** The partitions in trouble, as far as one broker can tell. It includes those of internal topics. */
 export interface PartitionCensus {
-  /** Several brokers may list the same partition. */
+  /** Partitions whose leader this broker cannot reach. Several brokers may list the same partition. */
   readonly withoutLeader: GroupId[]
-  /** Only a partition's leader reports it in these two lists. The second is a part of the first. */
+  /** Partitions that this broker leads, and that have a replica out of sync. `belowMinInSync` is a subset of these. */
   readonly underReplicated: GroupId[]
   readonly belowMinInSync: GroupId[]
-  /** Replicas of led partitions that are out of sync, and are unreachable or have not reported how far they are. */
+  /** In the partitions that this broker leads: the out-of-sync replicas that are unreachable or have not reported their progress. */
   unknownReplicaCount: number
 }
 
@@ -178,7 +178,7 @@ export function takeCensus(node: CensusParts): PartitionCensus {
   return census
 }
 
-/** Partitions without a voter here whose majority is down. If all their brokers are down, no replica would report them. */
+/** Partitions that have lost their majority and have no voter on this broker. If all their replicas are down, none could report that. */
 function abandoned({ registry, metadata, peers }: CensusParts): GroupId[] {
   const down = metadata
     .brokers()

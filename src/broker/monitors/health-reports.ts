@@ -13,14 +13,14 @@ import type { ClusterSecrets } from '../../base/cluster-secrets.ts'
 import { isCallFailure } from '../../replication/routing/call-table.ts'
 import { secretFingerprint } from '../secrets.ts'
 
-/** A lane that is stuck behind a lost packet reconnects within this time, and then passes small requests again. */
+/** How long to retry a health request. A connection stuck behind a lost packet reconnects within this time, and passes small ones again. */
 const PATIENCE_MS = 4_500
 const RETRY_MS = 100
-/** Shorter than the silence after which a lane reconnects, so that the result still gets out on a lane in use. */
+/** The timeout of the large link probe. It is shorter than the silence that makes a lane reconnect, so the result can still be sent. */
 const LARGE_TIMEOUT_MS = 2_500
-/** More than a jumbo frame. */
+/** The size of the probe that detects links that drop large packets. It is larger than a jumbo frame. */
 const LARGE_BYTES = 16 * 1024
-/** Each broker probes the peers that follow it by id, so the traffic grows only linearly in a large cluster. */
+/** Each broker probes only the next this many peers in id order, so probe traffic grows linearly with the cluster's size. */
 const PROBED_PEERS_MAX = 16
 /** A large probe can block a faulty lane for seconds, so failed probes are cached for this long to limit how often they run. */
 const PROBES_CACHED_MS = 10_000
@@ -38,7 +38,7 @@ export class HealthReports {
   readonly #parts: Parts
   readonly #whyNotReady: () => string | undefined
   readonly #throttle: Throttle
-  /** Requests the report of the named broker. Any other broker forwards the request, because its own link may work. */
+  /** The call that fetches a broker's health report. Sent to another broker, it is relayed, which can get around a broken link. */
   readonly #reportCall: Call<BrokerId, HealthReport | undefined>
   readonly #probesCall: Call<undefined, readonly FailedProbe[]>
   readonly #echoCall: Call<string, undefined>
@@ -67,13 +67,13 @@ export class HealthReports {
     })
   }
 
-  /** One entry per member. A healthy cluster takes milliseconds, and broken links up to 25 s. */
+  /** Collects the health of every broker. That takes milliseconds in a healthy cluster, and up to 25 s with broken links. */
   readonly gather = sharedRun(() => this.#throttle.run(() => this.#gather()))
 
   async #gather(): Promise<readonly BrokerHealth[]> {
     const { metadata, router, self } = this.#parts
     const ids = metadata.brokers().map(({ id }) => id)
-    // The reports come first, because a probe can block a lane.
+    // Fetch the health reports before probing the links, because a large probe can block a faulty connection.
     const direct = await Promise.all(ids.map((id) => this.#ask(id, id)))
     const relay = ids.find((id, at) => id !== self.broker && direct[at] !== undefined)
     const context = { timeoutMs: PATIENCE_MS + 2 * LARGE_TIMEOUT_MS }
@@ -97,14 +97,14 @@ export class HealthReports {
       unheard: metadata
         .brokers()
         .flatMap(({ id }) => (id === self.broker || heartbeats.isHeard(id) ? [] : id)),
-      // `unheard` covers the conditions about peers in fewer bytes, and a short reply also passes a link that drops large packets.
+      // Omit per-peer conditions, which `unheard` covers more compactly. A short reply gets through even a link that drops large packets.
       conditions: conditions.current().filter(({ peer }) => peer === undefined),
       fingerprints: [...new Set(secrets.all().map(secretFingerprint))],
       ...(describeTls?.() ?? { encryption: 'loopback', certificates: [] }),
     }
   }
 
-  /** Undefined if `asked` does not respond, is starting, or is too old to know the call. */
+  /** Asks broker `asked` for the health report of `about`. Undefined if it does not respond, is starting, or runs too old a version. */
   async #ask(asked: BrokerId, about: BrokerId, withinMs = PATIENCE_MS): Promise<HealthReport | undefined> {
     const { calls } = this.#parts.router
     return this.#persist(asked, withinMs, (timeoutMs) =>
@@ -158,7 +158,7 @@ export class HealthReports {
     return result
   }
 
-  /** Tests the direction from this broker to the peer. It uses the transport itself, so that no detour can hide a fault. */
+  /** Probes the link to a peer with a small and a large request. It bypasses the router, so that relaying cannot hide a fault. */
   async #probe(peer: BrokerId): Promise<FailedProbe[]> {
     const { transport, heartbeats } = this.#parts
     const { name: kind, request } = this.#echoCall
@@ -173,7 +173,7 @@ export class HealthReports {
       await echo(LARGE_BYTES, LARGE_TIMEOUT_MS)
       return []
     } catch (error) {
-      // An error from the peer has crossed the link, and a peer that has just died says nothing about it.
+      // Do not blame the link if the peer sent the error, which proves that the link works, or if the peer has just died.
       return error instanceof SynodError || !heartbeats.isAlive(peer) ? [] : [{ peer, outcome }]
     }
   }

@@ -6,7 +6,7 @@ import { Ticker } from '../../base/time/ticker.ts'
 import { ANONYMOUS_GROUP, type Holder } from '../../base/pools/holder.ts'
 
 const CHECK_MS = 1_000
-/** A pool counts as full for this long after an eviction or a refusal, so that callers who take turns cannot flood the log. */
+/** A pool is reported as full for this long after an eviction or refusal, so that alternating callers cannot flood the log. */
 const FULL_MS = 60_000
 
 /** Reports the use of all pools as metrics, and names the caller that is evicted or refused in a full one. */
@@ -51,7 +51,7 @@ export function monitorPools(
   })
 }
 
-/** A token's subject can be any text, so it is quoted. */
+/** Describes a caller for the log. Its name is quoted, because a token's subject can be any text. */
 function nameOf({ group, caller }: Holder): string {
   if (group === ANONYMOUS_GROUP) return `An anonymous caller (${caller})`
   return `The caller ${JSON.stringify(caller.slice(0, 100))} of ${group.replace(':', ' ')}`

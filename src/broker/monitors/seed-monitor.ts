@@ -40,12 +40,12 @@ export class SeedMonitor {
     this.#ticker.stop()
   }
 
-  /** Why the broker is not ready and refuses writes. */
+  /** Set while too many seeds belong to another cluster. It explains why the broker is not ready and refuses writes. */
   get conflict(): string | undefined {
     return this.#conflict
   }
 
-  /** Writes would go to another cluster than the configured one. Reads stay possible, for an export. Error: 'no-quorum'. */
+  /** Throws 'no-quorum' while the seeds indicate that this broker is in the wrong cluster. Reads still work, so data can be exported. */
   requireWritable(): void {
     if (this.#conflict === undefined) return
     throw new SynodError('no-quorum', this.#conflict, {
@@ -75,7 +75,7 @@ export class SeedMonitor {
       return void this.#foreign.delete(id)
     const hello = await askHello(address).catch(() => undefined)
     if (hello === undefined) return
-    // The cluster sends no heartbeats to a broker that it has removed, so the broker can find out only by asking.
+    // Check whether an unsafe recovery has declared this store lost. A removed broker gets no heartbeats, so it finds out only by asking.
     if (hello.givenUp?.includes(store.identity.storeId)) return this.#parts.voteEligibility.onGivenUp()
     if (hello.clusterId === '' || hello.clusterId === store.identity.clusterId) this.#foreign.delete(id)
     else this.#foreign.add(id)

@@ -12,23 +12,23 @@ import type { MetadataGroup } from '../../services/metadata/machine/metadata-gro
 import type { TopicDirectory } from '../../services/metadata/topics.ts'
 import { cutTopics, type CutTopic } from './recovery-plan.ts'
 
-/** How long the broker delays its readiness for the new terms. */
+/** The longest that a broker on a restored data folder delays its readiness while new terms are opened for the topics. */
 const START_MS = 10_000
 const POLL_MS = 20
 const ASK_MS = 2_000
 const TOPICS_AT_ONCE = 20
 
-/** The contents of the store's `folder` note. */
+/** The data that the store keeps on disk about its folder, to detect at the next start that the folder is a copy. */
 interface FolderNote {
   readonly storeId: string
   readonly stamp: string
-  /** When a broker first started on this copy, in epoch milliseconds. It is removed once the cluster has dealt with the copy. */
+  /** When a broker first started on this copied folder, in epoch milliseconds. Cleared once the cluster has handled the restore. */
   readonly copySinceMs?: number | undefined
 }
 
 /**
- * `current`: the folder has all that its broker ever stored. `new`: it says nothing about the past. A new folder whose broker has
- * caught up with the cluster knows the time from `knowsSinceMs` on.
+ * The state of a data folder. `current`: it has all that its broker ever stored. `new`: it has no history. `knowsSinceMs`: it was new, and
+ * has been up to date since that time. `copySinceMs`: it is a copy, first used at that time.
  */
 type FolderState = 'current' | 'new' | { readonly knowsSinceMs: number } | { readonly copySinceMs: number }
 
@@ -40,9 +40,9 @@ interface Uses {
 }
 
 /**
- * Notices that the data folder was put back from a copy. If one broker's folder is current, the protocol deals with the others. If
- * none is, the whole cluster may have gone back in time, so every topic gets a new term. For folders that were only moved, that
- * term changes no name.
+ * Detects that the data folder was restored from a copy. If any broker's folder is current, replication repairs the others. If none is, the
+ * whole cluster may have gone back in time, so every topic gets a new term. If the folders were only moved, that is harmless: existing
+ * records keep their terms.
  */
 export class CopiedFolder {
   readonly #node: Node<Metadata>
@@ -56,7 +56,7 @@ export class CopiedFolder {
     this.#node = node
   }
 
-  /** `stamp` distinguishes the folder from its copies, and `nowMs` is wall-clock time. Call this before the broker can append. */
+  /** Detects a copied folder by comparing `stamp` with the saved one. `nowMs` is wall-clock time. Call it before the broker can append. */
   async check(stamp: string | undefined, nowMs: number): Promise<void> {
     if (stamp === undefined) return
     const { notes, identity } = this.#node.store
@@ -70,7 +70,7 @@ export class CopiedFolder {
     if (!isKnown || isCopy) await notes.write('folder', this.#note)
   }
 
-  /** Answers other brokers from now on. */
+  /** Starts answering peers' queries about this folder. If it is a copy, also sets up the task that opens new terms where needed. */
   start(uses: Uses): void {
     const { router, chores, metadata, self } = this.#node
     const call = router.calls.define<null, FolderState>({
@@ -102,7 +102,7 @@ export class CopiedFolder {
       this.#chore = chores.add({ subject, run, pauseMs: { min: 200, max: 5_000 } })
   }
 
-  /** Call this when the metadata is up to date. It resolves early if a partition has no leader, and the work then goes on. */
+  /** Waits a limited time for a restored folder's new terms; the work then continues in the background. Needs up-to-date metadata. */
   async settle(): Promise<void> {
     const { clock, wallMs } = this.#node
     if (this.#state === 'new') this.#state = { knowsSinceMs: wallMs() }
@@ -115,7 +115,7 @@ export class CopiedFolder {
     this.#chore?.stop()
   }
 
-  /** The terms begin with the first records since `sinceMs`, because clients and schedules may have appended some already. */
+  /** Opens a new term in each topic. It starts at the first record since `sinceMs`, as clients and schedules may already have appended. */
   async #openTerms({ directory, log, groups }: Uses, sinceMs: number): Promise<void> {
     const { metadata, store, logger } = this.#node
     const startsOf = async (topic: Topic) => {
@@ -133,9 +133,9 @@ export class CopiedFolder {
     }
     const open = async ({ topic }: CutTopic) => {
       const ends = await startsOf(topic)
-      // All brokers derive the same id, so that together they open only one term.
+      // Derive the term's id from values that all brokers share, so that together they open only one term.
       const seed = `${store.identity.clusterId} ${topic.id} ${sinceMs}`
-      // The groups are as old as the logs. Moving them back to the term's start would only repeat their work since then.
+      // Do not rewind the consumer groups: they were restored together with the logs, and would only repeat their work since then.
       await groups.enterTerm(await directory.openTerm(topic, ends, undefined, seed))
       this.#done.add(topic.id)
     }

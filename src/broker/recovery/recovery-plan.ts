@@ -14,7 +14,7 @@ import { AUDIT_TOPIC, isInternalTopic, type Topic } from '../../base/topic.ts'
 import type { RecoveredCopy } from '../../services/metadata/port/operation.ts'
 
 /**
- * The new configuration skips this many numbers. That puts it above any that the lost voters may have started, and
+ * An unsafe recovery raises a group's configuration number by this much. That puts it above any that the lost voters may have started, and
  * shows in the log that no leader created it.
  */
 const NUMBERS_SKIPPED = 1_000
@@ -26,7 +26,7 @@ export interface Copy extends ReplicaId, LogExtent {
   readonly configuration: number
   readonly voters: readonly ReplicaId[]
   readonly commit: number
-  /** See `Paxos.tailChains`. */
+  /** The log's chain values from the commit index to its end. Undefined if an entry above the commit index is damaged. */
   readonly tailChains: readonly number[] | undefined
   readonly damagedCount: number
   readonly nextOffset: number | undefined
@@ -34,12 +34,12 @@ export interface Copy extends ReplicaId, LogExtent {
 
 /** The surviving brokers and the replicas that they hold. */
 export interface Survivors {
-  /** Never empty. */
+  /** The surviving brokers with their stores. There is always at least one. */
   readonly survivors: readonly ReplicaId[]
   readonly copies: ReadonlyMap<GroupId, readonly Copy[]>
 }
 
-/** A group without a majority, and the store that becomes its only voter. */
+/** The recovery plan for one Paxos group that has lost its majority: which store becomes its only voter. */
 export interface Rescue extends RecoveredCopy, ReplicaId {
   readonly group: GroupId
   /** The number of the new configuration. */
@@ -65,7 +65,7 @@ export function planRecovery(metadata: Metadata, survey: Survivors): RecoveryPla
 
   const rescueOf = (group: GroupId, recorded?: Pick<Copy, 'configuration' | 'voters'>) => {
     const copies = survey.copies.get(group) ?? []
-    // A move may have ended without being recorded, and a copy may lag behind the record.
+    // Use the newest configuration from the metadata or any replica: the metadata may miss a finished move, and a replica may lag.
     const { configuration, voters } = [...(recorded ? [recorded] : []), ...copies].reduce((a, b) =>
       b.configuration > a.configuration ? b : a,
     )
@@ -92,16 +92,16 @@ export function planRecovery(metadata: Metadata, survey: Survivors): RecoveryPla
   return { lostBrokers, lostStores: [...lost.keys()], metadata: own, partitions }
 }
 
-/** A topic that needs a new term. */
+/** A topic that may have lost records in a recovery, and so needs a new term. */
 export interface CutTopic {
   readonly topic: Topic
-  /** By partition, the offset at which it goes on, or null if it has lost nothing. */
+  /** For each partition, the next offset after the recovery, or null if it has lost nothing. */
   readonly ends: readonly (number | null)[]
 }
 
 /**
- * The client-readable topics that contain these recovered partitions. Recovered metadata may lack partitions that were added to any topic,
- * and that can be added again, so then all topics need a term.
+ * The client-readable topics that need a new term: those with a recovered partition. If the metadata itself was recovered, all topics do,
+ * because any of them may have lost added partitions that could be added again.
  */
 export function cutTopics(
   metadata: Metadata,
@@ -141,14 +141,14 @@ function continuation(
   return { broker, store, copy: isDamaged ? 'damaged' : 'none', nextOffset: 0, undecidedCount: 0 }
 }
 
-/** False for the empty replica on a new store. */
+/** Whether this replica has really taken part in its group, by holding entries or voting. False for an empty one on a new store. */
 function isReplicated(copy: Copy): boolean {
   return copy.lastSlot > 0 || copy.voters.some((voter) => sameReplica(voter, copy))
 }
 
 /**
- * The log that phase 1 would adopt, among those that hold all that a survivor knows to be chosen. A learner may know more
- * than any voter, and readers may have seen it.
+ * Picks the replica to recover from: the one that Paxos phase 1 would adopt, among those that hold every entry that any survivor knows to
+ * be chosen. Learners count too: one may know more than any voter, and readers may have seen those entries.
  */
 export function bestCopy(copies: readonly Copy[]): Copy | undefined {
   const intact = copies.filter(({ tailChains }) => tailChains !== undefined)

@@ -14,7 +14,7 @@ import type { StoredGroup } from '../../replication/hosting/group-kind.ts'
 /** Asks the broker at this address for its identity. Errors: `PeerUnreachable` if it does not respond. */
 export type AskHello = (address: PeerAddress) => Promise<Hello>
 
-/** Retries, because a broker may be starting right now. */
+/** How often to try to reach a broker before counting it as dead, because it may be starting right now. */
 const ATTEMPTS_MAX = 3
 
 /** The addresses of all other brokers, from both the metadata and the seeds, because brokers may have moved. */
@@ -70,8 +70,8 @@ async function helloFrom(
 }
 
 /**
- * Whether some broker says that a recovery has given up this store. A broker that reaches a controller knows of every
- * recovery, so its response ends the wait for brokers that are down.
+ * Asks the peers whether an unsafe recovery has declared this store lost. A peer that reaches a controller knows of every recovery, so
+ * after its reply there is no need to wait for peers that are down.
  */
 export function isGivenUp(
   store: StoreId,
@@ -88,7 +88,7 @@ export function isGivenUp(
   })
 }
 
-/** Replays the stored log, including entries that may not be chosen, up to its end or first damaged entry. */
+/** Rebuilds the metadata from its stored log, including entries that may not be chosen, up to the end or the first damaged entry. */
 export function heldMetadata({ rows, applied, recovered }: StoredGroup, levels: LevelRange): Metadata {
   const metadata = new Metadata(levels)
   metadata.restore(rows, applied)

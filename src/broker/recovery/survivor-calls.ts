@@ -9,7 +9,7 @@ import type { Copy } from './recovery-plan.ts'
 
 const TIMEOUT_MS = 10_000
 const POLL_MS = 10
-/** Far more partitions than a cluster creates while a working broker lags behind in the metadata. */
+/** Recovered metadata skips this many group ids to avoid reusing one: far more than a cluster creates while a working broker lags. */
 const GROUP_IDS_SKIPPED = 100_000
 /** The maximum number of groups in one call. */
 export const GROUPS_MAX = 1_000
@@ -17,7 +17,7 @@ export const GROUPS_MAX = 1_000
 export interface SurvivorReport {
   /** The store has lost writes, so neither its votes nor its copies count. */
   readonly isFenced: boolean
-  /** The peers that this broker hears. */
+  /** The peers that this broker's failure detector considers alive. */
   readonly hears: readonly BrokerId[]
   readonly copies: readonly Copy[]
 }
@@ -51,19 +51,19 @@ export class SurvivorCalls {
     this.#takeOver = define('take-over', (orders: readonly TakeOver[]) => this.#takeOverHere(orders))
   }
 
-  /** The broker's copies of these groups, of which there is at least one. */
+  /** Asks a surviving broker for the state of its replicas of `groups`, which must not be empty. */
   async report(broker: BrokerId, groups: readonly GroupId[]): Promise<SurvivorReport> {
     const reports: SurvivorReport[] = []
     for (const part of inParts(groups, GROUPS_MAX)) reports.push(await this.#report(broker, part))
     return { ...reports.at(-1)!, copies: reports.flatMap(({ copies }) => copies) }
   }
 
-  /** Resolves when the broker has durably shut these stores out. */
+  /** Declares these stores lost at one broker. Resolves once it has durably recorded that it must ignore them. */
   giveUp(broker: BrokerId, stores: readonly StoreId[]): Promise<void> {
     return this.#giveUp(broker, stores)
   }
 
-  /** Counts the broker's whole logs of at most `GROUPS_MAX` partitions as chosen. Resolves with the next offset of each. */
+  /** Makes a broker treat its entire log of each group (at most `GROUPS_MAX`) as chosen. Resolves with each partition's next offset. */
   chooseTails(broker: BrokerId, groups: readonly GroupId[]): Promise<number[]> {
     return this.#chooseTails(broker, groups)
   }
@@ -117,7 +117,7 @@ export class SurvivorCalls {
     for (const replica of replicas) await replica.flushed({ clock, ms: TIMEOUT_MS, error: unfinished })
   }
 
-  /** Starts an empty replica if no copy is left. */
+  /** This broker's replica of the group. If it has none, because no copy has survived, an empty one is started. */
   #replicaOf(group: GroupId): AnyReplica {
     const { registry, metadata, hosting } = this.#node
     const placed = metadata.partition(group)

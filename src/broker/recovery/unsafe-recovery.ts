@@ -67,7 +67,7 @@ class UnsafeRecovery {
     this.#survivors = new SurvivorCalls(parts.node, () => parts.controller.catchUp())
   }
 
-  /** Errors: 'would-lose-quorum' if it is not needed or not safe; 'overloaded', 'replica-damaged', 'no-quorum'. */
+  /** Runs a recovery. Errors: 'would-lose-quorum' if it is unnecessary or unsafe; 'overloaded', 'replica-damaged', 'no-quorum'. */
   async run(request: RecoveryRequest): Promise<Recovery> {
     if (this.#isRunning)
       throw new SynodError('overloaded', 'This broker is already running a recovery.', {
@@ -78,7 +78,7 @@ class UnsafeRecovery {
       const responding = await this.#rollCall()
       const { plan, survivors } = await this.#plan(responding)
       const isResumed = this.#lacksRemovals(plan, responding)
-      // The interrupted run may have removed some of the named brokers.
+      // When resuming an interrupted recovery, ignore brokers named as lost that the earlier attempt has already removed.
       const isLeft = (id: BrokerId) => this.#isMember(id) || plan.lostBrokers.includes(id)
       checkLost(plan, isResumed ? request.lost?.filter(isLeft) : request.lost)
       if (request.isDryRun) return this.#describe(plan, undefined)
@@ -126,7 +126,7 @@ class UnsafeRecovery {
       const reports = await Promise.all(
         responding.map(({ broker }) => this.#survivors.report(broker, groups)),
       )
-      // A partition that no broker was asked about would look as if it had no copy.
+      // Start over if the metadata has changed: no broker was asked about a new partition, so it would seem to have no replica left.
       if (metadata.appliedSlot !== appliedSlot)
         throw new SynodError('no-quorum', 'The metadata keeps changing.')
       const survivors = responding.filter((_, at) => !reports[at]!.isFenced)
@@ -145,8 +145,8 @@ class UnsafeRecovery {
   }
 
   /**
-   * Whether an earlier recovery stopped before it removed the lost brokers. It must have given up every lost store, so that
-   * finishing it cannot give up a broker that has only stopped since.
+   * Whether an earlier recovery was interrupted before it removed the lost brokers. It must already have declared every missing store lost,
+   * so that resuming it cannot write off a broker that has merely stopped since.
    */
   #lacksRemovals({ lostBrokers, lostStores }: RecoveryPlan, responding: readonly ReplicaId[]): boolean {
     const { metadata, heartbeats } = this.#parts.node
@@ -168,27 +168,27 @@ class UnsafeRecovery {
     by: string,
   ): Promise<Recovery> {
     const { node, controller } = this.#parts
-    // From here on the groups without a majority cannot change, even if a lost broker returns.
+    // Make all survivors shut out the lost stores. The groups without a majority then cannot change, even if a lost broker returns.
     await Promise.all(
       survivors.map(({ broker }) => this.#retry(() => this.#survivors.giveUp(broker, first.lostStores))),
     )
     const own = first.metadata && (await this.#plan(responding)).plan.metadata
     if (own !== undefined) await this.#takeOver([own])
     await this.#retry(() => controller.catchUp())
-    // The recovered metadata may name partitions that this broker did not know.
+    // Plan again, because the recovered metadata may list partitions that this broker did not know.
     const { partitions } = (await this.#plan(responding)).plan
     const plan = { ...first, metadata: own, partitions }
     const described = this.#describe(plan, undefined)
     const operation = await this.#recoverPartitions(plan, survivors, by)
     const damaged = described.partitions.filter(({ copy }) => copy === 'damaged')
     if (damaged.length > 0) throw damagedCopy(damaged.map(({ topic, partition }) => `${topic}/${partition}`))
-    // A broker that runs on a new store gets its votes back by itself.
+    // Remove only lost brokers that do not respond. One that runs on a new store regains its votes automatically.
     for (const broker of plan.lostBrokers) if (!includesBroker(responding, broker)) await this.#remove(broker)
     node.logger.warn({ operation }, noteOf(plan, by))
     return { ...described, operation }
   }
 
-  /** Returns the id of the operation. */
+  /** Recovers the partitions that have no majority. Returns the id of the operation that records this in the metadata. */
   async #recoverPartitions(plan: RecoveryPlan, survivors: readonly ReplicaId[], by: string): Promise<string> {
     const { node, controller, rewindGroups } = this.#parts
     const { metadata, self, time } = node
@@ -203,7 +203,7 @@ class UnsafeRecovery {
       return this.#retry(() => controller.change({ kind: 'recoverUnsafely', ...command, atMs: time.nowMs() }))
     }
     const recover = async (some: readonly Rescue[]) => {
-      // Take over before updating the metadata, because the other copies are deleted once it no longer names them.
+      // Make the chosen replica the sole voter before updating the metadata, because that update gets the other replicas deleted.
       await this.#takeOver(some)
       for (const own of byBroker(some))
         for (const part of inParts(own, RECOVERED_GROUPS_MAX)) await record(own[0]!, part)
@@ -213,9 +213,9 @@ class UnsafeRecovery {
     const isShard = ({ group }: Rescue) => metadata.partition(group)?.topic.name === SHARD_TOPIC_NAME
     const logs = rescues.filter((rescue) => !isShard(rescue))
     await recover(rescues.filter(isShard))
-    // All this must precede the take-over, after which producers reuse the lost offsets.
+    // Open new terms and rewind the consumer groups before the partitions accept writes again, since producers then reuse lost offsets.
     const cuts = cutTopics(metadata, await this.#chooseTails(logs), plan.metadata !== undefined)
-    // A broker on a new store may get no metadata before the recovery has ended, and serves nothing until it has caught up.
+    // Do not wait for brokers on a new store: they may get no metadata until the recovery ends, and serve nothing until they catch up.
     const serving = survivors.filter(({ broker }) => !plan.lostBrokers.includes(broker))
     await this.#openTerms(cuts, serving)
     for (const part of inParts(rewindsOf(cuts), TOPICS_AT_ONCE)) await this.#retry(() => rewindGroups(part))
@@ -233,7 +233,7 @@ class UnsafeRecovery {
     )
   }
 
-  /** Returns the offset at which each partition will go on. */
+  /** Marks each surviving log as chosen up to its end. Returns the next offset of each partition. */
   async #chooseTails(rescues: readonly Rescue[]): Promise<Map<GroupId, number>> {
     const ends = new Map<GroupId, number>()
     for (const part of byBroker(rescues).flatMap((own) => inParts(own, GROUPS_MAX))) {
@@ -244,7 +244,7 @@ class UnsafeRecovery {
     return ends
   }
 
-  /** Waits for all survivors: a broker that missed the new term would label new records with the term and offsets of lost ones. */
+  /** Opens the topics' new terms, and waits until all survivors know them. One that did not would label new records like lost ones. */
   async #openTerms(cuts: readonly CutTopic[], survivors: readonly ReplicaId[]): Promise<void> {
     const open = ({ topic, ends }: CutTopic) =>
       this.#retry(() => this.#parts.directory.openTerm(topic, ends)).catch((error: unknown) => {
@@ -254,7 +254,7 @@ class UnsafeRecovery {
     await Promise.all(survivors.map(({ broker }) => this.#retry(() => this.#survivors.learn(broker))))
   }
 
-  /** Rebuilds the broker's replicas of the healthy partitions elsewhere, and keeps new partitions off it. */
+  /** Force-removes a lost broker, which rebuilds its replicas of healthy partitions elsewhere and keeps new partitions off it. */
   async #remove(broker: BrokerId): Promise<void> {
     const { node, controller } = this.#parts
     const requestId = node.newId()
@@ -263,7 +263,7 @@ class UnsafeRecovery {
       await this.#retry(() => controller.change({ kind: 'startOperation', requestId, spec }))
     } catch (error) {
       if (!(error instanceof SynodError)) throw error
-      // The partitions work. The broker may be leaving already, or may have returned with a new store.
+      // Only warn, because the partitions are already recovered. The broker may be leaving already, or be back with a new store.
       node.logger.warn({ code: error.code }, `The recovery did not remove broker ${broker}. ${error.message}`)
     }
   }
@@ -312,7 +312,7 @@ function checkLost({ lostBrokers }: RecoveryPlan, named: readonly BrokerId[] | u
     )
 }
 
-/** A broker that is only stopped looks like a lost one, so a partition is emptied only if the operator names its brokers. */
+/** Refuses to empty a partition unless the operator has named the lost brokers, because a merely stopped broker looks lost too. */
 function checkNothingEmptied({ partitions, lostBrokers }: RecoveryPlan): void {
   const count = partitions.filter(({ copy }) => copy === 'none').length
   if (count === 0) return

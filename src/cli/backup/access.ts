@@ -28,7 +28,7 @@ export async function saveAccess({ api }: ClusterClient): Promise<SavedAccess> {
   }
 }
 
-/** Adds the keys and issuers that the cluster lacks, and returns those. The first of them closes an open cluster, so call this last. */
+/** Adds and returns the keys and issuers that the cluster lacks. Call it last: from the first key on, the cluster requires credentials. */
 export async function restoreAccess(job: RestoringJob, { keys, issuers }: SavedAccess): Promise<SavedAccess> {
   const restore = async ({ api }: ClusterClient): Promise<SavedAccess> => {
     const [keptIds, addedIds] = [new Set<string>(), new Set<string>()]
@@ -40,7 +40,7 @@ export async function restoreAccess(job: RestoringJob, { keys, issuers }: SavedA
     for (const items of inRequests(keys))
       await post(items).catch(async (error: unknown) => {
         if (!isObjection(error)) throw error
-        // The cluster takes all keys of a request or none.
+        // One rejected key fails the whole request, so retry the keys one by one.
         for (const key of items) await unlessRefused(job, { kind: 'key', name: key.name }, post([key]))
       })
     const keptNames = new Set((await dataOf(api.GET('/v1/issuers'))).items.map(({ name }) => name))
@@ -87,7 +87,7 @@ function inRequests(keys: SavedAccess['keys']): Schemas['KeyCopy'][][] {
   return requests
 }
 
-/** Without a key of its own, the restore would lock itself out of an open cluster after its first request. */
+/** Runs `work` with a temporary admin key. In a cluster without keys, the first restored key would otherwise lock the restore out. */
 async function withTemporaryKey<Result>(
   open: ClusterClient,
   work: (cluster: ClusterClient) => Promise<Result>,

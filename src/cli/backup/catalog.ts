@@ -28,7 +28,7 @@ export interface TopicContents {
   readonly bytes: number
 }
 
-/** A manifest without its blocks, so that many fit into memory. */
+/** A backup's manifest without its lists of data files, so that many summaries fit into memory. */
 export interface BackupSummary extends Pick<
   Manifest,
   'id' | 'createdAt' | 'cluster' | 'selection' | 'omitted'
@@ -136,7 +136,7 @@ export async function chooseBackup(
   )
   const chosen = fitting.find(({ createdAt }) => until !== undefined && createdAt >= until) ?? fitting.at(-1)
   const listHint = sh`See them with: synod backup list ${store.target}`
-  // The damaged backup may be the one that the user means.
+  // Fail if a newer matching backup is damaged, because it may be the one that the user means.
   const damaged = catalog.damaged.findLast((id) => id.startsWith(start) && id > (chosen?.id ?? ''))
   if (damaged !== undefined)
     throw new CommandError(EXIT.dataFolder, `${manifestFile(damaged)} is damaged.`, {

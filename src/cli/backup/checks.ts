@@ -38,7 +38,7 @@ export function topicProblem({ name, config, partitions, terms }: SavedTopic): s
   const invalid = topicSettings.boundsProblem(config)
   if (invalid !== undefined) return `has an invalid ${invalid.field}`
   if (new Set(terms.map(({ id }) => id)).size < terms.length) return 'has two terms with the same id'
-  // A caller that manages one topic can give it such offsets.
+  // A tenant can give its topic such huge offsets, so they fail only that topic and not the whole backup.
   if (partitions.some(({ end }) => end > COPY_OFFSET_MAX)) return 'has offsets beyond 2^47'
   const broken = partitions.findIndex((partition) => !isCovered(partition))
   return broken === -1 ? undefined : `has blocks that do not cover the offsets of partition ${broken}`
@@ -51,7 +51,7 @@ function isCovered({ start, end, blocks }: SavedPartition): boolean {
   return isChained && (blocks.at(-1)?.next ?? start) === end
 }
 
-/** The items of one page of a list. Errors: DamagedBackupError. */
+/** Reads and validates one saved page of groups, schedules or webhooks. Errors: DamagedBackupError. */
 export function readList<Kind extends ListName>(
   store: BackupStore,
   kind: Kind,
@@ -74,7 +74,7 @@ async function readItems<Item>(store: BackupStore, kind: ListName | 'spans', blo
   return items
 }
 
-/** The segments of a block, which have passed the checks of a broker. Errors: DamagedBackupError. */
+/** Reads the segments in one backup file, and validates them as a broker would. Errors: DamagedBackupError. */
 export async function readRecordBlock(store: BackupStore, block: RecordBlock): Promise<Segment[]> {
   const bytes = await readBlock(store, block)
   let segments: Segment[]

@@ -36,8 +36,8 @@ export interface CreatedBackup extends BackupSummary, Pruned {
 }
 
 /**
- * The result names the topics that could not be saved in `omitted`.
- * Errors: `refused` if a pattern matches no topic, `tryAgain`. After any error, the target has the same backups as before.
+ * Takes a backup. The result names the topics that could not be saved in `omitted`. Errors: `refused` if a pattern matches no topic,
+ * `tryAgain`. After any error, the target has the same backups as before.
  */
 export async function createBackup(job: BackupJob, options: BackupOptions): Promise<CreatedBackup> {
   const { cluster, store } = job
@@ -127,7 +127,7 @@ async function latestPartitions(
   return latest
 }
 
-/** Brokers do not know where a worker writes, so this cannot tell whether any work is really affected. */
+/** Warns that saved groups and transactions may have written to topics outside the backup. Brokers cannot tell whether they did. */
 function warnOfOtherTopics(
   { reporter }: BackupJob,
   topics: readonly SavedTopic[],

@@ -35,7 +35,7 @@ const PASSES_MAX = 10
 /** The error codes that a request can get after its topic was deleted, and perhaps created again. */
 const DELETION_CODES = ['topic-not-found', 'topic-deleted', 'partition-not-found', 'offset-out-of-range']
 
-/** The list has every change that was confirmed before the call. */
+/** Lists the non-internal topics that match the patterns. The list is linearizable: it has every change confirmed before the call. */
 export async function chosenTopics(
   cluster: ClusterClient,
   patterns: readonly string[] | undefined,
@@ -45,8 +45,8 @@ export async function chosenTopics(
 }
 
 /**
- * Makes passes until one is consistent. The topics that are inconsistent even in the last pass are omitted, so that no tenant can prevent
- * the backup of the others. Errors: `tryAgain` after a recovery.
+ * Saves all topics, in repeated passes until the snapshot is consistent. The topics that are inconsistent even in the last pass are
+ * omitted, so that no tenant can prevent the backup of the others. Errors: `tryAgain` after a recovery.
  */
 export async function saveCut(job: CutJob): Promise<{ topics: SavedTopic[]; omitted: OmittedTopic[] }> {
   const cut = new Cut(job)
@@ -99,7 +99,7 @@ class Cut {
     return this.#savers.get(topicId) ?? []
   }
 
-  /** Each step reads the possible effects of what earlier steps read. It lists the topics again, as an effect may be in a new topic. */
+  /** One attempt at a snapshot: groups, then schedules, then records. Topics are listed again in between, as outputs may be in new ones. */
   async pass(): Promise<SavedTopic[]> {
     const job = this.#job
     const isFirst = this.#savers.size === 0
@@ -117,7 +117,7 @@ class Cut {
       const urgentFirst = places.toSorted((a, b) => Number(b.saver.isUrgent) - Number(a.saver.isUrgent))
       await this.#each(urgentFirst, BLOCKS_AT_ONCE, (saver) => saver.save())
     }
-    // Requests name a topic, so they also succeed if it was deleted and created again.
+    // Compare topic ids at the end. Requests use the topic's name, so they also succeed if it was deleted and created again.
     const remaining = new Set((await this.#topics()).map(({ id }) => id))
     this.deleted = [...this.#seen.values()].filter(({ id }) => !remaining.has(id)).map(({ name }) => name)
     return live

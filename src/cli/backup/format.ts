@@ -18,13 +18,13 @@ export interface Block {
   readonly count: number
 }
 
-/** The segments for the offsets from `from` up to `next`. */
+/** A backup file with one partition's records, from offset `from` up to but excluding `next`. */
 export interface RecordBlock extends Block {
   readonly from: number
   readonly next: number
   /** The latest append time of its records, in epoch milliseconds. 0 if it has none. */
   readonly latestMs: number
-  /** A JSON array of the `TransactionSpan`s of its records. Undefined if no transaction wrote any. */
+  /** A JSON file that says which transaction wrote which offsets of this block. Undefined if no transaction wrote any. */
   readonly spans?: Block | undefined
   /** The block lacks the records of a transaction that was still open, so no later backup may reuse it. */
   readonly isPartial?: true | undefined
@@ -35,10 +35,10 @@ export interface SavedPartition {
   readonly start: number
   readonly end: number
   readonly blocks: readonly RecordBlock[]
-  /** The next backup reuses the blocks only if the partition still has this rewrite number, and has grown from this history. */
+  /** Grows when compaction or erasure rewrites the log. The next backup reuses the blocks only if it is equal and `history` is intact. */
   readonly rewrite: number
   readonly history?: string | undefined
-  /** As in `CopyBounds`. */
+  /** Records below this offset were copied by compaction, an erasure or a restore, and no longer name their transactions. */
   readonly copiedBelow: number
   /** The time at which a backup found that the log had lost its earlier history. Older backups belong to a different log. */
   readonly forkedAt?: string | undefined
@@ -51,7 +51,7 @@ export interface SavedTopic extends Pick<Schemas['TopicSummary'], 'name' | 'id' 
   /** Undefined if the topic had the cluster's default. */
   readonly replicationFactor: number | undefined
   readonly partitions: readonly SavedPartition[]
-  /** Each block is one page, as a JSON array. */
+  /** The files with the topic's groups, schedules and webhooks. Each file is one page of a list, as a JSON array. */
   readonly lists: Readonly<Record<ListName, readonly Block[]>>
   /** The dead-letter topics of this topic's groups. */
   readonly deadLetterTopics: readonly string[]
@@ -65,7 +65,7 @@ export interface SavedAccess {
 /** A topic that the backup should have, but could not save. */
 export interface OmittedTopic {
   readonly name: string
-  /** One sentence. */
+  /** Why the topic could not be saved, in one sentence. */
   readonly reason: string
 }
 
@@ -142,13 +142,13 @@ export async function readManifest(store: BackupStore, id: string): Promise<Mani
   return backup
 }
 
-/** Errors: DamagedBackupError. */
+/** Validates the parsed content of a backup file against its schema. Throws DamagedBackupError if it does not match. */
 export async function checkShape(
   file: string,
   kind: 'manifest' | 'spans' | ListName,
   content: unknown,
 ): Promise<void> {
-  // The schemas need a large library, which would slow down the start of all other commands.
+  // Import the schemas lazily: they need a large library, which would slow down the start of all other commands.
   const problem = (await import('./schemas.ts')).shapeProblem(kind, content)
   if (problem !== undefined) throw new DamagedBackupError(file, problem)
 }

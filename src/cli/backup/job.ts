@@ -6,7 +6,7 @@ import type { BackupStore } from './stores/store.ts'
 /** How many partitions or blocks are processed at once. Each holds about three times the size of a block. */
 export const BLOCKS_AT_ONCE = 4
 
-/** How a run reports to its user. */
+/** How a backup, restore or verification reports progress and warnings to the user. */
 export interface BackupReporter {
   /** Announces the total amount of work, in a unit that the run chooses. */
   begin(total: number): void
@@ -46,7 +46,7 @@ export interface RestoringJob extends BackupJob {
   readonly keepsOwners: boolean
 }
 
-/** These errors are about the topic, the cluster's capacity or a proxy, so the same item may be accepted later. */
+/** Error codes that concern the topic, the cluster's capacity or a proxy. The item being restored may still be accepted later. */
 const NOT_ABOUT_ITEM = /^(?:topic-|too-many-schedules$|unexpected-response$)/
 
 /** Whether the cluster rejected the content of a request. Missing rights and temporary failures do not count. */

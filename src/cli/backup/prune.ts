@@ -11,7 +11,7 @@ export interface Pruned {
 }
 
 const MARK_RENEWAL_MS = 5 * 60_000
-/** An in-progress mark older than this was left by a backup that was killed. */
+/** A `running/ID` file, which marks a backup in progress, expires after this long without renewal: its backup was killed. */
 const MARK_LIFE_MS = 60 * 60_000
 
 const markFile = (id: string): string => `running/${id}`
@@ -30,7 +30,7 @@ export async function whileMarked<Result>(
     return await work()
   } finally {
     clearInterval(timer)
-    // A mark that cannot be removed expires.
+    // Ignore a failure to remove the in-progress file, because it expires by itself.
     await renewal.then(() => store.remove(markFile(id))).catch(() => undefined)
   }
 }
@@ -41,8 +41,8 @@ export function isSameSeries(...[a, b]: readonly Pick<BackupSummary, 'cluster' |
 }
 
 /**
- * Keeps `own` and the newest others of its series, `keep` in all, and any that began later. For each topic that `own` omits, it also
- * keeps the newest backup that has it. Call it within `whileMarked`.
+ * Deletes old backups of the same cluster and `--topics`, leaving `keep` including the new one, `own`. It also spares any that began later,
+ * and the newest backup of each topic that `own` could not save. Call it within `whileMarked`.
  */
 export async function pruneBackups(job: BackupJob, own: BackupSummary, keep: number): Promise<Pruned> {
   const { backups } = await readCatalog(job.store)
@@ -51,17 +51,17 @@ export async function pruneBackups(job: BackupJob, own: BackupSummary, keep: num
   const lastCopies = new Set(
     own.omitted?.map(({ name }) => series.find(({ topics }) => topics.some((topic) => topic.name === name))),
   )
-  // Two runs at once would delete each other's backup. So a run deletes only older ones, and none if its own is gone.
+  // Delete only backups older than this one, and none if this one is gone. Otherwise concurrent backups could delete each other.
   const older = ownIndex < 0 ? [] : series.slice(Math.max(keep, ownIndex + 1))
   const deletedBackups = older.filter((each) => !lastCopies.has(each)).map(({ id }) => id)
   for (const id of deletedBackups) await job.store.remove(manifestFile(id))
   return { deletedBackups, freedBytes: await deleteUnusedBlocks(job, own.id) }
 }
 
-/** The order of the three listings matters: blocks, marks, manifests. */
+/** Deletes the files that no backup uses. To spare concurrent backups, it must list blocks, then running backups, then manifests. */
 async function deleteUnusedBlocks({ store, reporter }: BackupJob, ownId: string): Promise<number> {
   const blocks = (await store.list('blocks')).filter(({ name }) => BLOCK_FILE.test(name))
-  // The modification time of this run's mark gives the current time by the store's clock.
+  // Rewrite this backup's in-progress file: its modification time then gives the current time by the store's clock.
   await putMark(store, ownId)
   const marks = (await store.list('running')).filter(({ name }) => MARK_FILE.test(name))
   const nowMs = marks.find(({ name }) => name === markFile(ownId))?.modifiedMs ?? 0

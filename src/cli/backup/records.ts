@@ -13,7 +13,7 @@ export interface PartitionName {
 }
 
 export const COPY = '/v1/topics/{topic}/partitions/{partition}/copy'
-/** Proxies often limit the size of a request. */
+/** The size at which a restore splits its requests, because proxies often limit the size of a request. */
 const REQUEST_BYTES = 1024 * 1024
 
 export function readBounds(

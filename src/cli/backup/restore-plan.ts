@@ -55,13 +55,13 @@ export interface PlannedTopic {
 }
 
 export interface RestorePlan {
-  /** The options that choose the same backup and time again later. */
+  /** The command-line options that choose the same backup and time again, for the hint on how to resume. */
   readonly options: string
   readonly until: string | undefined
   readonly topics: readonly PlannedTopic[]
 }
 
-/** Any caller that creates a topic can choose its origin, so only this form is repeated in a hint. */
+/** Extracts the restore options from a topic's `origin`, for a hint. It is strict, because a topic's creator can set any origin. */
 const RESTORE_ORIGIN = /^restore (--backup [\w-]+(?: --until [\w:.+-]+)?) \(/
 const TAKEN_HINT = 'A restore never overwrites a topic. Delete it first, or add --rename OLD=NEW.'
 
@@ -79,7 +79,7 @@ export async function planRestore(
   checkNames(saved, rename)
   const options = sh`--backup ${backup.id} ${until === undefined ? [] : ['--until', until]}`
   const originOf = ({ name }: SavedTopic) => `restore ${options} (${sha256Of(name).slice(0, 8)})`
-  // A broker that is behind would still list a topic that was deleted to make way for the restore.
+  // List linearizably: a lagging broker would still show a topic that was deleted to make way for the restore.
   const listed = await listTopics(job.cluster, '', { linearizable: 'true' })
   const existing = new Map(listed.map((topic) => [topic.name, topic]))
   const wanted = saved.map((topic) => ({ saved: topic, name: nameOf(topic.name), origin: originOf(topic) }))
@@ -131,7 +131,7 @@ export async function planRestore(
   return { options, until, topics }
 }
 
-/** Why the topic cannot be restored, if there is a reason. Reads its lists, but not its records. */
+/** Why the topic cannot be restored, if anything prevents it. Reads its groups, schedules and webhooks, but not its records. */
 async function errorOf(
   { store }: BackupJob,
   topic: SavedTopic,
@@ -186,7 +186,7 @@ function statesOf(
   })
 }
 
-/** Errors: `refused` if the cluster has all the topics, and none is being restored. */
+/** Fails with exit code `refused` if there is nothing to do: the cluster has all the topics, and none is still being restored. */
 function checkAnyLeft(wanted: readonly WantedTopic[], existing: ExistingTopics): void {
   if (wanted.length === 0 || wanted.some(({ name }) => existing.get(name)?.config.origin !== null)) return
   const names = namesText(wanted.map(({ name }) => name))
@@ -211,7 +211,7 @@ function restoredEnds({ id, terms }: Schemas['TopicSummary'], saved: SavedTopic)
   return terms[own - 1]?.id === saved.terms.at(-1)!.id ? terms[own]!.starts : undefined
 }
 
-/** A renamed topic is usually a copy beside its original, whose dead-letter topic must not get the failures of the copy. */
+/** Chooses the restored groups' dead-letter topics. A renamed topic is usually a copy, and must not write to its original's. */
 function planDeadLetters(
   { reporter }: BackupJob,
   { name, deadLetterTopics }: SavedTopic,

@@ -59,7 +59,7 @@ class TopicFailures {
 }
 
 /**
- * Creates the topics read-only, fills them, and opens those that are complete. Each step can be repeated, and the topics themselves show
+ * Creates the topics read-only, fills them, and makes the complete ones writable. Each step can be repeated, and the topics themselves show
  * how far a restore has come.
  */
 export async function restoreTopics(job: RestoringJob, plan: RestorePlan): Promise<RestoreOutcome> {
@@ -159,7 +159,7 @@ async function restoreRecords(
   return counts
 }
 
-/** Records keep their times, so retention deletes the old ones as soon as the topic opens. */
+/** Warns about restored records that retention will delete as soon as the restore ends, because they keep their original times. */
 async function warnOfExpiry(
   { cluster, reporter }: BackupJob,
   { name, saved, config }: PlannedTopic,

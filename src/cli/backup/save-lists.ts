@@ -35,7 +35,7 @@ export async function saveWorkers(job: SavingJob, topic: string): Promise<SavedW
   return { groups, webhooks, deadLetterTopics: [...deadLetterTopics] }
 }
 
-/** A schedule that changes meanwhile can appear again on a later page. */
+/** Saves a topic's schedules. One that changes meanwhile can appear again on a later page. */
 export function saveSchedules(job: SavingJob, topic: string): Promise<Block[]> {
   return savePages(job, (page) => {
     const query = { ...page, encoded: true, complete: true, limit: 1_000 }

@@ -1,4 +1,4 @@
-// Copies the records of one partition into blocks, as far as they belong to the cut (DESIGN.md).
+// Copies the records of one partition into backup files, except those of transactions that were still open at the snapshot.
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Schemas } from 'synod-client/api'
 import { durationText } from '../../base/time/duration.ts'
@@ -16,10 +16,10 @@ import { COPY, readBounds, type PartitionName } from './records.ts'
 
 type Bounds = Schemas['CopyBounds']
 
-/** Whether a transaction was decided at the cut. Partitions hide the aborted ones themselves. */
+/** Whether a transaction had been decided at the moment of the backup's snapshot. Partitions hide the aborted ones themselves. */
 export type IsDecided = (producerId: number, serial: number) => boolean
 
-/** Where a pass begins for a partition that did not exist before its cut. */
+/** The bounds of an empty log, used as the earlier state of a partition that was created during the snapshot. */
 const UNBORN: Bounds = {
   logStart: 0,
   end: 0,
@@ -30,13 +30,13 @@ const UNBORN: Bounds = {
   open: [],
 }
 const BLOCK_BYTES = 8 * 1024 * 1024
-/** A smaller last block is written again with the new records, so that frequent backups do not pile up tiny files. */
+/** If the previous backup's last block is below this size, it is rewritten with the new records, so that tiny files do not pile up. */
 const SHORT_BLOCK_BYTES = 1024 * 1024
 const CATCH_UPS_MAX = 10
 const MARKER_POLL_MS = 50
 const LOST_HISTORY = 'lost the end of its log'
 
-/** A partition ends before an offset that it had. That also happens if its topic was deleted and created again. */
+/** Thrown if a partition's log has become shorter during the backup, for example because its topic was deleted and created again. */
 export class ShortLogError extends CommandError {
   constructor(partition: string, end: number, expected: number) {
     super(EXIT.tryAgain, `${partition} ends at ${end}, not at ${expected}.`, {
@@ -45,11 +45,11 @@ export class ShortLogError extends CommandError {
   }
 }
 
-/** Saves one partition. Each pass calls `beforeCut`, `afterCut` and `save`, and builds on the blocks of the pass before it. */
+/** Saves one partition. Each attempt at a snapshot calls `beforeCut`, `afterCut` and `save`, and reuses the previous attempt's files. */
 export class PartitionSaver {
   /** The partition as saved by the last pass, or else by the previous backup. */
   saved: SavedPartition | undefined
-  /** Why the records of the last pass do not fit its cut. The text is meant to follow the name of the partition. */
+  /** Why the records just saved are inconsistent with the snapshot, if they are. The text is meant to follow the partition's name. */
   fault: string | undefined
   /** Records were trimmed before a pass could read them. */
   wasTrimmed = false
@@ -80,7 +80,7 @@ export class PartitionSaver {
     return `${this.#path.topic}/${this.#path.partition}`
   }
 
-  /** Whether compaction could invalidate this partition's pass, so that it should be read right after the cut. */
+  /** Whether to read this partition before the others, because compaction could make it inconsistent with the snapshot. */
   get isUrgent(): boolean {
     return this.fault !== undefined || isCompacted(this.#topic.config)
   }
@@ -90,7 +90,7 @@ export class PartitionSaver {
     return this.#latest.logEnd - this.#latest.logStart
   }
 
-  /** Every record that is there now belongs to the backup, unless its transaction is still open at the cut. */
+  /** Notes the log's bounds before the snapshot of transactions. All records up to there are saved, except those of open transactions. */
   async beforeCut(): Promise<void> {
     const { saved } = this
     const startMs = performance.now()
@@ -106,7 +106,7 @@ export class PartitionSaver {
     this.#sinceMs ??= startMs
   }
 
-  /** Waits until the partition knows the outcome of each transaction of the cut. Errors: `tryAgain`, which names the transaction. */
+  /** Waits until the partition has the markers of all transactions in the snapshot. On timeout, fails with exit code `tryAgain`. */
   async afterCut(isDecided: IsDecided): Promise<void> {
     this.#isDecided = isDecided
     this.fault = undefined
@@ -132,7 +132,7 @@ export class PartitionSaver {
     await this.#saveUpTo(end, old?.blocks.filter(isWorthKeeping) ?? [])
     await this.#followRounds(before)
     const { history, copiedBelow } = this.#latest
-    // Blocks from before a compaction round keep their old rewrite number, so that the next backup replaces them.
+    // If blocks were reused, keep their old `rewrite` (the log's version), so that the next backup replaces them after a compaction.
     const rewrite = old !== undefined && old.blocks.length > 0 ? old.rewrite : before.rewrite
     const { forkedAt } = this.saved ?? {}
     this.saved = {
@@ -164,14 +164,14 @@ export class PartitionSaver {
     this.#sinceMs = undefined
   }
 
-  /** A block from before a compaction round may have a key whose tombstone was gone when the later blocks were read. */
+  /** Whether compaction may have dropped a tombstone before it was saved, although an earlier block still has that key's value. */
   #mayLackTombstones({ rewrite }: Bounds): boolean {
     const { config } = this.#topic
     const isLong = performance.now() - (this.#sinceMs ?? Infinity) >= config.tombstoneMs
     return isLong && isCompacted(config) && rewrite !== this.saved?.rewrite
   }
 
-  /** The earliest end offset that includes all transactions of the cut, so that few open transactions leave gaps before it. */
+  /** Where to stop saving: the lowest offset that includes all transactions of the snapshot, so that few open ones leave gaps. */
   async #endOfCut(): Promise<number> {
     const { logStart, logEnd } = this.#latest
     let end = this.#before?.logEnd ?? logEnd
@@ -190,9 +190,8 @@ export class PartitionSaver {
   }
 
   /**
-   * A compaction round may have removed a key's record before it was read, in favour of one beyond the end. The partition can move its own
-   * end forward, unless a transaction has ended meanwhile: the round has then made it impossible to tell that transaction's records from
-   * others.
+   * Saves further records if compaction ran meanwhile, since it may have removed a key's record in favour of one beyond the saved end. If a
+   * transaction has also ended, its compacted records are indistinguishable from others, so this sets `fault` instead.
    */
   async #followRounds(before: Bounds): Promise<void> {
     for (let [count, seen] = [0, before]; ; count++) {
@@ -206,7 +205,7 @@ export class PartitionSaver {
     }
   }
 
-  /** A block that begins with trimmed records is not reused, so the backup holds none of them. */
+  /** Saves the records up to `end`, reusing earlier blocks. A block with trimmed records is not reused, so the backup has none of those. */
   async #saveUpTo(end: number, reusable: readonly RecordBlock[]): Promise<void> {
     let index = 0
     while (this.#next < end) {
@@ -270,7 +269,7 @@ export class PartitionSaver {
     return { segments: segmentsOf(body.subarray(at)), spans, next }
   }
 
-  /** The transactional id is what people know, but the caller may not be allowed to see it. */
+  /** The error for a transaction whose marker has not arrived. It includes the transactional id, if the caller may see it. */
   async #unmarkedError(transaction: TransactionRef): Promise<CommandError> {
     const { cluster, patienceMs } = this.#job
     const name = transactionName(transaction)

@@ -12,11 +12,11 @@ import type { ListName } from './format.ts'
 import { unlessRefused, type RestoringJob } from './job.ts'
 import type { PlannedTopic } from './restore-plan.ts'
 
-/** Requests that run at once share their writes to disk. */
+/** How many schedules are restored concurrently. Concurrent requests share the brokers' disk writes. */
 const SCHEDULE_REQUESTS_MAX = 16
 const KEY_OWNER = /^key:[0-9A-Za-z]{12}$/
 
-/** Call it when the records are stored, and the topic is still read-only. Counts what the cluster has accepted. */
+/** Restores and counts a topic's groups, schedules and webhooks. Call it after the records, while the topic is still read-only. */
 export async function restoreLists(job: RestoringJob, topic: PlannedTopic) {
   const groups = await restoreGroups(job, topic)
   const scheduleCount = await restoreSchedules(job, topic)
@@ -47,8 +47,8 @@ async function restoreGroups(job: RestoringJob, planned: PlannedTopic): Promise<
 }
 
 /**
- * No schedule fires before the topic opens. Those with the same due time fire in the order of their last changes, so they are put one after
- * the other. A resumed restore puts all of them again, which gives the same order.
+ * Restores schedules; none fires until the topic is writable. Those with the same due time fire in the order of their last changes, so they
+ * are put one after the other. A resumed restore puts all of them again, which gives the same order.
  */
 async function restoreSchedules(job: RestoringJob, planned: PlannedTopic): Promise<number> {
   let [count, dueCount] = [0, 0]
@@ -117,7 +117,7 @@ async function putSchedule(
   return unlessRefused(job, item, putting)
 }
 
-/** Each webhook adopts its restored group, which is paused. */
+/** Recreates the webhooks and returns their number. Each uses its consumer group, which was already restored as paused. */
 async function restoreWebhooks(
   job: RestoringJob,
   planned: PlannedTopic,
@@ -159,7 +159,7 @@ async function restoreWebhooks(
   return count
 }
 
-/** An item that changed during the backup is listed twice. Only the later entry counts, and keeps its position. */
+/** Yields the saved pages of a list. An item that changed during the backup was saved twice, and only its later entry is yielded. */
 async function* pagesOf<Kind extends ListName>(
   { store }: RestoringJob,
   { saved }: PlannedTopic,

@@ -22,13 +22,13 @@ type Job = Pick<BackupJob, 'store' | 'reporter'>
 
 /** A partition as `--until` restores it. */
 export interface CutPartition extends SavedPartition {
-  /** Whether a span belongs to a transaction with records both before and after the `--until` time. */
+  /** Whether an offset range belongs to a transaction with records both before and after the `--until` time. */
   readonly isLeftOut?: (span: TransactionSpan) => boolean
 }
 
 /**
- * Returns the chosen topics of the backup, with lists from before the time, and without the transactions that it would cut in two.
- * It looks at all topics, so that topics which are restored one by one still fit together. It warns of what it cannot repair.
+ * Returns the chosen topics as of `until`: with groups and schedules from an earlier backup, and without transactions that span that time.
+ * It examines all topics, so that topics restored one by one still fit together. It warns of what it cannot repair.
  */
 export async function topicsUntil(
   job: Job,
@@ -69,7 +69,7 @@ async function lastBackupBefore(
   )
   const found: Manifest[] = []
   for (const id of (await backupIds(store)).toReversed()) {
-    // Ids have whole seconds, so only the backups of one second can be out of order.
+    // After a match, look only at the other backups of the same second. Ids sort by time, except within one second.
     if (found.length > 0 && id.slice(0, -6) !== found[0]!.id.slice(0, -6)) break
     const other = await readManifest(store, id).catch(unlessDamaged)
     if (other === undefined || other.createdAt >= backup.createdAt || !isSameSeries(other, backup)) continue
@@ -79,7 +79,7 @@ async function lastBackupBefore(
   return found.toSorted((a, b) => Date.parse(a.createdAt) - Date.parse(b.createdAt)).at(-1)
 }
 
-/** If a name is listed twice, the later entry wins. So items of the earlier backup override those of the same name. */
+/** Merges in the earlier backup's lists. The last entry of a name wins: the earlier groups and schedules, but the later webhooks. */
 function withFormerLists(topic: SavedTopic, former: SavedTopic | undefined): SavedTopic {
   if (former === undefined) return topic
   const { groups, schedules, webhooks } = topic.lists
@@ -113,7 +113,7 @@ async function straddlingTransactions(job: Job, { topics }: Manifest, untilMs: n
         unreadable.add(name)
       }
     })
-  // Serials grow within a shard. So only the few late transactions that began before the last early one must be kept in memory.
+  // Transactions are numbered in order per shard. To save memory, track only those up to the last one with a record before the time.
   const shards = Array.from({ length: TRANSACTION_SHARDS }, () => ({ lastEarly: 0, late: new Set<number>() }))
   await eachSpan(
     true,
@@ -148,7 +148,7 @@ function warnOfLists({ reporter }: Job, earlier: Manifest | undefined, until: st
   )
 }
 
-/** A restore reports the damage of a list itself. */
+/** Warns of groups that no earlier backup has, so that they cannot be rewound. Damaged files are ignored: the restore reports them. */
 async function warnOfGroupsAhead(
   { store, reporter }: Job,
   topic: SavedTopic,

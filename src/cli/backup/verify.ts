@@ -68,7 +68,7 @@ export async function verifyBackups(
 
 type BlockCheck = readonly [block: Block, read: () => Promise<unknown>]
 
-/** Each block is read as a restore reads it. */
+/** Pairs each file of a topic with a function that reads and validates it, exactly as a restore would. */
 function checksOf(store: BackupStore, { partitions, lists }: SavedTopic): BlockCheck[] {
   const records = partitions.flatMap(({ blocks }) => blocks)
   return [
@@ -82,7 +82,7 @@ function checksOf(store: BackupStore, { partitions, lists }: SavedTopic): BlockC
   ]
 }
 
-/** Two manifests can say different things about one file. */
+/** The cache key of a check is the whole manifest entry, because two manifests can describe the same file differently. */
 function keyOf(block: Block): string {
   return JSON.stringify(block)
 }

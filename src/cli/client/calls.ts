@@ -91,7 +91,7 @@ export async function listTopicNames(cluster: ClusterClient, prefix = ''): Promi
   return (await listTopics(cluster, prefix)).map(({ name }) => name)
 }
 
-/** Undefined if a partition does not respond. */
+/** The number of offsets that the topic's partitions hold. Undefined if a partition does not respond. */
 export function recordCount({ partitions }: Schemas['Topic']): number | undefined {
   const count = partitions.reduce(
     (sum, each) => sum + (each.highWatermark ?? NaN) - (each.logStart ?? NaN),
@@ -100,7 +100,7 @@ export function recordCount({ partitions }: Schemas['Topic']): number | undefine
   return Number.isNaN(count) ? undefined : count
 }
 
-/** Errors: `usage`. A URL resolves `..` even if it is percent-encoded, so such a name would address another resource. */
+/** Validates a name for use in a URL path. `..` would address another resource even if percent-encoded. Exit code: `usage`. */
 export function checkedSegment(name: string, kind: 'topic' | 'group' = 'topic'): string {
   if (kind === 'topic' ? TOPIC_NAME.test(name) : isGroupName(name)) return name
   throw new CommandError(EXIT.usage, `'${name}' is not a valid name.`, {
@@ -117,7 +117,7 @@ export async function getGroup({ api }: ClusterClient, group: NamedGroup): Promi
   return dataOf(api.GET('/v1/topics/{topic}/groups/{group}', { params: { path: groupPath(group) } }))
 }
 
-/** A newer broker may name a state that this version does not know. */
+/** The title of a group's state. Falls back to the raw name, because a newer broker may send a state that this version lacks. */
 export function groupStateText({ state }: Schemas['GroupVerdict']): string {
   return GROUP_STATES[state]?.title ?? state
 }
@@ -205,7 +205,7 @@ export function historyOf(topic: Schemas['Topic']): { id: string; term: string }
   return { id: topic.id, term: latestTerm(topic) }
 }
 
-/** Each record is JSON source text, so that its value is sent byte for byte. `headers` make the request safe to repeat. */
+/** Produces a batch. Records are JSON source text, so values are sent byte for byte. `headers` make the request safe to repeat. */
 export async function postBatch(
   { api }: ClusterClient,
   topic: string,

@@ -19,7 +19,7 @@ export interface CallSettings extends Pick<SendOptions, 'tryMs' | 'signal' | 'is
   readonly retry?: RetryPolicy
 }
 
-/** How long a broker may take to respond. With another one to turn to, the wait is shorter. */
+/** How long a broker may take to respond. The timeout is shorter if there is another broker to fail over to. */
 const TRY_MS = { alone: 60_000, withOthers: 15_000 }
 const NO_RETRY: RetryPolicy = { seconds: 0, note: () => {} }
 
@@ -33,7 +33,7 @@ export class ClusterClient {
   /** Every operation of the API, typed: `await dataOf(cluster.api.GET('/v1/brokers'))`. */
   readonly api: ReturnType<typeof createApi>
   #settings: CallSettings = {}
-  /** Created on first use, so that `doctor` can report invalid credentials. Copies share it, and with it the current broker. */
+  /** The library's client, created lazily so that `doctor` can report invalid credentials. Copies made by `with` share it. */
   #shared: { client?: SynodClient } = {}
 
   constructor(urls: readonly string[], credentials: ClientCredentials) {
@@ -83,7 +83,7 @@ export class ClusterClient {
 
   get #client(): SynodClient {
     const { key, tls } = this.credentials
-    // The `Patience` class reports the failures, so the library need not.
+    // Silence the library's warnings, because the command's retry logic (`Patience`) already prints the failures.
     return (this.#shared.client ??= createSynodClient(this.urls, { key, tls: tls(), onWarning: () => {} }))
   }
 

@@ -7,29 +7,29 @@ import { CommandError, EXIT, messageOf } from '../process/errors.ts'
 export interface ClientCredentials {
   /** The key or token for the next request. */
   readonly key: () => string | undefined
-  /** Undefined for the defaults of Node. */
+  /** The TLS options for connections to brokers, or undefined to use Node's defaults. */
   readonly tls: () => ConnectionOptions | undefined
 }
 
 export const FROM_ENVIRONMENT: ClientCredentials = { key: keyFromEnvironment, tls: tlsFromEnvironment }
 
-/** For plain HTTP on this machine. The credentials in the environment may belong to another cluster. */
+/** Sends no key, for plain HTTP to local brokers. The credentials in the environment may belong to another cluster. */
 export const NO_CREDENTIALS: ClientCredentials = { key: () => undefined, tls: () => undefined }
 
-/** There is no flag for the key, because every local user can read a command line. The file may change at any time. */
+/** Reads SYNOD_KEY, or rereads SYNOD_KEY_FILE, which may change. There is no flag, as every local user can see a command line. */
 export function keyFromEnvironment(): string | undefined {
   const [text, file] = [variable('SYNOD_KEY'), variable('SYNOD_KEY_FILE')]
   if (text !== undefined && file !== undefined)
     throw new CommandError(EXIT.usage, 'Both SYNOD_KEY and SYNOD_KEY_FILE are set.', { hint: 'Unset one.' })
   const key = (file === undefined ? text : readNamedFile('SYNOD_KEY_FILE', file))?.trim()
-  // `fetch` would reject other characters with an error that quotes the key.
+  // Accept only printable ASCII. `fetch` would reject other characters with an error that reveals the key.
   if (key === undefined || /^[!-~]+$/.test(key)) return key
   throw new CommandError(EXIT.usage, `${file ?? 'SYNOD_KEY'} does not hold a key or a token.`, {
     hint: 'It must hold only the secret that `synod key create` printed.',
   })
 }
 
-/** Shells and containers use an empty variable to mean 'not set'. */
+/** Reads an environment variable. An empty value counts as unset, as is usual in shells and containers. */
 export function variable(name: string): string | undefined {
   return process.env[name] === '' ? undefined : process.env[name]
 }
@@ -44,7 +44,7 @@ export function readNamedFile(setting: string, file: string): string {
   }
 }
 
-/** A URL that the cluster names must not take credentials from HTTPS to plain HTTP. */
+/** Whether a URL reported by the cluster is plain HTTP although the user chose HTTPS. Such a URL must not get credentials. */
 export function isDowngrade(givenUrl: string, discoveredUrl: string): boolean {
   return /^https:/i.test(givenUrl) && !/^https:/i.test(discoveredUrl)
 }
@@ -55,7 +55,7 @@ function tlsFromEnvironment(): ConnectionOptions | undefined {
   return file === undefined ? undefined : readPem('SYNOD_CA_FILE', file, trustAnchors)
 }
 
-/** Also accepts the chain in a broker's certificate file, and that broker under any name, such as localhost. */
+/** TLS options that also trust the chain in a broker's certificate file, and accept that broker under any name, such as localhost. */
 export function trustingBroker(certFile: string): ConnectionOptions {
   const chain = readPem('public.tls.certFile', certFile, parseCertificates)
   return {

@@ -20,11 +20,11 @@ import { dataOf, type ClusterClient } from './cluster-client.ts'
 import { isProblemWith } from './errors.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 
-/** A new age limit also deletes the records that reach it before the user can react. */
+/** Count losses this far ahead, because a new age limit also deletes the records that expire before the user can react. */
 const REACTION_MS = 60_000
 /** The time limit for counting the records of given keys, which requires reading the topic. */
 const KEY_COUNT_MS = 10_000
-/** A new partition, or one that has just changed its leader, has no figures for a moment. */
+/** How long and how often to poll for a partition's offsets, which are briefly unknown after its creation or a leader change. */
 const FIGURES_MS = { wait: 3_000, poll: 100 }
 
 const TOPIC = '/v1/topics/{topic}'
@@ -58,13 +58,13 @@ async function recordsText(cluster: ClusterClient, topic: Schemas['Topic'], dele
   return isHarmless(loss) ? undefined : lossText(loss)
 }
 
-/** Errors: `usage` if the settings delete records. */
+/** Throws an error that asks for --yes if the new settings would delete records. */
 export async function checkTopicChange(
   cluster: ClusterClient,
   name: string,
   config: Partial<TopicConfig>,
 ): Promise<void> {
-  // The broker rejects such settings, and says why.
+  // Invalid settings need no confirmation: the broker rejects them, and says why.
   if (topicSettings.boundsProblem(config) !== undefined) return
   const topic = await countedTopic(cluster, name)
   const trimmed = await recordsText(cluster, topic, { kind: 'settings', config })
@@ -84,7 +84,7 @@ export async function checkTopicChange(
   )
 }
 
-/** Errors: `usage` if the trim deletes records, and `refused` if it reaches beyond them. */
+/** Throws an error that asks for --yes if the trim would delete records. A trim beyond the high watermark is refused. */
 export async function checkTrim(
   cluster: ClusterClient,
   name: string,

@@ -72,13 +72,13 @@ export function isOutcomeUnknown(error: unknown): error is CommandError {
   return error instanceof ProblemError && error.problem.sideEffects === 'possible'
 }
 
-/** The broker's hints name HTTP calls. This replaces them, by error code. */
+/** Replaces an error's hint with the one in `hints` for its code. The broker's own hints name HTTP calls instead of commands. */
 export function withHint(error: unknown, hints: Readonly<Record<string, string>>): unknown {
   if (!(error instanceof ProblemError)) return error
   return new ProblemError({ ...error.problem, hint: hints[error.problem.code] ?? error.problem.hint })
 }
 
-/** The broker's general hints about access are written for HTTP clients. */
+/** Rewords the broker's hint for the command line, where the original is written for HTTP clients. */
 function hintOf({ code, status, scope, hint, cursor, retryAfterMs = 1_000 }: Problem): string {
   if (code === 'history-lost' && typeof cursor === 'string')
     return `${hint}\nThat is: --from cursor:${cursor}`

@@ -11,7 +11,7 @@ export interface RetryPolicy {
   readonly note: (text: string) => void
 }
 
-/** A rate limit that lasts this long will not lift by itself, so even an endless retry ends. */
+/** Even endless retries give up after being rate-limited for this long, because such a limit will not lift by itself. */
 const RATE_LIMITED_SECONDS_MAX = 60
 
 /** Decides when to give up, and tells the user why the command waits. */
@@ -63,7 +63,7 @@ export async function keepTrying<Result>(
     try {
       return await attempt(onProgress)
     } catch (error) {
-      // A stream ends when its credentials expire, and SYNOD_KEY_FILE may already hold new ones.
+      // Retry at once if SYNOD_KEY_FILE now holds new credentials. A stream ends with this error when its old ones expire.
       if (isUnauthenticated(error) && keyFromEnvironment() !== key) continue
       const askedMs = isProblemWith(error, 'rate-limited') ? error.problem.retryAfterMs : undefined
       const pauseMs = Math.max(backoffMs(++failureCount), askedMs ?? 0)

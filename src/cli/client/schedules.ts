@@ -25,7 +25,7 @@ export function schedulePath(topic: string, schedule: string) {
   })
 }
 
-/** `record` is the JSON source of a record, so that its value is sent byte for byte. Retries create nothing twice. */
+/** Creates or replaces a schedule, idempotently. `record` is JSON source text, so that its value is sent byte for byte. */
 export async function storeSchedule(
   { api }: ClusterClient,
   path: ReturnType<typeof schedulePath>,

@@ -18,7 +18,7 @@ export interface RecoveryFlags {
 
 type RecoveredCopy = NonNullable<Schemas['Recovery']['metadata']>
 
-/** A recovery responds only when it has ended, and it retries each of its steps for a while. */
+/** The request timeout is long, because the broker responds only when the recovery has ended, and retries each step for a while. */
 const RECOVERY_TIMEOUT_MS = 300_000
 
 export function addCluster(program: Command, output: Output): void {

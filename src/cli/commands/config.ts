@@ -46,7 +46,7 @@ function shownOf(
 ): Shown {
   const source = sources.get(field.path) ?? 'default'
   const names = { flag: field.flag, environment: field.variable, file, default: undefined }
-  // This default depends on the broker id.
+  // Take `failureDomain` from the resolved configuration, because its default depends on the broker id.
   const all = { ...settings, failureDomain: config.failureDomain }
   const value = valueAt(all, field.path)
   const isSecret = field.path === 'clusterSecret' && value !== undefined

@@ -124,7 +124,7 @@ async function examineMachine(
 ): Promise<readonly Finding[]> {
   const answering = await brokerAt(listenerUrl(config.public), credentials)
   const { count } = planProcesses(config)
-  // A different broker on this port blocks the start like any other program.
+  // Check that the responding broker is the configured one. Any other broker on this port is a conflict, like any other program.
   const machine = count === 1 ? Number(answering) : Number(answering) % PROCESS_ID_STEP
   const broker = named === undefined || machine === named ? answering : undefined
   const ports = [await checkPort({ name: 'public.port', ...config.public }, broker)]
@@ -143,12 +143,12 @@ async function examineMachine(
   ]
 }
 
-/** An unreachable cluster is only a warning if the user gave no URL. */
+/** Runs the checks of the cluster. If no broker responds and the user gave no URL, that is a warning instead of a problem. */
 async function examineCluster(cluster: ClusterClient, isUrlNamed: boolean): Promise<readonly Finding[]> {
   try {
     const access = checkCaller(await dataOf(cluster.api.GET('/v1/whoami')))
     if (access.level === 'problem') return [access]
-    // The partitions come first, because the probes of the links can block a link that drops large packets.
+    // Check groups and partitions before probing the links between brokers: a probe can block a link that drops large packets.
     const checkingGroups = checkGroups(cluster)
     const partitions = await probePartitions(cluster).catch((error: unknown) => {
       if (!(error instanceof CommandError)) throw error

@@ -51,13 +51,13 @@ export async function brokerOfDevFolder(folder: string): Promise<LocalBroker> {
   return { url: urls[0]!, secret, tls }
 }
 
-/** Each request to `urls` carries a new token of the cluster secret, if the broker has one. */
+/** A client that authenticates each request with a fresh token signed by the broker's cluster secret, if it has one. */
 export function asAdministrator(
   { secret, tls, url: ownUrl }: LocalBroker,
   urls: readonly string[],
 ): ClusterClient {
   if (secret === undefined) return new ClusterClient(urls, { ...FROM_ENVIRONMENT, tls })
-  // The broker would reject the token, but an eavesdropper could still use it.
+  // Never send the admin token over plain HTTP to another host. The broker would reject it, but an eavesdropper could use it.
   const exposed = urls.find(
     (url) =>
       !url.startsWith('https:') && !isLoopbackUrl(url) && new URL(url).hostname !== new URL(ownUrl).hostname,

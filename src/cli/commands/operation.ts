@@ -95,7 +95,7 @@ function operationText(operation: Operation): string {
   return `${id} (${kind}, ${subjectText(operation)}) is ${state}, ${stepsDone} of ${stepsTotal} steps${reason}${erasedText(operation)}`
 }
 
-/** The count is a lower bound, so zero does not prove that there was no such record. */
+/** Says how many records an erasure removed. The count is a lower bound, so zero does not prove that there were none. */
 function erasedText({ state, keyCount = 0, recordCount }: Operation): string {
   if (state !== 'done' || keyCount === 0 || recordCount === undefined) return ''
   return recordCount > 0

@@ -51,7 +51,7 @@ function withClientFlags(command: Command): Command {
   return command.addOption(url).option('--json', 'print JSON')
 }
 
-/** The scheme is optional. For another machine it is https, so that leaving it out cannot reveal the key. */
+/** Parses a --url value. The scheme defaults to http on loopback and to https elsewhere, so that omitting it cannot expose the key. */
 function brokerUrl(text: string): string {
   const url = text.includes('://') ? text : `${isLoopbackUrl(`http://${text}`) ? 'http' : 'https'}://${text}`
   if (!/^https?:\/\//i.test(url) || !URL.canParse(url))
@@ -85,7 +85,7 @@ export async function adminClusterOf(
   return asAdministrator(broker, isUrlChosen ? url : [broker.url])
 }
 
-/** A broker in a container takes its settings from variables, not from a file. A key still takes precedence. */
+/** Whether to use a cluster secret from the environment, as in a broker's container. SYNOD_KEY still takes precedence. */
 function isInBrokerEnvironment(): boolean {
   const secret = variable('SYNOD_CLUSTER_SECRET') ?? variable('SYNOD_CLUSTER_SECRET_FILE')
   return secret !== undefined && keyFromEnvironment() === undefined

@@ -139,7 +139,7 @@ function fieldSource(line: string, field: string): string | undefined {
   }
 }
 
-/** A number is used as it is written, because parsing would round a 64-bit id. */
+/** Extracts the record key from a field of a JSON line. A number is used as written, because parsing would round a 64-bit id. */
 function keyOf(line: string, field: string, lineNumber: number): string {
   const source = fieldSource(line, field) ?? ''
   if (source.startsWith('"')) return JSON.parse(source) as string

@@ -137,7 +137,7 @@ export async function runProgram(args: readonly string[], output: Output): Promi
   } catch (error) {
     // Commander has already printed its message or the help.
     if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.ok : EXIT.usage
-    // A message can quote what another tenant has chosen, or what a file holds.
+    // Escape control characters, because the message can quote text from another tenant or from a file.
     output.note(`${errorColors.red('synod:')} ${printable(messageOf(error))}`)
     if (!(error instanceof CommandError)) return EXIT.internal
     if (error.hint !== undefined) output.note(printable(error.hint))
@@ -146,8 +146,8 @@ export async function runProgram(args: readonly string[], output: Output): Promi
 }
 
 /**
- * A "key" is also the name of a record, so users pass credentials to `--key`. They would be stored where every reader gets them.
- * The words after `--` belong to another program.
+ * Rejects arguments that look like credentials. Users mistake `--key`, the record key, for the API key, which every reader would then see.
+ * The arguments after `--` belong to another program, and are not checked.
  */
 function rejectCredentials(args: readonly string[]): void {
   const own = args.includes('--') && args[0] === 'work' ? args.slice(0, args.indexOf('--')) : args

@@ -60,7 +60,7 @@ export function addConfigFlags(command: Command): () => ConfigFlags {
   command.configureHelp({ ...command.configureHelp(), minWidthToWrap: 30 })
   const paths = new Map<Option, string>()
   for (const field of configFields()) {
-    // Every local user can read the command line of a process.
+    // The cluster secret gets no flag, because every local user can read the command line of a process.
     if (field.path === 'clusterSecret') continue
     const option = new Option(`${field.flag} ${field.isBoolean ? '[true]' : '<value>'}`, docOf(field))
     paths.set(option, field.path)
@@ -145,7 +145,7 @@ async function run(
   output: Output,
   machine?: SupervisorLink,
 ): Promise<void> {
-  // LevelDB has no setting for the mode of its files.
+  // Keep the data files private through the umask, because LevelDB has no setting for the mode of its files.
   process.umask(0o077)
   // Imported late, so that other commands do not load the broker's code.
   const { startBroker } = await import('../../broker/broker.ts')

@@ -115,7 +115,7 @@ export async function tail(name: string, options: TailOptions, output: Output): 
       try {
         for await (const records of cluster.stream(topic, read)) await print(records)
       } catch (error) {
-        // The list also has topics that the caller may see but not read.
+        // Skip such topics under a pattern, which can also match topics that the caller may see but not read.
         if (!isPattern || !isProblemWith(error, 'forbidden', 'topic-not-found')) throw error
         output.note(`Skipped ${topic}. ${error.message}`)
       }
@@ -125,9 +125,9 @@ export async function tail(name: string, options: TailOptions, output: Output): 
   const topic = await getTopic(cluster, name).catch(unlessForbidden)
   const next =
     topic && (parseOffsets(start) ?? (await startOffsets(topic, start, options).catch(unlessForbidden)))
-  // A caller with grants for record keys may read the topic, but not its description or its offsets.
+  // Fall back to a subscription: a caller restricted to some record keys may read the topic, but not its description or offsets.
   if (topic === undefined || next === undefined) return subscribe(name, read, cluster, output, print)
-  // An open stream stays with its topic. A check before opening would miss a topic that is replaced in between.
+  // Check that the topic was not replaced each time a stream has opened. A check before opening could miss a replacement in between.
   let history = historyOf(topic)
   const onOpen = async () => {
     const hint = 'Run the command again to read the present records.'
@@ -148,7 +148,7 @@ function unlessForbidden(error: unknown): undefined {
   return undefined
 }
 
-/** A session follows many topics, and its cursor moves past the records that do not match. A stream does neither. */
+/** Follows over a WebSocket session. Unlike an HTTP stream, it covers many topics, and its cursor moves past filtered-out records. */
 async function subscribe(
   name: string,
   read: Omit<BatchOptions, 'urls' | 'topic'>,
@@ -156,7 +156,7 @@ async function subscribe(
   output: Output,
   print: Print,
 ): Promise<void> {
-  // A subscription would wait forever for a broker at a wrong address.
+  // Fail early if no broker responds. The subscription itself would retry a wrong address forever.
   await dataOf(cluster.api.GET('/v1/whoami'))
   const client = sessionClient(cluster.urls, cluster.credentials, output)
   try {
@@ -182,7 +182,7 @@ async function startOffsets(
   for (const each of topic.partitions) {
     const { partition } = each
     if (options.partition !== undefined && options.partition !== partition) continue
-    // Offsets do not count the records of a compacted topic, or of a caller with grants for keys. The first request finds that out.
+    // Subtracting offsets miscounts in compacted topics, and for callers restricted to some keys, whom the first request detects.
     const mustAsk = start !== 'latest' && (offsets.size === 0 || isCompacted(topic.config))
     const known = mustAsk ? undefined : offsetFromEnd(each, start)
     offsets.set(

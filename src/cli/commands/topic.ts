@@ -202,7 +202,7 @@ async function trim(name: string, options: TrimOptions, output: Output): Promise
 
 async function erase(name: string, words: string[], options: EraseOptions, output: Output): Promise<void> {
   const keys = [...words, ...(options.key ?? [])]
-  // An unset variable of a script leaves no argument, or an empty one.
+  // Reject empty and missing keys, which usually come from an unset variable in a script.
   if (keys.includes(''))
     throw new CommandError(EXIT.usage, 'A key is empty, so nothing was erased.', {
       hint: 'If records really have the empty key, use POST /v1/topics/{topic}/erase.',

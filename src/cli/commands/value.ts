@@ -74,7 +74,7 @@ function explain(topic: string): (error: unknown) => never {
   }
 }
 
-/** Linearizable, so that a script reads what it has just written, at any broker. */
+/** Prints a key's latest value. The read is linearizable, so that a script sees what it has just written, at any broker. */
 async function get(
   topic: string,
   key: string,
@@ -99,7 +99,7 @@ async function get(
     )
 }
 
-/** Uses the source of a JSON value, because parsing has rounded its long numbers. */
+/** Formats a key's value for --json. A JSON value is copied from its bytes, because parsing rounds long numbers. */
 function valueJson(key: string, { bytes, value, ...rest }: LatestValue): string {
   const base64 =
     value === undefined && rest.text === undefined ? Buffer.from(bytes).toString('base64') : undefined
@@ -119,14 +119,14 @@ async function write(
 ): Promise<void> {
   checkKey(key)
   const cluster = options.cluster.with({ retry: { seconds: options.retrySeconds, note: output.note } })
-  // A shell removes the quotes of an ETag that was pasted.
+  // Put back the quotes around a pasted ETag, which the shell has removed.
   const ifMatch = options.ifMatch?.replace(/^[\w-]+$/, '"$&"')
   const receipt = await cluster.call((client, more) => {
     if (bytes === undefined) return client.values(topic).delete(key, { ...more, ifMatch })
     const { ifAbsent, contentType = contentTypeOf(bytes) } = options
     return client.values(topic).put(key, { bytes }, { ...more, ifMatch, ifAbsent, contentType })
   })
-  // The broker does not say whether the key had a value.
+  // Report a deletion as a stored tombstone, because the broker does not say whether the key had a value.
   const what = `Stored ${bytes === undefined ? 'a tombstone for' : 'the value of'} '${printable(key)}' in ${topic}`
   output.line(
     options.json === true ? JSON.stringify(receipt) : `${what} (${receipt.partition}@${receipt.offset}).`,

@@ -3,8 +3,8 @@ import { createServer, type Server } from 'node:net'
 import { codeOf } from '../process/errors.ts'
 
 /**
- * Stay below the ephemeral port range. While a broker is down, an outgoing connection could take its port. A peer that
- * dials the broker could even connect to itself.
+ * The lowest port to pick. The range stays below the ephemeral ports, where an outgoing connection could take the port of a broker that is
+ * down. A peer that dials that broker could even connect to itself.
  */
 const LOWEST = 15_000
 const HIGHEST = 32_000

@@ -128,7 +128,7 @@ async function chooseInternalPorts(
   return freePorts(ids.length, LOOPBACK, except)
 }
 
-/** Many machines run a Kafka already, so only ports that the user has named must be free. */
+/** Chooses the Kafka ports. Many machines already run Kafka, so a taken port is replaced, unless the user asked for it. */
 async function chooseKafkaPorts(
   count: number,
   before: DevClusterFile | undefined,

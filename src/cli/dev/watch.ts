@@ -142,7 +142,7 @@ export async function untilReady(brokers: readonly Started[], timeoutMs: number)
   )
 }
 
-/** Undefined as soon as the broker is ready. */
+/** Resolves with undefined as soon as the broker is ready, or at the deadline with the reason why it is not. */
 async function waitForBroker({ id, url }: Started, deadline: number): Promise<string | undefined> {
   for (;;) {
     const why = await whyNotReady(url)

@@ -57,7 +57,7 @@ export async function prepareAccess({
   }
   const api = apiWith(() => clusterSecretToken(Buffer.from(clusterSecret, 'hex')))
   const { key } = await dataOf(api.POST('/v1/keys', { body: { name: 'dev', grants: ['admin'] } }))
-  // An existing file would keep its mode.
+  // Remove any old file first, because overwriting it would keep its permissions.
   rmSync(path, { force: true })
   writeFileSync(path, `${key}\n`, { mode: 0o600 })
   return { access: 'admin-key', key }

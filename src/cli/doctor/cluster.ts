@@ -3,7 +3,7 @@ import { isLoopbackUrl } from '../../base/loopback.ts'
 import { ok, problem, reported, warning, type Finding } from './finding.ts'
 import type { BrokerView, ProbedCluster } from './probe.ts'
 
-/** Allows for network delay and for the one-second resolution of the `Date` header. */
+/** The largest clock difference without a warning. It allows for network delay and the one-second resolution of the `Date` header. */
 const CLOCK_APART_MS_MAX = 2_000
 /** The smallest cluster or partition that tolerates a failure. */
 export const BROKERS_WANTED = 3
@@ -54,7 +54,7 @@ function* checkController({ id, brokers }: ProbedCluster): Generator<Finding> {
     )
 }
 
-/** In a container, or behind a load balancer, a correct public URL need not lead from here to its broker. */
+/** The finding for a healthy broker. In a container or behind a load balancer, even a correct public URL may not reach it from here. */
 function healthy({ id, url, state, own }: BrokerView): Finding {
   const health = state === 'draining' ? 'draining' : 'alive'
   if (own.broker === id) return ok('cluster', `Broker ${id} at ${url} is ${health} and ready.`)
@@ -67,7 +67,7 @@ function* checkBroker(
   hasController: boolean,
 ): Generator<Finding> {
   const { id, url, state, reason, pendingStore, report, own } = broker
-  // Such a broker runs, so the advice to start or remove it would be wrong.
+  // Report a TLS failure separately: the broker is running, so the advice to start or remove it would be wrong.
   if (own.tlsFailure !== undefined)
     yield problem(
       'cluster',
@@ -122,7 +122,7 @@ function silent({ id, url, state, own }: BrokerView, asked: string, hasControlle
       `Broker ${id} runs, but no other broker gets its heartbeats.${own.broker === id && own.reason ? ` ${own.reason}` : ''}`,
       'If it is starting, wait. Otherwise check its log, its internal port, and that all brokers use the same cluster secret.',
     )
-  // Without a majority, the fault may be with the broker that was asked.
+  // Without a controller, the queried broker may be the one that is cut off, so the silent one is not certainly down.
   return hasController
     ? problem(
         'cluster',
@@ -136,7 +136,7 @@ function silent({ id, url, state, own }: BrokerView, asked: string, hasControlle
       )
 }
 
-/** Other checks cover the conditions that are left out here. */
+/** Reports the faults that a broker sees in itself. Fencing, the controller and partitions are left to other checks. */
 function* checkOwnView({ id, report, failedProbes, disk }: BrokerView): Generator<Finding> {
   for (const { name, message } of report?.conditions ?? []) {
     if (/^(?:fenced|no-controller|partitions-.*)$/.test(name)) continue
@@ -159,7 +159,7 @@ function* checkOwnView({ id, report, failedProbes, disk }: BrokerView): Generato
     )
 }
 
-/** A fenced broker keeps its store until the next start, which sets the store aside and creates an empty one. */
+/** Advice for a fenced broker. It keeps its store until the next start, which sets the store aside and creates an empty one. */
 function fencedAdvice(isUnderWay: boolean, hasController: boolean): string {
   // Only a majority can restore the broker's votes. Without one, a restart could discard the newest remaining copy.
   if (!hasController)

@@ -10,7 +10,7 @@ const NAMED_MAX = 10
 /** The timeout is long, because a broker waits for shards that have no leader. */
 const TIMEOUT_MS = 15_000
 
-/** Reports the brokers' verdicts on the worst consumer groups, and counts the others. */
+/** Reports the least healthy consumer groups by name, and counts the others that need attention. */
 export async function checkGroups(cluster: ClusterClient): Promise<readonly Finding[]> {
   const unknown = (why: string) =>
     warning('groups', why, 'Repair the cluster if it has problems, then run: synod group list')

@@ -8,17 +8,17 @@ import { bytesText } from '../process/text.ts'
 import { ok, problem, warning, type Finding } from './finding.ts'
 
 const NODE_MIN = { major: 20, minor: 19 }
-/** Node 20 has had no security fixes since April 2026. */
+/** Older versions get a warning: Node 20 has had no security fixes since April 2026. */
 const SUPPORTED_MAJOR_MIN = 22
 
 /** A broker treats its disk as full when less than this share is free, clamped to these bounds. */
 const FULL = { share: 1 / 20, bytesMin: 512 * 1024 ** 2, bytesMax: 10 * 1024 ** 3 }
-/** Warn when the free space is below this multiple of that threshold. */
+/** Warn when the free space is below this multiple of the amount at which a broker treats its disk as full. */
 const LOW_FACTOR = 2
 
 const SYNC_TRIES = 20
 const SYNC_BYTES = 4_096
-/** Each acknowledgement waits for at least one sync on a majority of disks. */
+/** Warn if an fsync takes longer than this, because each acknowledgement waits for one on a majority of disks. */
 const SYNC_SLOW_MS = 20
 
 export function checkNode(version: string): Finding {

@@ -10,7 +10,7 @@ interface Check {
   /** Completes '2 of 6 partitions …'. */
   readonly text: string
   readonly todo: string
-  /** The brokers' own reports of the same fault. They also cover internal topics, and other brokers' links. */
+  /** The name under which brokers report this fault themselves. Their reports also cover internal topics and other brokers' links. */
   readonly condition?: ConditionName
 }
 
@@ -100,7 +100,7 @@ function hasLeader({ leader }: PartitionView): boolean {
   return leader !== undefined
 }
 
-/** Only the leader knows which replicas are in sync. */
+/** Whether the partition's in-sync replicas are known, which requires a response from its leader. */
 function isKnown(partition: PartitionView): partition is PartitionView & { inSync: string[] } {
   return hasLeader(partition) && Array.isArray(partition.inSync)
 }

@@ -35,8 +35,8 @@ const TOPICS_AT_ONCE = 8
 const HEALTH_TIMEOUT_MS = 30_000
 
 /**
- * Asks one broker for the views of all. The public URLs of the others may be unreachable from here, so they are only a second way to a
- * broker that the first cannot reach.
+ * Asks one broker for the health reports of all. The public URLs of the others may be unreachable from here, so they are only a fallback
+ * for reports that the first broker could not get.
  */
 export async function probeCluster(cluster: ClusterClient): Promise<ProbedCluster> {
   const overview = await readCluster(cluster)

@@ -42,7 +42,7 @@ export function checkSecrets(brokers: readonly SecretsView[]): Finding[] {
   return [...checkEncryption(brokers), ...checkCertificates(brokers), ...checkClusterSecrets(brokers)]
 }
 
-/** Says nothing about plaintext on loopback, and calls the traffic encrypted only if every broker has said so. */
+/** Checks the encryption between brokers. Plaintext on loopback is ignored, and the check passes only if every broker has reported. */
 function checkEncryption(brokers: readonly SecretsView[]): Finding[] {
   const kinds = brokers.map(({ report }) => report?.encryption)
   const using = (kind: string) => brokers.filter((_, index) => kinds[index] === kind).map(({ id }) => id)
@@ -129,7 +129,7 @@ function checkClusterSecrets(brokers: readonly SecretsView[]): Finding[] {
 
 const WITH_SECRET = 'or run the command with --config on a broker’s machine.'
 
-/** The checks of the cluster need the grant `observe`. */
+/** Checks that the user has the grant `observe`, which the checks of the cluster need. */
 export function checkCaller({ principal, name, grants, isOpen }: Schemas['Caller']): Finding {
   if (isOpen) return ok('access', 'The cluster is open: it has no keys and asks for none.')
   if (principal === ANONYMOUS)
@@ -147,7 +147,7 @@ export function checkCaller({ principal, name, grants, isOpen }: Schemas['Caller
   )
 }
 
-/** No setting takes a key, so one that appears there was pasted by mistake. `sources` are texts by their origin. */
+/** Warns of API keys pasted into broker settings, which never take one. `sources` maps each file or variable name to its text. */
 export function checkStrayKeys(sources: Readonly<Record<string, string | undefined>>): Finding[] {
   return Object.entries(sources).flatMap(([origin, text = '']) => {
     const id = KEY_TEXT.exec(text)?.[0].slice(KEY_PREFIX.length).split('_')[0]

@@ -5,12 +5,12 @@ import { warning, type Finding } from './finding.ts'
 import { examples } from './partitions.ts'
 import type { BrokerView, PartitionView } from './probe.ts'
 
-/** Whether the loss of one machine with several processes would take more than one copy. */
+/** Warns if a machine runs several brokers and its loss would take more than one replica of a partition. */
 export function checkSpread(
   brokers: readonly Pick<BrokerView, 'id' | 'url' | 'failureDomain'>[],
   partitions: readonly PartitionView[],
 ): readonly Finding[] {
-  // The API does not show the internal host, but the processes of a machine share the public one too.
+  // Identify machines by their public host, which their processes also share, because the API does not show the internal one.
   const machines = new Map(
     brokers.map(({ id, url, failureDomain = '' }) => [
       id,

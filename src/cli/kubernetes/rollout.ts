@@ -34,7 +34,7 @@ interface Pod extends BrokerPod {
   readonly url: string
 }
 
-/** The brokers audit each request, so the pause grows while nothing changes. */
+/** The pause between polls. It grows while nothing changes, because each request adds to the brokers' audit log. */
 const PAUSE_MS = { first: 1_000, factor: 1.1, max: 30_000 }
 const ASK_TIMEOUT_MS = 5_000
 
@@ -72,7 +72,7 @@ export class Rollout {
     }
   }
 
-  /** Returns what happened, or undefined at the end. */
+  /** Takes one step of the rollout. Returns a progress message, or undefined when the rollout is complete. */
   async #round(): Promise<string | undefined> {
     const pods = await this.#readPods()
     if (pods === undefined) return 'Waiting. Kubernetes has not processed the change yet.'
@@ -104,7 +104,7 @@ export class Rollout {
     return { pods, replicas: spec.replicas, available: status.availableReplicas ?? 0 }
   }
 
-  /** Each container that starts from now on reads this ConfigMap into `clusterId`. Helm does not own it, so it outlives the release. */
+  /** Saves the cluster's id in a ConfigMap, which brokers read at startup. Helm does not own it, so it outlives the release. */
   async #recordId(clusterId: string): Promise<void> {
     const name = `${this.#name}-cluster-id`
     const map = {
@@ -118,7 +118,7 @@ export class Rollout {
       await callKubernetes('PATCH', `${this.#objects}/configmaps/${name}?fieldManager=synod`, map)
     } catch (error) {
       if (!(error instanceof KubernetesError) || ![409, 422].includes(error.status ?? 0)) throw error
-      // A restarted broker would refuse its own data folder.
+      // The ConfigMap names another cluster. Restart no pod, because its broker would then refuse its own data folder.
       throw new CommandError(
         EXIT.tryAgain,
         `The brokers belong to cluster ${clusterId}, but the ConfigMap ${name} names another. If this is the right cluster, delete the ConfigMap.`,
@@ -130,7 +130,7 @@ export class Rollout {
     )
   }
 
-  /** An eviction counts against the disruption budget, so it cannot coincide with the drain of a node. */
+  /** Evicts a ready pod, and deletes an unready one. An eviction obeys the disruption budget, so it cannot coincide with a node drain. */
   async #restart({ name, uid, isReady }: Pod): Promise<void> {
     const path = `${this.#objects}/pods/${name}`
     const deleteOptions = { preconditions: { uid } }
@@ -140,7 +140,7 @@ export class Rollout {
   }
 }
 
-/** Asks the ready pods first. Returns the reason if no broker knows a controller. */
+/** Gets the cluster's state from the first broker that knows a controller, trying ready pods first. If none does, returns why. */
 async function askBrokers(
   cluster: ClusterClient,
   pods: readonly Pod[],
@@ -183,7 +183,7 @@ interface Pods<Pod> {
 
 /** The state of the cluster, as reported by a broker that knows a controller. */
 interface BrokersReport {
-  /** The members that are not dead. */
+  /** The ids of the brokers that are not dead. */
   readonly running: readonly number[]
   /** Why the broker must not stop now, or undefined if it may. */
   obstacleToStop(broker: number): Promise<string | undefined>
@@ -213,14 +213,14 @@ export async function nextStep<Pod extends BrokerPod>(
   const broken = outdated.filter((pod) => !pod.isReady)
 
   if (typeof view === 'string') {
-    // Kubernetes must agree that the cluster is down: a network policy may only keep this pod from the brokers.
+    // Treat the cluster as down only if no pod is ready either. A network policy may just be keeping this Job from the brokers.
     const isDown = !pods.some((pod) => pod.isReady)
     return isDown && broken[0] !== undefined ? restart(broken[0], 'no broker works') : wait(view)
   }
   const dead = broken.find((pod) => !view.running.includes(pod.broker))
   if (dead !== undefined) return restart(dead, 'its broker is down already')
 
-  // A terminating broker can still be in sync, so the stop check would count on it.
+  // Wait for a terminating pod first. Its broker can still be in sync, so stopping another one would wrongly look safe.
   const leaving = pods.find((pod) => pod.isTerminating)
   if (leaving !== undefined) return wait(`Pod ${leaving.name} is terminating.`)
   if (broken.length === 0) {

@@ -11,7 +11,7 @@ export function parseWhole(text: string): number {
   return Number(text)
 }
 
-/** Commander would keep only the last value of an option. */
+/** Collects the values of a repeated option. By default, Commander keeps only the last. */
 export function collectValues(text: string, before: readonly string[] = []): string[] {
   return [...before, text]
 }

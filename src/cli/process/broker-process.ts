@@ -5,7 +5,7 @@ const MIB = 2 ** 20
 const VARIABLES = {
   // More threads for the disk, so that syncs of the journal do not wait behind reads.
   UV_THREADPOOL_SIZE: '8',
-  // By default, glibc gives each thread its own arena and keeps the freed memory of each.
+  // Limits malloc arenas to save memory. By default, glibc gives each thread its own arena and keeps the freed memory of each.
   MALLOC_ARENA_MAX: '2',
 }
 

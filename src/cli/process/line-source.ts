@@ -2,12 +2,12 @@ import { isUtf8 } from 'node:buffer'
 import { CommandError, EXIT } from './errors.ts'
 
 export interface LineLimits {
-  /** At least 1. */
+  /** The most lines to take at once. It must be at least 1. */
   readonly countMax: number
   readonly bytesMax: number
 }
 
-/** One batch. The size is well below the broker's request limit, because JSON escapes make text longer. */
+/** The limits of one batch. The size is well below the broker's request limit, because JSON escapes make text longer. */
 export const BATCH_LIMITS: LineLimits = { countMax: 1_000, bytesMax: 1024 * 1024 }
 /** Bounds the memory used for an unfinished line. */
 const LINE_BYTES_MAX = 16 * 1024 * 1024

@@ -23,10 +23,10 @@ export interface Output {
   drained(): Promise<void>
 }
 
-/** A closed pipe (`synod tail … | head`) is not an error. A server also survives a closed terminal or a full log disk. */
+/** Output to stdout and stderr. A closed pipe (`synod tail … | head`) is no error, and a server survives any stdout error. */
 export function processOutput(isServer: boolean): Output {
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-    // A worker has its own error listener, because it must first release its records.
+    // `synod work` adds its own error listener, because it must release its records before it exits.
     if (isServer || process.stdout.listenerCount('error') > 1) return
     if (error.code !== 'EPIPE') throw error
     process.exit(EXIT.ok)

@@ -3,14 +3,14 @@ import { SingleBar } from 'cli-progress'
 /** Starts a progress bar on standard error, if that is a terminal. */
 export function progressBar(format: string, total: number): SingleBar | undefined {
   if (!process.stderr.isTTY) return undefined
-  // The bar changes no mode of the terminal, because Ctrl-C would leave it that way.
+  // `linewrap: true` leaves the terminal's mode alone, because after Ctrl-C it would not be restored.
   const bar = new SingleBar({
     format,
     stream: process.stderr,
     clearOnComplete: true,
     linewrap: true,
     barsize: 24,
-    // A short window makes the remaining time jump.
+    // Estimate the remaining time from many updates, so that it does not jump around.
     etaBuffer: 200,
     barCompleteChar: '█',
     barIncompleteChar: '░',

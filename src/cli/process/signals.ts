@@ -2,7 +2,7 @@ import { isatty } from 'node:tty'
 
 export const STOP_SIGNALS = ['SIGINT', 'SIGTERM'] as const
 export const SECOND_SIGNAL_AFTER_MS = 500
-/** Short enough that a signal to the whole process group does not count twice. */
+/** How often to check whether npx has exited. It is short, so that a signal to the whole process group does not count as two. */
 const PARENT_CHECK_MS = SECOND_SIGNAL_AFTER_MS / 5
 
 /** Without a listener, SIGUSR1 makes Node open its debugger, which lets every local user run code in this process. */
@@ -10,7 +10,7 @@ export function keepDebuggerClosed(): void {
   process.on('SIGUSR1', () => {})
 }
 
-/** Log rotation and service managers send these to mean 'reload'. Synod has nothing to reload, and must not stop. */
+/** Ignores SIGHUP and SIGUSR2, which log rotation and service managers send to mean 'reload'. By default they end the process. */
 export function ignoreReloadSignals(): void {
   for (const signal of ['SIGHUP', 'SIGUSR2'] as const) process.on(signal, () => {})
 }
@@ -22,7 +22,7 @@ export function ignoreReloadSignals(): void {
 export function stopWithNpx(): void {
   const { npm_lifecycle_event: event, npm_lifecycle_script: script } = process.env
   if (event !== 'npx' || !/^['"]?synod['"]?$/.test(script ?? '')) return
-  // Child processes are not started by npx.
+  // Remove the variable, so that child processes do not conclude that npx started them.
   delete process.env['npm_lifecycle_event']
   const parent = process.ppid
   const timer = setInterval(() => {
@@ -32,7 +32,7 @@ export function stopWithNpx(): void {
   }, PARENT_CHECK_MS).unref()
 }
 
-/** On a terminal, SIGHUP means that its window was closed. Under nohup there is no terminal. */
+/** The signals that stop a command. SIGHUP counts only on a terminal, where it means that the window was closed, not under nohup. */
 function foregroundStopSignals(): readonly NodeJS.Signals[] {
   return [0, 1, 2].some((fd) => isatty(fd)) ? [...STOP_SIGNALS, 'SIGHUP'] : STOP_SIGNALS
 }

@@ -7,7 +7,7 @@ import { SharedPort } from './shared-port.ts'
 import { Supervisor, type BrokerSpec } from './supervisor.ts'
 
 const RESTART_DELAY_MS = 1_000
-/** A broker exits by itself after 8 s, and the common grace period is 10 s. */
+/** The time from SIGTERM to SIGKILL: after a broker's own shutdown limit of 8 s, and before the usual grace period of 10 s ends. */
 const KILL_AFTER_MS = 9_000
 
 interface MachineOptions {

@@ -1,15 +1,15 @@
 // The messages that the supervisor of a machine and its brokers send over Node's IPC channel.
 
 export type ToSupervisor =
-  /** `reason`: why the broker is not ready. It sends the next report only after the reply, so none pile up. */
+  /** A broker's readiness report; `reason` is set if it is not ready. It sends the next only after the reply, so none pile up. */
   | { readonly kind: 'report'; readonly reason?: string | undefined }
-  /** The reply to a connection. A broker whose port has closed does not take it. */
+  /** A broker's reply when it is handed a connection. `isTaken` is false if its listener has already closed. */
   | { readonly kind: 'receipt'; readonly isTaken: boolean }
 
 export type ToBroker =
   /** The reply to a report. `reason`: why some process of the machine is not ready. */
   | { readonly kind: 'machine'; readonly reason?: string | undefined }
-  /** Comes with a socket. */
+  /** Hands a client connection to the broker. The socket is sent along with this message. */
   | { readonly kind: 'connection' }
 
 export const REPORT_MS = 200

@@ -98,7 +98,7 @@ export class SharedPort {
       worker.reportedAtMs = performance.now()
       worker.reason = message.reason
       send(worker, { kind: 'machine', reason: this.#whyNotReady() })
-      // Messages keep their order, so the receipt is overdue. Node drops a socket if the receiver has no free descriptor.
+      // After three reports without a receipt, the offered socket is lost. Node drops it if the broker has no free file descriptor.
       if (++worker.reportsSinceOffer > 2) {
         worker.offered?.destroy()
         worker.offered = undefined
@@ -108,7 +108,7 @@ export class SharedPort {
     const { offered } = worker
     worker.offered = undefined
     worker.isClosed = !message.isTaken
-    // This closes only the supervisor's descriptor.
+    // The broker now has the connection, so `destroy` closes only the supervisor's copy of the descriptor.
     if (message.isTaken) offered?.destroy()
     else if (offered !== undefined) this.#enqueue(offered)
   }

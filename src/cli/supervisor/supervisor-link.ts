@@ -23,7 +23,7 @@ export class SupervisorLink {
     const report = (): void => send({ kind: 'report', reason: broker.ports.cluster.health().reason })
     process.on('message', (message: ToBroker, socket) => {
       if (message.kind === 'connection') {
-        // The socket is missing if it has failed on its way.
+        // The socket is missing if it failed during the handover. It then counts as taken, so that it is not offered again.
         const isTaken = socket === undefined || broker.adopt(socket as Socket)
         return send({ kind: 'receipt', isTaken })
       }

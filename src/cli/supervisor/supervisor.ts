@@ -122,7 +122,7 @@ export class Supervisor {
     })
     if (log !== 'inherit') closeSync(log)
     onSpawn?.(spec.id, child)
-    // Nothing is written to this pipe, and 'close' already reports the exit.
+    // Ignore errors of the child's stdin: nothing is written to it, and 'close' already reports the exit.
     child.stdin?.on('error', () => undefined)
     broker.child = child
 
@@ -130,7 +130,7 @@ export class Supervisor {
       let failure: CommandError | undefined
       broker.ended = new Promise((ended) => {
         const onEnd = (reason: string): void => {
-          // A failed spawn emits both events.
+          // Handle the exit only once: a failed spawn emits both 'error' and 'close'.
           if (broker.child !== child) return
           const pid = child.pid ?? 0
           broker.child = undefined
@@ -154,7 +154,7 @@ export class Supervisor {
           onEnd(signal === null ? `it exited with code ${code}` : `it was killed by ${signal}`),
         )
       })
-      // Without a free descriptor, a child has no pipes, and emits 'error'.
+      // If file descriptors have run out, the child has no pipes. Its 'error' event reports the failure.
       if (!child.stdout) return
       createInterface({ input: child.stdout }).on('line', (text) => {
         const line = parseReadyLine(text)

@@ -39,7 +39,7 @@ const P_256 = { name: 'ECDSA', namedCurve: 'P-256' }
 export class Authority {
   readonly pair: KeyPair
 
-  /** The name is random, so that an old and a new CA can be trusted at the same time. */
+  /** Creates a CA with a random name, so that an old and a new CA can be trusted at the same time. */
   static async create(): Promise<Authority> {
     const { keyCertSign, cRLSign } = x509.KeyUsageFlags
     return new Authority(
@@ -114,7 +114,7 @@ async function certify(
   }
 }
 
-/** Each version of this command must derive the same id for a CA, or what it issues with that CA would not verify. */
+/** The X.509 key identifier of a public key. Never change the derivation, or new certificates of an existing CA would not verify. */
 function keyIdOf(publicKey: KeyObject): string {
   return createHash('sha256')
     .update(publicKey.export({ type: 'spki', format: 'der' }))
@@ -127,7 +127,7 @@ function signingKeyOf({ key }: KeyPair): Promise<webcrypto.CryptoKey> {
   return webcrypto.subtle.importKey('pkcs8', bytes, P_256, false, ['sign'])
 }
 
-/** The library misreads an IPv6 address that ends in an IPv4 address. The URL parser rewrites that part. */
+/** Rewrites an IPv6 address that ends in dotted IPv4 form as hex groups, because @peculiar/x509 misreads that form. */
 function inHexGroups(address: string): string {
   return address.includes(':') ? new URL(`http://[${address}]`).hostname.slice(1, -1) : address
 }

@@ -82,7 +82,7 @@ function writePair(folder: string, name: string, { cert, key }: KeyPair): void {
   }
 }
 
-/** Writes a new file, because an existing one would keep its mode. */
+/** Replaces a file by renaming a new one over it, because overwriting it would keep its old permissions. */
 function replaceFile(path: string, text: string, mode: number): void {
   rmSync(`${path}.new`, { force: true })
   writeFileSync(`${path}.new`, text, { mode, flag: 'wx' })

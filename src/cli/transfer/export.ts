@@ -25,7 +25,7 @@ export interface ExportOptions extends SelectionOptions {
   readonly retrySeconds: number
 }
 
-/** Errors: `usage` if the file exists or the options conflict, `refused` if records are trimmed during the export. */
+/** Exports a topic as JSON lines. Exit codes: `usage` if the file exists or options conflict, `refused` if records get trimmed. */
 export async function exportTopic(name: string, options: ExportOptions, output: Output): Promise<void> {
   const { output: path, resume = false } = options
   const cluster = options.cluster.with({ retry: { seconds: options.retrySeconds, note: output.note } })
@@ -88,7 +88,7 @@ async function resolveRanges(
 ): Promise<ExportRange[]> {
   const offsetOf = async (partition: number, position: string, ifUnlisted: string): Promise<number> => {
     if (selection !== undefined && /^-\d/.test(position)) {
-      // These are the last records that match.
+      // With a selection, -N means the last N matching records, so read a page to find the first of them.
       const page = await fetchPartitionPage(
         options.cluster,
         { topic: topic.name, partition },
@@ -151,8 +151,8 @@ async function copy(
 }
 
 /**
- * Yields the records of a range, each time with the offset up to which it has been read. A stream is faster than pages, but it does
- * not say how far it has looked. So pages read a selection, and whatever a stream has left: a gap at the end, or records that the
+ * Yields the records of a range, each time with the offset up to which it has been read. A stream is faster than pages, but it does not say
+ * how far it has looked. So pages are used with a selection, and for what remains after a stream: a gap at the end, or records that the
  * broker lacks. Errors: `tryAgain` if the broker has not caught up.
  */
 async function* partsOf(

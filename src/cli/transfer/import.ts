@@ -84,7 +84,7 @@ export async function importTopic(
   }
 }
 
-/** Numbers records, and stores each exactly once. */
+/** Sends records as an idempotent producer, with sequence numbers, so that a repeated import stores each exactly once. */
 class Loader {
   readonly counts: Counts = { storedCount: 0, knownCount: 0 }
   readonly #cluster: ClusterClient
@@ -117,7 +117,7 @@ class Loader {
     })
   }
 
-  /** Errors: 'sequence-gap' if the cluster lacks earlier records of this producer. */
+  /** Stores a batch, skipping what an earlier import stored. Fails with 'sequence-gap' if the cluster lacks earlier records. */
   async #send(batch: Batch): Promise<void> {
     const [{ partition, isChosen }] = batch
     const id = this.#producerIds[isChosen ? 'chosen' : 'named']
@@ -142,7 +142,7 @@ class Loader {
   }
 }
 
-/** A record that exceeds the batch size gets a batch of its own. */
+/** Splits the records into batches for each partition. A record that exceeds the batch size gets a batch of its own. */
 function batchesByPartition(records: readonly ImportedRecord[]): Batch[][] {
   const partitions = new Map<
     number,

@@ -45,7 +45,7 @@ const BATCHED_BYTES_MAX = 3 * 1024 * 1024
 
 type Line = Readonly<Partial<Record<(typeof FIELDS)[number], unknown>>>
 
-/** Errors: `refused`, with the line number. */
+/** Parses and checks one line of an export, and chooses its partition. An error names the line, and has the exit code `refused`. */
 export function recordOfLine(line: string, lineNumber: number, placement: ImportPlacement): ImportedRecord {
   const parsed = objectOf(line, lineNumber)
   const sources = membersOf(line, lineNumber)
@@ -117,7 +117,7 @@ function namedPartition(
   )
 }
 
-/** The cluster would refuse these lines too, but only after it has stored those before them. */
+/** Rejects a missing or misplaced key early. The cluster would reject the line too, but only after storing those before it. */
 function checkKey(line: Line, lineNumber: number, partition: number, placement: ImportPlacement): void {
   const hasKey = typeof (line.key ?? line.keyBase64) === 'string'
   if (!hasKey && isCompacted(placement.config))
@@ -130,7 +130,7 @@ function checkKey(line: Line, lineNumber: number, partition: number, placement: 
     )
 }
 
-/** Hashes the key like the cluster. Lines without a key take turns, which a repeated import does in the same way. */
+/** Chooses a partition by hashing the key as the cluster does. Lines without a key go round-robin, the same way in every import. */
 function chosenPartition({ key, keyBase64 }: Line, placement: ImportPlacement): number {
   const { partitionCount } = placement
   const { partitioner } = placement.config
@@ -169,7 +169,7 @@ export async function postRecords(
       'record-headers-base64': headerList.join(',') || null,
     },
     body: text,
-    // For a string, `fetch` would add a content type.
+    // Send bytes, because for a string body `fetch` would add a content type.
     bodySerializer: () => Buffer.from(text),
   })
   return [(await dataOf(call)) as Schemas['Receipt']]
@@ -181,7 +181,7 @@ function entriesOf(object: unknown): [string, string][] {
     .map(([name, value]) => [name, String(value)])
 }
 
-/** `fetch` sends one byte per character, so this makes it send UTF-8. */
+/** Encodes a header value so that it is sent as UTF-8. `fetch` sends one byte per character. */
 function onWire(text: string): string {
   return Buffer.from(text, 'utf8').toString('latin1')
 }

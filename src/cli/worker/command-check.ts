@@ -48,7 +48,7 @@ export function setupProblem(program: string): CommandError | undefined {
 }
 
 /**
- * Like `setupProblem`, for a program that a shell could not start, as in `sh -c './send-mail "$KEY"'`. Only the worker's own arguments
+ * Explains what is wrong with a program that a shell could not start, as in `sh -c './send-mail "$KEY"'`. Only the worker's own arguments
  * count, because a record that names a program must not be able to stop the worker.
  */
 export function innerProblem(
@@ -75,7 +75,7 @@ export function startProblem(program: string, cause: unknown): CommandError {
 
 function hasWorkingFolder(): boolean {
   try {
-    // `process.cwd` would answer from its cache.
+    // Ask the operating system, because `process.cwd` would answer from its cache.
     realpathSync.native('.')
     return true
   } catch (error) {
@@ -97,7 +97,7 @@ function isExecutable(path: string): boolean {
   }
 }
 
-/** The programs in a first line such as `#!/usr/bin/env python3`. If the second is missing, only an exit code shows it. */
+/** The programs in a script's shebang line, such as `env` and `python3`. A missing `python3` would otherwise show only as an exit code. */
 function interpretersOf(path: string): string[] {
   const head = Buffer.alloc(256)
   try {

@@ -2,7 +2,7 @@ import { keyBytesOf, type GroupBatch, type GroupRecord, type SynodRecord } from 
 import { traceIn } from 'synod-client/internal/trace'
 import { escapeLineSeparators, onOneLine } from '../../base/json-line.ts'
 
-/** Linux starts no command with a variable above 128 KiB. Only a Kafka producer can store a key and headers of this size. */
+/** A larger key and headers (possible only through Kafka) are left out of the environment, as Linux limits a variable to 128 KiB. */
 const FIELDS_BYTES_MAX = 80 * 1024
 
 export interface CommandInput {
@@ -14,7 +14,7 @@ export function recordId({ partition, offset }: GroupRecord): string {
   return `${partition}@${offset}`
 }
 
-/** The command inherits SYNOD_KEY and SYNOD_CA_FILE, so that it can call the cluster like its worker. */
+/** The worker's environment without SYNOD_HEADER_ variables. SYNOD_KEY and SYNOD_CA_FILE stay, so the command can call the cluster. */
 export function inheritedVariables(): NodeJS.ProcessEnv {
   return Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('SYNOD_HEADER_')))
 }
@@ -58,7 +58,7 @@ export function batchInput(records: GroupBatch): CommandInput {
   }
 }
 
-/** Uses the source of a JSON value, because parsing has rounded its long numbers. */
+/** Formats a record as one line of JSON. A JSON value is copied from its raw bytes, because parsing rounds long numbers. */
 export function recordLine(record: SynodRecord, rawValue: Uint8Array | undefined): string {
   const line = JSON.stringify({ ...record, value: undefined })
   if (record.value === undefined) return line
@@ -69,14 +69,14 @@ function topicVariables({ topic, topicId, term }: GroupRecord): Record<string, s
   return { SYNOD_TOPIC: topic, SYNOD_TOPIC_ID: topicId, SYNOD_TERM: term }
 }
 
-/** OpenTelemetry's names for a trace in the environment. A record without a trace leaves the command in that of the worker. */
+/** The record's trace as OpenTelemetry environment variables. If it has none, the command inherits the worker's trace. */
 function traceVariables(headers: GroupRecord['headers']): Record<string, string> {
   const { traceparent, tracestate } = traceIn(headers)
   if (traceparent === undefined) return {}
   return { TRACEPARENT: withoutNul(traceparent), TRACESTATE: withoutNul(tracestate) }
 }
 
-/** A variable cannot hold NUL, and a part of the text would mislead. */
+/** Returns '' if the text contains NUL, which an environment variable cannot hold. A truncated text would mislead. */
 function withoutNul(text = ''): string {
   return text.includes('\0') ? '' : text
 }

@@ -11,27 +11,27 @@ import type { Outlet } from './worker-output.ts'
 /** The time between SIGTERM and SIGKILL. */
 const GRACE_MS = 2_000
 const GONE_CHECK_MS = 20
-/** A background process can keep the command's output open after the command has exited. */
+/** How long to wait for a command's output to close after it has exited. A background process can keep it open. */
 const DRAIN_MS = 200
-/** More than a pipe and its stream can hold. */
+/** Reading this much certainly covers all that a command has written so far: it is more than a pipe and its stream can buffer. */
 const DRAIN_BYTES = 2 * 1_024 * 1_024
 const STDERR_TAIL_BYTES = 32_768
-/** Enough for a reason for each record of the largest batch. */
+/** The most that a command may write to descriptor 3, where it reports results: enough for a reason per record of the largest batch. */
 const ANSWERS_BYTES_MAX = 4 * 1_024 * 1_024
 
 export interface Launch {
   readonly words: readonly string[]
   readonly env: NodeJS.ProcessEnv
   readonly input: Uint8Array | string
-  /** Without pipes, the command gets sockets. */
+  /** Real pipes for the command's input and output. If undefined, Node connects it with sockets. */
   readonly pipes: CommandPipes | undefined
   readonly guard: Guard
-  /** Undefined lets the command write to the worker's terminal itself. */
+  /** Where the command's standard output is forwarded. If undefined, the command writes directly to the worker's terminal. */
   readonly out: Outlet | undefined
   readonly err: Outlet
-  /** Whether standard output is a result, without which the work is not done. */
+  /** Whether the command's standard output is its result, so that a record is not done unless that output could be written. */
   readonly isOutputNeeded: boolean
-  /** Gets whole lines from descriptor 3, once the output that the command wrote before them is written. */
+  /** Receives the result lines that the command writes to descriptor 3, after its earlier standard output has been forwarded. */
   readonly onAnswers: (lines: string) => void
 }
 
@@ -75,7 +75,7 @@ export class CommandProcess {
 
   async #terminate(): Promise<void> {
     this.#signal('SIGTERM')
-    // A shell exits at once, while its children still clean up.
+    // Wait for the whole process group, because a shell exits at once while its children are still cleaning up.
     while (performance.now() < this.#killAtMs && this.#signal(0)) await delay(GONE_CHECK_MS)
     this.#signal('SIGKILL')
     this.#watch.kill()
@@ -90,7 +90,7 @@ export class CommandProcess {
     const streams = pipes?.ours ?? child.stdio
     const stdin = streams[0] as Writable
     const [stdout = null, stderr = null, fd3 = null] = streams.slice(1) as (Readable | null)[]
-    // The command need not read its input.
+    // Ignore write errors, because the command need not read its input.
     stdin.on('error', () => undefined).write(launch.input, () => stdin.destroy())
     let isOutputLost = false
     let tail = Buffer.alloc(0)
@@ -127,7 +127,7 @@ export class CommandProcess {
     await this.#termination
     await Promise.all(relays.map((relay) => relay.drain()))
     if (answersBytes > ANSWERS_BYTES_MAX) onAnswers('(more than 4 MiB)')
-    // A signal can cut a line short.
+    // Accept a last line without a line feed only after a normal exit, because a signal could have cut it short.
     else if (signal === null && !this.isTerminating) onAnswers(openLine)
     return { code, signal, stderr: tail.toString(), isCut: this.isTerminating, isOutputLost }
   }
@@ -198,7 +198,7 @@ class Relay {
     if (source !== null && !source.closed) {
       this.#unpacedBytes = DRAIN_BYTES
       await new Promise<void>((resolve) => {
-        // On a busy machine, the timer can come before the last read.
+        // After the timeout, wait one more event loop iteration: on a busy machine, the timer can fire before the last read.
         const timer = setTimeout(() => void nextTurn().then(resolve), DRAIN_MS)
         source.resume().once('close', () => {
           clearTimeout(timer)
@@ -211,8 +211,8 @@ class Relay {
 }
 
 /**
- * Reads lines of `SLOT [RUN [PID]]` and `kill RUN PID`. When its input ends, the worker is gone, and it kills the runs that
- * are still in a slot. On Linux it also finds the processes that have left their group, by the run's id in their environment.
+ * The watchdog script. An input line `SLOT [RUN [PID]]` registers or clears a command, and `kill RUN PID` kills one. When input ends, the
+ * worker is gone, and all are killed. On Linux, SYNOD_RUN_ID also finds processes that have left their process group.
  */
 const SCRIPT = `trap '' HUP INT TERM
 marks=
@@ -233,7 +233,7 @@ done
 while [ "$last" -ge 0 ]; do eval "kill_group \\$run_$last"; last=$((last - 1)); done
 kill_marked`
 
-/** One run of a command that the guard watches. */
+/** A running command that is registered with the watchdog shell, which kills it if the worker dies. */
 interface GuardedRun {
   started(pid: number): void
   /** Kills all processes of the run. */
@@ -241,7 +241,7 @@ interface GuardedRun {
   end(): void
 }
 
-/** One shell for all commands, which kills them if the worker dies, even by SIGKILL. A signal to the worker's group misses it. */
+/** A watchdog shell that kills all running commands if the worker dies, even by SIGKILL. It runs in its own process group. */
 export class Guard {
   readonly #input: Writable | undefined
   readonly #freeSlots: number[] = []
@@ -260,7 +260,7 @@ export class Guard {
     if (shell.pid !== undefined) this.#input = shell.stdin.on('error', () => undefined)
   }
 
-  /** Call this before the command starts, so that the worker cannot die in between. */
+  /** Registers a command with the watchdog. Call it before the command starts, so that it never runs unwatched. */
   watch(runId: string): GuardedRun {
     const slot = this.#freeSlots.pop() ?? this.#slotCount++
     let run = runId

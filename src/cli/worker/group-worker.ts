@@ -71,10 +71,10 @@ export async function runWorker(
   const cluster = options.cluster.with({ signal })
   if (!isGroupName(group))
     throw new CommandError(EXIT.usage, `'${group}' is not a valid group name.`, { hint: GROUP_NAME_HINT })
-  // The library does not wait for a handler that it has aborted.
+  // Track the running handlers to await them at the end, because the client library does not wait for one that it has aborted.
   const handlers = new Set<Promise<void>>()
   try {
-    // The library would keep trying a wrong URL.
+    // This first request also fails early on a wrong URL, which the client library's worker would retry forever.
     const { partitions } = await getTopic(cluster, topic)
     const [urls, found] = await Promise.all([brokerUrls(cluster), findGroup(cluster, { topic, name: group })])
     if (typeof found === 'object') output.limits = found.config
@@ -110,7 +110,7 @@ export async function runWorker(
     }
     await client.workBatch(topic, workOptions, async (records) => {
       await announced
-      // A slow reader slows the worker down, instead of filling its memory.
+      // Wait for earlier output to be written, so that a slow reader of it slows the worker down instead of filling its memory.
       await output.flushed()
       if (signal.aborted || records.some((record) => record.signal.aborted)) {
         for (const record of records) record.release({ delayMs: 0 })
@@ -129,7 +129,7 @@ export async function runWorker(
   }
 }
 
-/** The key is passed as a token, so that a new one in SYNOD_KEY_FILE renews the open session. */
+/** A client for WebSocket sessions. It gets the key as a token callback, so a new key in SYNOD_KEY_FILE renews the open session. */
 export function sessionClient(
   urls: readonly string[],
   { key, tls }: ClientCredentials,
@@ -139,7 +139,7 @@ export function sessionClient(
   return createSynodClient(urls, { WebSocket, onWarning: output.note, token, tls: tls() })
 }
 
-/** The brokers of --url, then the others that respond. Behind a tunnel, their addresses could lead to a different cluster. */
+/** The URLs of --url, then those of other brokers that report the same cluster id. Behind a tunnel, they could reach another cluster. */
 async function brokerUrls(cluster: ClusterClient): Promise<string[]> {
   const { id, brokers } = await readCluster(cluster).catch((error: unknown) => {
     // An anonymous caller may not list the brokers.
@@ -157,7 +157,7 @@ async function brokerUrls(cluster: ClusterClient): Promise<string[]> {
   return [...new Set([cluster.url, ...cluster.urls, ...(await Promise.all(probes)).flat()])]
 }
 
-/** The worker does not create the group with PUT, because that would bypass `autoCreateGroups`. */
+/** Looks up the group's status. A missing group is not created here with PUT, because that would bypass `autoCreateGroups`. */
 function findGroup(
   cluster: ClusterClient,
   group: NamedGroup,
@@ -171,12 +171,12 @@ function rethrow(error: unknown): never {
   throw error
 }
 
-/** A normal handover ends before the first check. */
+/** The delay before first checking why a worker is idle. A normal handover of partitions has ended by then. */
 const FIRST_CHECK_MS = 1_000
 const CHECK_INTERVAL_MS = 10_000
 const STATUS_TIMEOUT_MS = 3_000
 
-/** Tells the user what a worker's frames do not show. It reads the group's status, and tolerates any failure to do so. */
+/** Prints notes about the group, such as why this worker is idle. It polls the group's status, and ignores any failure to do so. */
 class GroupNotes {
   readonly #cluster: ClusterClient
   readonly #group: NamedGroup
@@ -188,7 +188,7 @@ class GroupNotes {
     this.#output = output
   }
 
-  /** A mistyped name creates a group and repeats the whole history, so this must stand out. */
+  /** Announces that the group was just created. The user must notice, since a mistyped name would process the whole topic again. */
   async created(mode: string, from = 'the earliest record'): Promise<void> {
     const { topic, name } = this.#group
     const status = await this.#status()

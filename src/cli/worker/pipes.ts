@@ -5,24 +5,24 @@ import { Socket } from 'node:net'
 import { createInterface } from 'node:readline'
 
 const PIPES_PER_SHELL = 16
-/** Each stage of the pipeline prints its process id, and keeps its pipe open until the shell's input ends. */
+/** A shell script that creates pipes. Each stage prints its process id, and keeps its pipe open until the shell's input ends. */
 const PIPELINE = `trap '' HUP INT TERM; exec 3<&0 4>&1
 hold() { exec 5>&1 >&4; read -r pid rest </proc/self/stat; echo "$pid"; read -r rest <&3; }
 ${'hold | '.repeat(PIPES_PER_SHELL)}:`
 
 /** The descriptors of one command: 0 for it to read, and 1 to 3 for it to write. */
 export interface CommandPipes {
-  /** For `spawn`. The caller closes them afterwards. */
+  /** The command's ends of the pipes, to pass to `spawn`. The caller closes them afterwards. */
   readonly theirs: readonly number[]
   readonly ours: readonly Socket[]
 }
 
 /**
- * Node connects a child with sockets, and Linux cannot open a socket as /dev/stdin. Node cannot create a pipe, but it can open
- * both ends of a shell's pipe through /proc. A named pipe would not do, because opening it blocks once its writer is done.
+ * Provides real pipes for commands: Node uses sockets, which Linux cannot open as /dev/stdin. Node cannot create a pipe, but can open both
+ * ends of a shell's pipe through /proc. A named pipe would not do, as opening it blocks once its writer is done.
  */
 export class Pipes {
-  /** On macOS, /dev/stdin opens whatever it is. */
+  /** Only Linux needs real pipes. On macOS, /dev/stdin can be opened even if it is a socket. */
   static readonly areNeeded = process.platform === 'linux' && existsSync('/proc/self/fd')
   /** The reading ends of empty pipes that no other process has. */
   readonly #stock: number[] = []
@@ -45,7 +45,7 @@ export class Pipes {
       }
       return pipes
     } catch (error) {
-      // The worker needs descriptors to give its records back.
+      // Close everything opened so far: descriptors may have run out, and the worker needs some to release its records.
       for (const fd of [...pipes.theirs, ...outputs]) closeSync(fd)
       for (const socket of pipes.ours) socket.destroy()
       throw error

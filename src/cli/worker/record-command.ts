@@ -9,10 +9,10 @@ import { Pipes } from './pipes.ts'
 import { BatchResults, exitResult, givenBack, STOPPING, type Report, type Result } from './record-results.ts'
 import type { WorkerOutput, WorkerStop } from './worker-output.ts'
 
-/** A service manager signals all processes of a service, so a command can end before its worker hears of the stop. */
+/** How long to wait for a stop signal before blaming a failure on the record. A service manager may signal the command first. */
 const STOP_WAIT_MS = { afterSignal: 1_000, afterOtherFailure: 20 }
 const STOP_SIGNALS = ['SIGTERM', 'SIGINT', 'SIGHUP'] as const
-/** The variables of a record without a key and headers are smaller than this. */
+/** Above this size, E2BIG is blamed on the record. The environment variables of a record without key and headers are smaller. */
 const PLAIN_VARIABLES_BYTES = 1_024
 
 export interface CommandOptions {
@@ -61,7 +61,7 @@ export class RecordCommand {
     for (const run of this.#running.keys()) run.terminate(graceMs)
   }
 
-  /** Reports a result for each record: at once for one that the command names, and for the others at its end. */
+  /** Runs the command for these records. Results that it writes to descriptor 3 are reported at once, and the rest when it exits. */
   async run(records: GroupBatch, brokerUrl: string, report: Report): Promise<void> {
     const batch = new BatchResults(records, this.#stop.signal, report)
     const { variables, input } =
@@ -93,7 +93,7 @@ export class RecordCommand {
     const { out, err, limits } = this.#output
     const isJson = this.#options.json === true
     const pipes = await this.#pipes?.open()
-    // A retry can arrive while the attempt that timed out is still in its grace period.
+    // Kill an earlier command for the same records first. A retry can arrive while the timed-out attempt is still shutting down.
     for (const [run, earlier] of this.#running)
       if (run.isTerminating && overlaps(earlier, records)) run.terminate(0)
     const run = new CommandProcess({
@@ -111,13 +111,13 @@ export class RecordCommand {
       },
     })
     let isOverdue = false
-    // Losing the lease on one record must not abort the work on the rest of its batch.
+    // Terminate the command only when all its unfinished records are aborted. One lost lease must not end the rest of the batch.
     const endIfUseless = (): void => {
       const { open } = batch
       const isUseless = open.length === 0 ? isOverdue : open.every(({ signal }) => signal.aborted)
       if (this.#isTerminating || isUseless) run.terminate()
     }
-    // The library signals the time limit only through records that are still open.
+    // Enforce the time limit here too, because the client library signals it only through records that have no result yet.
     const onLimit = (): void => {
       isOverdue = true
       endIfUseless()
@@ -148,7 +148,7 @@ export class RecordCommand {
   }
 }
 
-/** In an ordered group, whose records have a fence, two commands must not even share a partition. */
+/** Whether two batches share a record or, in an ordered group (where `fence` is set), a partition. */
 function overlaps(some: GroupBatch, others: GroupBatch): boolean {
   const placeOf = (record: GroupRecord) => (record.fence === undefined ? recordId(record) : record.partition)
   const places = new Set(some.map(placeOf))

@@ -14,26 +14,26 @@ export interface Result {
   readonly delayMs?: number | undefined
 }
 
-/** EX_DATAERR of sysexits(3). */
+/** The exit code with which a command parks its record at once: EX_DATAERR of sysexits(3). */
 const EXIT_BAD_RECORD = 65
 const REASON_LENGTH_MAX = 200
-/** The library shortens a longer delay to this. */
+/** The longest delay for a released record. The client library shortens longer ones to this. */
 const DELAY_MS_MAX = 12 * 3_600_000
 const ANSWER = /^(?:(\d+@\d+)\s+)?(done|fail|park|release)(?:\s+(.*))?$/
 /** The lines that runtimes and tools print after their message: stack frames, versions and advice. */
 const TRAILER =
   /^(?:\s+(?!\s|\[cause\])|[\]})]*$|Node\.js v\d|note: run with|Try .*--help|exit status \d+$|#\d+ |Stack trace:)/
-/** Go's stack frames are not indented. */
+/** Matches the message of a Go panic. It needs its own pattern, because Go's stack frames are not indented like those of others. */
 const PANIC = /^(?:panic|fatal error): /
 
-/** The result for the records that the command has not answered by itself. */
+/** Turns a command's exit status into the result for all records that it has not reported on descriptor 3. */
 export function exitResult({ code, signal, stderr }: CommandEnding, recordCount: number): Result {
   if (code === 0) return { outcome: 'done' }
   const ending = signal === null ? `exit code ${code}` : `killed by ${signal}`
   const message = messageIn(stderr)
   const reason = shortened(message === '' ? ending : `${ending}: ${message}`)
   if (code === EXIT.tryAgain) return { outcome: 'released', reason }
-  // An exit code does not tell which record of a batch is bad.
+  // Park only a single record, because an exit code does not tell which record of a batch is bad.
   return { outcome: code === EXIT_BAD_RECORD && recordCount === 1 ? 'parked' : 'failed', reason }
 }
 
@@ -49,10 +49,10 @@ export class Answers {
     this.#ids = new Set(ids)
   }
 
-  /** The result for the records that no line names. */
+  /** The result for the records that the command has not reported individually. */
   get rest(): Result | undefined {
     if (this.#invalid === undefined) return this.#unnamed
-    // The line may have been about any record, so exit code 0 must not acknowledge them.
+    // An invalid result line may have been about any record, so fail all unreported records, even if the command exits with 0.
     const reason = shortened(`invalid line on descriptor 3 (see synod work --help): ${this.#invalid}`)
     return { outcome: 'failed', reason }
   }
@@ -112,7 +112,7 @@ export class BatchResults {
   readonly #open: Set<GroupRecord>
   readonly #stop: AbortSignal
   readonly #report: Report
-  /** In an ordered group, whose records have a fence, the records after one that is not done are redelivered. */
+  /** Set once a record of an ordered group has not succeeded. The later records of the batch are then released for redelivery. */
   #isBehind = false
 
   constructor(records: GroupBatch, stop: AbortSignal, report: Report) {
@@ -127,7 +127,7 @@ export class BatchResults {
     return [...this.#open]
   }
 
-  /** Settles the records that have a line, so that the time limit or a crash cannot undo their work. */
+  /** Settles the records named in the command's result lines at once, so that a later timeout or crash cannot undo their work. */
   answer(lines: string): void {
     this.answers.add(lines)
     const results: [GroupRecord, Result][] = []
@@ -143,7 +143,7 @@ export class BatchResults {
     if (results.length > 0) this.#report(results)
   }
 
-  /** Settles the remaining records. `others` is the result for those that no line names. */
+  /** Settles the remaining records when the command has ended. `others` is the result for those that it has not reported. */
   end(others: Result): void {
     this.#report(
       this.open.map((record) => {
@@ -157,7 +157,7 @@ export class BatchResults {
   }
 
   #settle(record: GroupRecord, wanted: Result): [GroupRecord, Result] {
-    // The stop may be what made the job fail.
+    // While the worker is stopping, release a failed record instead, because the stop may have caused the failure.
     const result =
       wanted.outcome === 'failed' && this.#stop.aborted && !record.signal.aborted ? STOPPING : wanted
     const { outcome, reason, delayMs } = result
@@ -165,7 +165,7 @@ export class BatchResults {
     this.#isBehind ||= record.fence !== undefined && outcome !== 'done'
     if (outcome === 'released') record.release({ delayMs })
     else if (outcome === 'failed' || outcome === 'parked') record.fail({ reason, park: outcome === 'parked' })
-    // The library acknowledges the others together when the handler returns.
+    // Only aborted records need an explicit ack. The client library acknowledges the rest together when the handler returns.
     else if (outcome === 'done' && record.signal.aborted) record.done()
     return [record, result]
   }
@@ -175,7 +175,7 @@ export function givenBack(reason: string): Result {
   return { outcome: 'released', reason, delayMs: 0 }
 }
 
-/** The library has already settled a record whose signal is aborted, and has warned about it. */
+/** The result for a record that timed out or lost its lease. The client library has already settled it, and printed a warning. */
 function abortResult({ signal }: GroupRecord): Result | undefined {
   if (!signal.aborted) return undefined
   return (signal.reason as LeaseLost).kind === 'timeout'

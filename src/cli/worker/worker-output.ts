@@ -23,7 +23,7 @@ export class WorkerStop {
 }
 
 const TICK_MS = 100
-/** How long a worker that is stopping waits for a reader that does not read. */
+/** How long a stopping worker waits if the program that reads its output has stalled. */
 const STOP_PATIENCE_MS = 5_000
 const CAUSES: Readonly<Record<string, string>> = {
   EPIPE: 'its reader has ended',
@@ -36,7 +36,7 @@ const CAUSES: Readonly<Record<string, string>> = {
 export class WorkerOutput {
   readonly out: Outlet
   readonly err: Outlet
-  /** The group's settings as last seen. The group's time limit would fail one record after another while the worker waits for a reader. */
+  /** The group's limits as last seen. Stalled output stops the worker at half of `timeoutMs`, before records begin to time out. */
   limits: Pick<GroupConfig, 'timeoutMs' | 'attemptsMax'> = { timeoutMs: null, attemptsMax: null }
 
   constructor(stop: WorkerStop) {
@@ -60,7 +60,7 @@ export class WorkerOutput {
     await Promise.all([this.out.lastWrite, this.err.lastWrite])
   }
 
-  /** Drops what a stalled reader has not taken, which would keep the process from exiting. */
+  /** Flushes, then forces an exit shortly after, because output that a stalled reader has not taken would keep the process alive. */
   async close(): Promise<void> {
     await this.flushed()
     setTimeout(() => process.exit(), TICK_MS).unref()
@@ -102,7 +102,7 @@ export class Outlet {
       }
       if (!this.#isFile) return void this.#stream.write(data, onWritten)
       try {
-        // Node's stream reports success when a full disk has taken only a part.
+        // Write files directly, because Node's stream reports success even if a full disk has taken only part of the data.
         writeFileSync(this.#stream.fd, data)
         onWritten()
       } catch (error) {
@@ -112,7 +112,7 @@ export class Outlet {
     return this.lastWrite
   }
 
-  /** Counts ticks and not time, so that a pause of this process is not blamed on the reader. */
+  /** Fails the output if it has stalled for `patienceMs`. It counts ticks, so a pause of this process is not blamed on the reader. */
   tick(patienceMs: number): void {
     if (this.#pending.size === 0) return
     if (this.#stalledMs >= patienceMs)

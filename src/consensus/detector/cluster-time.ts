@@ -3,10 +3,10 @@ import { majority } from '../../base/majority.ts'
 import type { Heartbeat } from './heartbeat.ts'
 import { CLOCK_SETTLE_MS, CLOCK_TOLERANCE_MS, SteadyClock, type Clocks } from './steady-clock.ts'
 
-/** While a clock is corrected, delayed heartbeats alone can move the time by a few seconds. */
+/** The smallest change of cluster time that counts as a jump. Delayed heartbeats alone can move a corrected clock by a few seconds. */
 const STEP_MS_MIN = 5 * CLOCK_TOLERANCE_MS
 
-/** The range of a clock's time minus the local monotonic time, and the jump that the clock is ignoring. */
+/** One broker's clock: the bounds of its offset from the local monotonic clock, and any wall clock jump that it is ignoring. */
 interface Reading {
   readonly min: number
   readonly max: number
@@ -18,7 +18,7 @@ const DOUBT_MS_MAX = 5 * CLOCK_TOLERANCE_MS
 
 /** The time by a majority of the clocks, in epoch milliseconds. If most clocks are right, the true time is within the two bounds. */
 export interface AgreedTime {
-  /** -Infinity until a majority has been heard. */
+  /** The lower bound. -Infinity until the clocks of a majority are known. */
   readonly earliestMs: number
   readonly latestMs: number
   /** The best estimate. Undefined if the bounds are far apart. */
@@ -32,7 +32,7 @@ export interface AgreedTime {
 export class ClusterTime {
   readonly own: SteadyClock
   readonly #options: Clocks
-  /** Undefined until the peer's first reading. */
+  /** The latest reading of each peer's clock. Undefined until the first one arrives. */
   readonly #peers = new Map<BrokerId, Reading | undefined>()
   #earliest = -Infinity
   #latest = Infinity
@@ -47,7 +47,7 @@ export class ClusterTime {
     this.#offsetMs = this.ownMs - this.#steadySinceMs
   }
 
-  /** Excludes this broker. Silent peers count towards the size of the majority, because their clocks may be right. */
+  /** Sets the other brokers. Silent ones count towards the size of the majority too, because their clocks may be right. */
   setPeers(peers: readonly BrokerId[]): void {
     for (const known of this.#peers.keys()) if (!peers.includes(known)) this.#peers.delete(known)
     for (const peer of peers) if (!this.#peers.has(peer)) this.#peers.set(peer, undefined)
@@ -64,12 +64,12 @@ export class ClusterTime {
     this.#peers.set(peer, { min, max: min + ageMaxMs, jumpMs })
     this.#setBounds()
     if (this.own.ignoredMs === 0 || this.correctionMs === 0) return
-    // A jump that brings this clock into line with the majority is a correction.
+    // Stop ignoring a jump of the local wall clock if the new setting agrees with the majority of the clocks.
     const rawMs = Math.round(this.#options.wallMs())
     if (this.#within(rawMs) === rawMs) this.own.accept()
   }
 
-  /** This broker's steady clock, epoch milliseconds. */
+  /** This broker's own time in epoch milliseconds: without wall clock jumps, but not corrected by the peers' clocks. */
   get ownMs(): number {
     return this.own.nowMs()
   }
@@ -87,7 +87,7 @@ export class ClusterTime {
     return this.#within(ownMs) - ownMs
   }
 
-  /** Epoch milliseconds. */
+  /** The cluster time, in epoch milliseconds. */
   nowMs(): number {
     const timeMs = this.#within(this.ownMs)
     const monotonicMs = this.#options.nowMs()
@@ -111,7 +111,7 @@ export class ClusterTime {
     const earliestMs = Math.round(monotonicMs + (lows[last] ?? -Infinity))
     const latestMs = Math.max(earliestMs, Math.round(monotonicMs + (highs[last] ?? Infinity)))
     if (latestMs - earliestMs > DOUBT_MS_MAX) return { earliestMs, latestMs, nowMs: undefined }
-    // A delay must not come out short, so the upper bound replaces a wrong clock.
+    // If the local clock is outside the bounds, use the upper bound instead, so that a delay counted from now never ends early.
     const isOwnWrong = ownMs < earliestMs - CLOCK_TOLERANCE_MS / 10 || ownMs > latestMs
     return { earliestMs, latestMs, nowMs: isOwnWrong ? latestMs : Math.max(ownMs, earliestMs) }
   }
@@ -128,9 +128,7 @@ export class ClusterTime {
     return Math.round(Math.min(Math.max(ownMs, earliestMs), latestMs))
   }
 
-  /**
-   * If most clocks are right, every majority includes a right one, so the true time is within that majority's range.
-   */
+  /** Recomputes the bounds of the true time from the peers' clocks. If most clocks are right, every majority includes a right one. */
   #setBounds(): void {
     const heard = [...this.#peers.values()].filter((range) => range !== undefined)
     const quorum = majority(this.#peers.size + 1)

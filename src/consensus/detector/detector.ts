@@ -3,7 +3,7 @@ import { invariant } from '../../base/invariant.ts'
 import { isSamePeer, isSameSelf, type LinkView, type PeerStore, type PeerView } from '../paxos/link-view.ts'
 import type { Pulse } from './heartbeat.ts'
 
-/** Milliseconds of the host's monotonic clock (docs/protocol-leaders.md#leader-election). */
+/** The failure detector's timings, in milliseconds of the monotonic clock (docs/protocol-leaders.md#leader-election). */
 export interface DetectorTuning {
   readonly heartbeatMs: number
   /** A broker that is silent for this long counts as dead. */
@@ -25,15 +25,15 @@ interface PeerState {
   heardAtMs: number
   /** Two connections in a row were refused with nothing received in between, so the process is gone. */
   isRefused: boolean
-  /** Heartbeats pass, but records do not. */
+  /** The transport cannot open a lane for records to this peer, although heartbeats get through. */
   isBlocked: boolean
-  /** The last heartbeat sent to the peer, the highest one that it acknowledged, and when it did so. */
+  /** The sequence number of the last heartbeat sent to the peer. */
   sentSequence: number
   /** When each heartbeat was sent, indexed by its sequence modulo `SENT_TIMES`. */
   readonly sentAtMs: number[]
   acknowledged: number
   acknowledgedAtMs: number
-  /** Since when heartbeats have been outstanding. Infinity if none is; -Infinity until that first happens. */
+  /** Since when the peer has had unacknowledged heartbeats. Infinity if it has none; -Infinity until it has first acknowledged all. */
   unansweredSinceMs: number
   receivedSequence: number
   heartbeatAtMs: number
@@ -54,7 +54,7 @@ export class Detector {
   readonly #self: BrokerId
   readonly #bootId: string
   readonly #tuning: DetectorTuning
-  /** Heartbeats from other brokers are ignored. */
+  /** The state of each watched broker. Heartbeats from any other broker are ignored. */
   readonly #peers = new Map<BrokerId, PeerState>()
   #oldestPendingMs = 0
   #isDraining = false
@@ -130,17 +130,14 @@ export class Detector {
     if (heartbeat.sequence <= state.receivedSequence) return
     state.receivedSequence = heartbeat.sequence
     state.report = heartbeat
-    // The peer may still acknowledge sequences from before this broker's restart.
+    // Ignore acknowledgements that are old, or above anything sent: the latter refer to heartbeats from before this broker's restart.
     if (heartbeat.acknowledged <= state.acknowledged || heartbeat.acknowledged > state.sentSequence) return
     state.acknowledged = heartbeat.acknowledged
     state.acknowledgedAtMs = nowMs
     if (state.acknowledged === state.sentSequence) state.unansweredSinceMs = Infinity
   }
 
-  /**
-   * The longest that a heartbeat can have been under way: it was sent after the one that it acknowledges. Undefined if
-   * that is unknown.
-   */
+  /** The maximum age of a received heartbeat, or undefined if unknown. It is younger than the local heartbeat that it acknowledges. */
   ageMaxMs(from: BrokerId, { acknowledged }: Pulse, nowMs: number): number | undefined {
     const state = this.#peers.get(from)
     if (state === undefined || acknowledged === 0) return undefined
@@ -164,7 +161,7 @@ export class Detector {
 
   #hear(state: PeerState, nowMs: number): void {
     this.#nowMs = nowMs
-    // A peer that returns may be a new process on another store, and only its next heartbeat shows which.
+    // Forget the store of a peer that was considered dead. It may have restarted with another store; its next heartbeat will say.
     if (!this.#isAlive(state)) state.report = { ...state.report, store: undefined }
     state.heardAtMs = nowMs
     state.isRefused = false
@@ -177,7 +174,7 @@ export class Detector {
     if (state !== undefined) state.isRefused = true
   }
 
-  /** A blocked link counts as down at both ends: this broker stops acknowledging the peer's heartbeats. */
+  /** Sets whether records cannot be sent to the peer. If so, its heartbeats go unacknowledged, so both ends see the link as down. */
   onBlocked(peer: BrokerId, isBlocked: boolean): void {
     const state = this.#peers.get(peer)
     if (state !== undefined) state.isBlocked = isBlocked
@@ -250,9 +247,9 @@ export class Detector {
   }
 
   /**
-   * A peer's links come from its own report, which is ignored once the peer is dead. A peer that is alive but not heard
-   * may be a new process that is still starting, or may be unable to open connections. Its old report must not keep it the
-   * leader, so the other end must confirm each link. Its link to this broker is judged locally, where changes show sooner.
+   * Builds the view of one peer. Its links come from its last heartbeat, and a dead peer has none. If the peer is alive but its heartbeats
+   * do not arrive (it is starting, or cannot open connections), the other end must confirm each link, so that an old report cannot keep it
+   * the leader. Its link to this broker is judged locally, where changes show sooner.
    */
   #describe(peer: BrokerId): PeerView {
     const state = this.#peers.get(peer)
@@ -271,7 +268,7 @@ export class Detector {
     return this.isHeard(peer) && this.#peers.get(peer)!.report.heard.includes(to)
   }
 
-  /** An immutable snapshot. */
+  /** An immutable snapshot of which peers are alive and linked, as of the last `tick`. */
   get view(): LinkView {
     return this.#view
   }

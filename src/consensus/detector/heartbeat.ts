@@ -15,7 +15,7 @@ export interface Pulse {
   readonly full: boolean
 }
 
-/** A sighting: during the start `bootId`, this store reported its journal durable up to the LSN `lsn`. */
+/** A "sighting" of a store: in the process run `bootId`, the store reported that its journal was durable up to `lsn`. */
 export interface SeenStore {
   readonly storeId: StoreId
   readonly bootId: string
@@ -31,18 +31,18 @@ export interface StoreStart {
 /** The part of a heartbeat that detects lost writes (docs/protocol-disks.md#lost-writes). */
 export interface StoreReport {
   readonly storeId: StoreId
-  /** The store's latest starts, ending with the current one. */
+  /** What the store recovered at each of its latest startups, ending with the current one. */
   readonly starts: readonly StoreStart[]
-  /** Excludes pending writes, which would make every power cut look like a loss. */
+  /** The last LSN that is synced to disk. Counting pending writes would make every power cut look like data loss. */
   readonly durableLsn: number
-  /** The sender's store has lost writes. It does not vote, and cannot confirm other stores. */
+  /** The sender's store has lost writes. It does not vote, and its reports that other stores are intact do not count. */
   readonly isFenced: boolean
   /**
-   * The response to the recipient's start `bootId`: the highest LSN that its store has lost, or 0. `bootId` is empty
-   * until the sender has heard from the recipient.
+   * The sender's check of the recipient's store, valid for the recipient's process `bootId`. `lost` is the highest LSN that the store has
+   * lost, or 0. `bootId` is empty until the sender has heard from the recipient.
    */
   readonly view: { readonly bootId: string; readonly lost: number }
-  /** Some of the sender's sightings, gossiped so that they outlive the sender. */
+  /** Some of the durable LSNs that the sender knows of other stores. They are gossiped, so that they survive the sender's failure. */
   readonly seen: readonly SeenStore[]
 }
 

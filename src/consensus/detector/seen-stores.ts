@@ -1,31 +1,31 @@
 import type { StoreId } from '../../base/ids.ts'
 import type { SeenStore, StoreStart } from './heartbeat.ts'
 
-/** Beyond this, the store that was seen first is forgotten, unless it was given up. */
+/** The most stores to remember. Beyond this the oldest is forgotten, except for stores that an unsafe recovery declared lost. */
 export const STORES_MAX = 1_024
-/** Sightings per heartbeat. The next heartbeat continues with the following ones. */
+/** The most `SeenStore` records in one heartbeat. The next heartbeat continues with the following ones. */
 export const GOSSIP_MAX = 8
-/** Sightings kept per store: those with the highest LSNs. */
+/** How many `SeenStore` records (one per process run) are kept for each store. Those with the highest LSNs stay. */
 export const SIGHTINGS_MAX = 4
-/** The LSN recorded for a fenced store. No start can ever recover that much. */
+/** The LSN recorded for a fenced store. No startup can recover that much, so the store always counts as having lost writes. */
 export const FENCED = Number.MAX_SAFE_INTEGER
 /** The LSN recorded for a store that an unsafe recovery declared lost. Unlike a fenced store, it may hold a diverging log. */
 export const GIVEN_UP = FENCED - 1
 
 /**
- * The highest durable LSN seen for each start of each store. A sighting is compared with what *every* later start
- * recovered, because writes made after a loss can hide it from the latest start.
+ * Remembers the highest durable LSN that each store reported in each process run (a "sighting"). To detect lost writes, it is compared with
+ * what *every* later startup recovered, because new writes can hide a loss from the latest startup.
  */
 export class SeenStores {
   readonly #sightings = new Map<StoreId, readonly SeenStore[]>()
-  /** Cached list of all sightings. */
+  /** All values of `#sightings` as one cached list. */
   #list: readonly SeenStore[] | undefined
   #gossipIndex = 0
   #isChanged = false
   #isUrgent = false
   #givenUp: ReadonlySet<StoreId> = new Set()
 
-  /** An immutable snapshot. */
+  /** An immutable snapshot of the stores that an unsafe recovery has declared lost. */
   get givenUp(): ReadonlySet<StoreId> {
     return this.#givenUp
   }
@@ -43,14 +43,14 @@ export class SeenStores {
     this.#put(storeId, highest)
   }
 
-  /** Marks a store permanently. Ordinary sightings would stop proving the loss once its journal grows again. */
+  /** Marks a store as permanently fenced. Comparing LSNs would stop revealing its loss once its journal grows again. */
   fence(storeId: StoreId): void {
     if (this.#givenUp.has(storeId) || this.#sightings.get(storeId)?.[0]?.lsn === FENCED) return
     this.#put(storeId, [{ storeId, bootId: '', lsn: FENCED }])
     this.#isUrgent = true
   }
 
-  /** Marks a store as permanently lost. As a sighting, the mark is saved and gossiped like any other. */
+  /** Marks a store as permanently lost. The mark is a special LSN, so it is saved and gossiped like any other. */
   giveUp(storeId: StoreId): void {
     if (this.#givenUp.has(storeId)) return
     this.#givenUp = new Set([...this.#givenUp, storeId])
@@ -59,8 +59,8 @@ export class SeenStores {
   }
 
   /**
-   * The highest sighted LSN that a later start did not recover, or 0. A sighting from a start that is not in `starts`
-   * is compared with all of them.
+   * The highest LSN that the store reported as durable but did not recover at a later startup, or 0. A report from a process run that is
+   * not in `starts` is compared with all of `starts`.
    */
   lost(storeId: StoreId, starts: readonly StoreStart[]): number {
     let lost = 0
@@ -71,7 +71,7 @@ export class SeenStores {
     return lost
   }
 
-  /** The next sightings to gossip, in rotation. */
+  /** The records to gossip in the next heartbeat. Successive calls rotate through all of them. */
   some(exceptStore: StoreId): readonly SeenStore[] {
     const all = this.#all().filter((seen) => seen.storeId !== exceptStore)
     if (all.length <= GOSSIP_MAX) return all
@@ -87,7 +87,7 @@ export class SeenStores {
     return this.#isUrgent
   }
 
-  /** All sightings, or undefined if nothing has changed since the last call. */
+  /** All records, for saving to disk. Undefined if nothing has changed since the last call. */
   takeNews(): readonly SeenStore[] | undefined {
     if (!this.#isChanged) return undefined
     this.#isChanged = false

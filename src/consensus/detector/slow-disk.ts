@@ -1,4 +1,4 @@
-/** Well above the latency of a busy disk, and well below the stall threshold. */
+/** A write that is pending for longer is slow. This is well above a busy disk's latency, and well below the stall threshold. */
 const SLOW_MS = 500
 /** One slow sample cancels out this many fast ones. A single short stall does not reach the threshold. */
 const SLOW_SAMPLE_WEIGHT = 5

@@ -11,8 +11,8 @@ export interface NotedStarts {
 }
 
 /**
- * Adds this start to the saved ones. The result must be durable before the first heartbeat. A malformed note, or one
- * from another store, is ignored; peers then compare this start with all their sightings.
+ * Adds this startup to `noted`, the contents of `starts.json`. The result must be durable before the first heartbeat. Malformed contents,
+ * or those of another store, are ignored; peers then compare this startup with every LSN that they saw the store report.
  */
 export function withStart(noted: unknown, storeId: StoreId, start: StoreStart): NotedStarts {
   const { storeId: owner, starts: list } = (noted ?? {}) as Record<string, unknown>
@@ -20,7 +20,7 @@ export function withStart(noted: unknown, storeId: StoreId, start: StoreStart): 
   return { storeId, starts: [...before, start].slice(-STARTS_MAX) }
 }
 
-/** Whether an earlier start recovered more than the latest. That proves a loss: recovered data is synced first. */
+/** Whether an earlier startup recovered a higher LSN than the latest. That proves data loss, because recovery syncs what it finds. */
 export function hasShrunk(starts: readonly StoreStart[]): boolean {
   const last = starts.at(-1)
   return last !== undefined && starts.some(({ recovered }) => recovered > last.recovered)

@@ -2,7 +2,7 @@
 export const CLOCK_TOLERANCE_MS = 1_000
 /** How long a new clock setting must last before it is believed. */
 export const CLOCK_SETTLE_MS = 5 * 60_000
-/** A clock that shows an earlier date was never set. */
+/** 1 January 2020. A clock that shows an earlier date was never set. */
 const EARLIEST_DATE_MS = 1_577_836_800_000
 
 export interface Clocks {
@@ -51,7 +51,7 @@ export class SteadyClock {
     return this.#rawOffsetMs - this.#offsetMs
   }
 
-  /** A date found in the store: a clock that starts before it and then jumps past it was corrected. */
+  /** Records a timestamp found in the store. A clock jump from before it to after it is accepted at once, as a correction. */
   noteStoredDate(dateMs: number): void {
     this.#storedDateMs = Math.max(this.#storedDateMs, dateMs)
   }
@@ -62,12 +62,12 @@ export class SteadyClock {
     this.#offsetMs = this.#rawOffsetMs
   }
 
-  /** Epoch milliseconds. */
+  /** The current time in epoch milliseconds, without any jump that is being ignored. */
   nowMs(): number {
     const beforeMs = this.#clocks.nowMs()
     const wallMs = this.#clocks.wallMs()
     const nowMs = this.#clocks.nowMs()
-    // A pause of the process between the readings would look like a jump.
+    // Skip this sample if the process paused between the clock readings, because the pause would look like a jump.
     if (nowMs - beforeMs < CLOCK_TOLERANCE_MS / 2) this.#observe(wallMs - nowMs, nowMs)
     return Math.round(nowMs + this.#offsetMs)
   }
@@ -88,11 +88,11 @@ export class SteadyClock {
     if (toMs < EARLIEST_DATE_MS) return false
     if (isNear(this.#rawOffsetMs, this.#previousOffsetMs)) return true
     if (toMs > fromMs) return fromMs < this.#storedDateMs && toMs >= this.#storedDateMs
-    // The reading at startup is no better than this one, and the earlier of the two expires nothing.
+    // Accept a backward jump soon after startup. The initial setting is no more trustworthy, and an earlier time cannot expire data.
     return nowMs - this.#startedAtMs < CLOCK_SETTLE_MS
   }
 
-  /** The time that a machine was suspended has really passed. */
+  /** Advances this clock by the time that the machine was suspended. That time has really passed, so it is not a jump. */
   #addSuspendedTime(): void {
     const sleptMs = this.#readSuspendedMs() - this.#suspendedMs
     if (sleptMs <= CLOCK_TOLERANCE_MS) return

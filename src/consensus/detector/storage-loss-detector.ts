@@ -34,7 +34,7 @@ export class StorageLossDetector {
     this.#options = options
   }
 
-  /** Call after recovery, with the store's starts and the saved sightings. Until then no response counts. */
+  /** Call after recovery, with the store's startups and the saved LSNs of other stores. Peers' checks are ignored until then. */
   began(starts: readonly StoreStart[], remembered: readonly SeenStore[]): void {
     invariant(this.#starts === undefined, 'A store begins once.')
     invariant(starts.at(-1)?.bootId === this.#options.bootId, 'The last start of a store is this one.')
@@ -47,7 +47,7 @@ export class StorageLossDetector {
     return this.#seen.givenUp
   }
 
-  /** Returns whether the local store's status changed. */
+  /** Marks these stores as lost in an unsafe recovery. Returns whether `storeStatus` changed. */
   giveUp(stores: readonly StoreId[]): boolean {
     for (const store of stores) this.#seen.giveUp(store)
     return this.#followGivenUp()
@@ -60,7 +60,7 @@ export class StorageLossDetector {
     return true
   }
 
-  /** An immutable snapshot. */
+  /** An immutable snapshot of whether the local store is fenced, and which peers have confirmed that it lost no writes. */
   get storeStatus(): StoreStatus {
     return this.#storeStatus
   }
@@ -70,7 +70,7 @@ export class StorageLossDetector {
     return this.#lost
   }
 
-  /** Undefined until the broker's first heartbeat. */
+  /** The store that a broker last reported. Undefined until its first heartbeat. */
   peer(broker: BrokerId): ReportedStore | undefined {
     return this.#peers.get(broker)
   }
@@ -102,11 +102,12 @@ export class StorageLossDetector {
     }
   }
 
-  /** Returns whether the local store's status changed. */
+  /** Processes the store report in a peer's heartbeat. Returns whether the local store's status changed. */
   onHeartbeat(from: BrokerId, { bootId, store }: Heartbeat): boolean {
     const { storeId, durableLsn, isFenced, seen, starts } = store
     this.#peers.set(from, { storeId, bootId, starts, isFenced })
-    // A store that was given up may have seen more of this store than a restored backup holds, but the cluster chose that backup.
+    // Ignore a store that an unsafe recovery declared lost. It may remember later writes of the local store than a restored backup holds,
+    // but the cluster chose that backup.
     if (this.givenUp.has(storeId)) return false
     for (const each of seen) if (each.storeId !== this.#options.storeId) this.#seen.note(each)
     // Fence a peer only on its own report. A delayed heartbeat from an earlier start also looks like a loss.
@@ -116,17 +117,17 @@ export class StorageLossDetector {
     return this.#onView(store) || hasGivenUpMore
   }
 
-  /** The sightings to save, or undefined if nothing has changed since the last call. */
+  /** The known LSNs of other stores, for saving to disk. Undefined if nothing has changed since the last call. */
   takeNews(): readonly SeenStore[] | undefined {
     return this.#seen.takeNews()
   }
 
-  /** Whether a store was fenced, so that the sightings should be saved immediately. */
+  /** Whether a store was just fenced or declared lost, so that the result of `takeNews` should be saved immediately. */
   get hasUrgentNews(): boolean {
     return this.#seen.hasUrgentNews
   }
 
-  /** Handles a peer's response to this start: a reported loss or a confirmation. */
+  /** Handles a peer's check of the local store: fences the store if the peer reports lost writes, or else counts a confirmation. */
   #onView({ storeId, isFenced, view }: StoreReport): boolean {
     if (this.#starts === undefined || view.bootId !== this.#options.bootId) return false
     if (view.lost > 0) {

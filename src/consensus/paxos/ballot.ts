@@ -1,13 +1,10 @@
 import type { BrokerId } from '../../base/ids.ts'
 
-/**
- * One attempt to lead. Ballots are compared field by field, and the broker makes each unique
- * (docs/protocol.md#ballots).
- */
+/** One attempt to lead. Ballots are compared field by field, and the broker id makes each unique (docs/protocol.md#ballots). */
 export interface Ballot {
   /** The configuration number: u32, from 1. */
   readonly config: number
-  /** u32, from 1. */
+  /** Numbers the attempts to lead within the configuration: u32, from 1. */
   readonly round: number
   readonly broker: BrokerId
 }

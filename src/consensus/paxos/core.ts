@@ -63,15 +63,15 @@ export class Core {
   hasVote = false
   majority = 0
 
-  // Volatile.
+  // Volatile state, which a restart loses.
   role: Role = 'follower'
   status: ReplicaStatus = 'ok'
-  /** Undefined until the host reports it. The replica does not vote before that. */
+  /** Whether the local store is known to be intact. Undefined until the host reports it; the replica does not vote before that. */
   storeStatus: StoreStatus | undefined
   /** The ballot that this replica campaigns with, leads with or follows. */
   ballot: Ballot = NO_BALLOT
   leader: BrokerId | undefined
-  /** The leader's process. A broker that restarts is no longer the leader. */
+  /** The leader's boot id. If it changes, that broker has restarted and is no longer the leader. */
   leaderBootId: string | undefined
   /**
    * The highest commit index that a leader has sent, and the last slot in the first message of `leader`. Only the host
@@ -96,7 +96,7 @@ export class Core {
 
   // Deadlines in monotonic milliseconds. The sub-states hold their own.
   preVoteAtMs = NEVER
-  /** When to ask other replicas for chosen entries; see `hasToPoll`. */
+  /** When to next ask other replicas for chosen entries. Set only if no leader pushes entries to this replica. */
   pollAtMs = NEVER
   /** When an idle follower drops chosen entries from memory. */
   releaseTailAtMs = NEVER
@@ -126,7 +126,7 @@ export class Core {
   #learnersSince = 0
   /** The latest reconfiguration request, until it is answered. */
   reconfigureRequest: ReconfigureRequest | undefined
-  /** Set if a configuration was activated in this step. */
+  /** The previous voters and leader. Set only during the step that switches to a new configuration. */
   activation: Activation | undefined
   /** Recovered entries that are chosen but not applied yet. */
   unapplied: readonly Entry[]
@@ -195,9 +195,8 @@ export class Core {
   }
 
   /**
-   * Sets the learners, ignoring current voters. A learner that becomes a voter does not become a learner again when it
-   * is removed later. The exception is a vote in a configuration before `since`, which the host has already accounted
-   * for.
+   * Sets the learners, ignoring current voters. A learner that becomes a voter is dropped from the list, so it does not turn into a learner
+   * again when it loses its vote. This starts with configuration `since`: the host's list already accounts for earlier ones.
    */
   setLearners(replicas: readonly ReplicaId[], since: number): void {
     invariant(replicas.length <= LEARNERS_MAX, 'A group has a bounded number of learners.')
@@ -227,7 +226,7 @@ export class Core {
     return !this.hasVote && !this.isLearner
   }
 
-  /** Guards every promise, acceptance, pre-vote and campaign (docs/protocol-disks.md#may-this-replica-vote). */
+  /** Whether this replica may promise, accept, pre-vote and campaign now (docs/protocol-disks.md#may-this-replica-vote). */
   get isVoter(): boolean {
     return (
       this.hasVote &&
@@ -245,9 +244,7 @@ export class Core {
     this.unapplied = []
   }
 
-  /**
-   * The current state record, which truncates the log to `lastSlot`. Later writes of the same persist append to that.
-   */
+  /** The durable state to write. Writing it truncates the stored log to `lastSlot`; later writes of the persist append from there. */
   stateRecord(lastSlot: Slot): StateRecord {
     return {
       promised: this.promised,
@@ -284,12 +281,12 @@ export class Core {
     return this.lastPersist
   }
 
-  /** Persists the state record without changing the log. */
+  /** Persists the ballots, configuration and checkpoints without changing the log. */
   persistState(): number {
     return this.persist([{ kind: 'state', state: this.stateRecord(this.log.lastSlot) }])
   }
 
-  /** The chosen slot to store. It excludes a final stop-sign until activation: a restart must not find that chosen in the old configuration. */
+  /** The slot to store as chosen. Excludes a stop-sign until activation, so no restart finds it chosen in the old configuration. */
   get #storedKnown(): Slot {
     const { known, lastSlot, endsWithStopSign } = this.log
     return endsWithStopSign && known === lastSlot ? ((lastSlot - 1) as Slot) : known
@@ -319,12 +316,12 @@ export class Core {
     for (const voter of this.voters) if (voter !== this.self) this.send(voter, message, after)
   }
 
-  /** Keeps a partly received checkpoint, so that the next pull from the same replica can resume it. */
+  /** Stops catching up, but keeps a partly received checkpoint, so that the next pull from the same replica can resume it. */
   suspendPull(): void {
     this.pull = undefined
   }
 
-  /** Also discards a partly received checkpoint. */
+  /** Stops catching up, and discards a partly received checkpoint. */
   endPull(): void {
     this.pull = undefined
     this.incoming = undefined
@@ -347,7 +344,7 @@ export class Core {
     return !store.isFenced && (voter === undefined || voter.store === store.storeId)
   }
 
-  /** Checks the learner's own store, because another store of the same broker may still hold a vote. */
+  /** Whether a learner is alive. Also checks the store id, because another store of the same broker may still hold a vote. */
   isLearnerAlive({ broker, store }: ReplicaId): boolean {
     const view = this.links?.peers.get(broker)
     if (view === undefined || !view.alive) return false

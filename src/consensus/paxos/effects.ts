@@ -40,7 +40,7 @@ export type PaxosEvent =
   | { readonly kind: 'persisted'; readonly id: number }
   /** The failure detector's view changed for some broker of this group. */
   | { readonly kind: 'links'; readonly links: LinkView }
-  /** Another broker has confirmed this store, or the store was fenced. No vote is cast before the first such event. */
+  /** A peer has confirmed that this store lost no writes, or the store was fenced. No vote is cast before the first such event. */
   | { readonly kind: 'storeStatus'; readonly storeStatus: StoreStatus }
   | { readonly kind: 'readIndex'; readonly token: number }
   /** Another broker reports that the log is chosen up to `commit`. An idle replica that is behind pulls the rest. */
@@ -49,7 +49,7 @@ export type PaxosEvent =
   | { readonly kind: 'resign' }
   /** Asks the leader to hand over to another voter (docs/protocol-leaders.md#leader-transfer). */
   | { readonly kind: 'transfer'; readonly token: number; readonly to: BrokerId }
-  /** The store found these entries corrupt, or has lost the newest state record from its journal. */
+  /** The store found these entries corrupt, or its journal has lost the newest `StateRecord` (ballots and configuration). */
   | { readonly kind: 'damaged'; readonly entries: readonly DamagedEntry[]; readonly isStateLost: boolean }
   /**
    * Requests a configuration with these voters (docs/protocol-leaders.md#reconfiguration). With `after`, the request can end
@@ -66,7 +66,7 @@ export type PaxosEvent =
    * of the old configuration. A replica that has reached `number`, or whose log is not intact, ignores it.
    */
   | { readonly kind: 'takeOver'; readonly number: number; readonly body?: Uint8Array | undefined }
-  /** The first half of `takeOver`: the entries count as chosen, but the replica does not continue yet. */
+  /** The first half of an unsafe recovery: treats the undecided local entries as chosen. `takeOver` then changes the voters. */
   | { readonly kind: 'chooseTail' }
   /**
    * Names the learners, possibly including this replica; at most LEARNERS_MAX. They are not replicated state, so the
@@ -85,21 +85,21 @@ export type PaxosEvent =
       readonly kind: 'checkpointed'
       readonly slot: Slot
       readonly machine: MachineFacts
-      /** The machine stores no records and spaces its marks itself, so each of its checkpoints is worth keeping. */
+      /** Keep this checkpoint even if the log has hardly grown. For state machines that store no records and time their own marks. */
       readonly hasOnlyRows?: boolean
       readonly parts: readonly Uint8Array[]
     }
   /** The host has rebuilt the state at an applied slot from the log. The log may start there. */
   | { readonly kind: 'replayed'; readonly checkpoint: Checkpoint; readonly parts: readonly Uint8Array[] }
 
-/** One write of a persist. The state record, if any, comes first. */
+/** One write of a persist. A `state` write, if there is one, comes first. */
 export type Write =
   | { readonly kind: 'state'; readonly state: StateRecord }
   /** An entry at its slot; drops every entry above that slot. */
   | { readonly kind: 'entry'; readonly entry: Entry }
   /** Replaces a damaged entry with an intact copy, without truncating. Always alone in its persist. */
   | { readonly kind: 'repair'; readonly entry: Entry }
-  /** One part of the rows of the checkpoint at `slot`; alone in its persist, before the state record that names it. */
+  /** One part of a checkpoint's data. It is alone in its persist, and precedes the `state` write that lists the checkpoint. */
   | RowsWrite
 
 export interface RowsWrite {
@@ -136,11 +136,11 @@ export type ReconfigureRefusal =
   | 'not-enough-in-sync'
   | 'invalid'
 
-/** What the host must do, in order. Safety depends on the duties H1 to H5 in docs/protocol.md#effects. */
+/** What the host must do, in order. docs/protocol.md#effects lists the host's duties, on which safety depends. */
 export type Effect =
   /**
-   * Ids count from 1 per group after each start. With these writes, the log is chosen up to `known`. The host stores
-   * `known` with them, so that it need not be learned again after a restart.
+   * Write atomically, and sync. Ids count from 1 per group after each start. With these writes, the log is chosen up to `known`. The host
+   * stores `known` with them, so that it need not be learned again after a restart.
    */
   | { readonly kind: 'persist'; readonly id: number; readonly writes: readonly Write[]; readonly known: Slot }
   | { readonly kind: 'send'; readonly to: BrokerId; readonly message: Message; readonly after: number }
@@ -161,7 +161,7 @@ export type Effect =
    * all, so the host needs a timeout.
    */
   | { readonly kind: 'reconfigured'; readonly token: number; readonly number: number }
-  /** The request has no effect. */
+  /** The reconfiguration request was rejected, and has no effect. */
   | { readonly kind: 'reconfigureRefused'; readonly token: number; readonly reason: ReconfigureRefusal }
   /** A configuration was activated. The replica may now need the links of different brokers. */
   | { readonly kind: 'configured'; readonly configuration: Configuration }
@@ -184,10 +184,7 @@ export type Effect =
       readonly origin: Ballot
       readonly chain: number
     }
-  /**
-   * Like `serve`, but sends one part of a checkpoint as a SyncReset. A checkpoint without parts needs one empty
-   * message.
-   */
+  /** Like `serve`, but sends one part of a checkpoint as a SyncReset. A checkpoint without parts needs one empty message. */
   | {
       readonly kind: 'serveReset'
       readonly to: BrokerId

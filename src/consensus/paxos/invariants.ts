@@ -17,7 +17,7 @@ export interface Watched {
   readonly adopted: Slot | undefined
 }
 
-/** I1, and the leader's part of I2 and I3. Cheap enough to run after every step in production. */
+/** Checks that ballots and slots are in order, and that a leader holds its own ballot's log. Runs after every step in production. */
 export function assertStepInvariants(promisedBefore: Ballot, now: Watched): void {
   invariant(compareBallots(now.promised, promisedBefore) >= 0, 'I1: the promise never decreases.')
   invariant(
@@ -49,7 +49,7 @@ export function assertApplyOrder(appliedThrough: number, entries: readonly Entry
   invariant(entries[0]?.slot === appliedThrough + 1, 'I7: entries are applied in slot order, each once.')
 }
 
-/** `differed`: a learned entry contradicted a local one, which is the only reason to drop the entries above it. */
+/** Checks that learning chosen entries kept the accepted ballot, and shortened the log only if a local entry `differed` from them. */
 export function assertLearned(
   before: Pick<Watched, 'acceptedBallot' | 'lastSlot'>,
   now: Pick<Watched, 'acceptedBallot' | 'lastSlot'>,
@@ -65,7 +65,7 @@ export function assertLearned(
   )
 }
 
-/** A ballot's commit index applies only to that ballot's log. Another log may hold different entries in those slots. */
+/** Checks that a commit index comes from the accepted ballot. Another ballot's log may hold different entries in those slots. */
 export function assertCommitBallot(accepted: Ballot, evidence: Ballot): void {
   invariant(sameBallot(accepted, evidence), 'I6: commit moves at the accepted ballot, or by chosen entries.')
 }

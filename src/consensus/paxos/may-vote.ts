@@ -6,15 +6,15 @@ import type { Configuration } from './state.ts'
 export interface StoreStatus {
   /** The store has lost durable writes and never votes again. */
   readonly isFenced: boolean
-  /** The peer stores that have reported no loss since this process started. Only grows. */
+  /** The peer stores that have confirmed, since this process started, that the local store lost no writes. The set only grows. */
   readonly answers: ReadonlySet<StoreId>
   /** The stores that an unsafe recovery has declared lost. They will never answer. */
   readonly givenUp?: ReadonlySet<StoreId>
 }
 
 /**
- * Whether enough other voters have confirmed this store to form a majority with it. A dead minority therefore blocks
- * nothing. Only stores that hold a vote count, because a replacement store may know nothing of earlier writes. See
+ * Whether enough voters to form a majority with this store have confirmed that it lost no writes. A dead minority therefore blocks nothing.
+ * Only stores that hold a vote count, because a replacement store may know nothing of earlier writes. See
  * docs/protocol-disks.md#may-this-replica-vote for the other conditions.
  */
 export function mayVote(self: BrokerId, configuration: Configuration, storeStatus: StoreStatus): boolean {
@@ -22,7 +22,7 @@ export function mayVote(self: BrokerId, configuration: Configuration, storeStatu
   const { voters } = configuration
   let answers = 0
   for (const { broker, store } of voters) if (broker !== self && storeStatus.answers.has(store)) answers++
-  // The survivors of a lost majority need only each other. Otherwise they could not learn of the recovery.
+  // If an unsafe recovery declared a majority lost, the remaining voters suffice. Otherwise they could never learn of the recovery.
   const remaining = voters.length - countGivenUp(configuration, storeStatus)
   return answers + 1 >= Math.min(majority(voters.length), remaining)
 }

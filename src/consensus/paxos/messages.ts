@@ -78,7 +78,7 @@ export interface Promised {
    * Do not count this promise, and synchronize the sender from its commit index. Its log is damaged or does not match.
    */
   readonly nonVoting: boolean
-  /** The candidate is too far behind for a suffix: it has to pull first. */
+  /** The candidate is too far behind to get its missing entries in this message. It has to fetch them with SyncRequests first. */
   readonly tooFar: boolean
 }
 /** Asks the leader for a Prepare, because the sender does not hold the log of this ballot yet. */
@@ -191,7 +191,7 @@ export interface RepairTrimmed {
   readonly kind: 'repairTrimmed'
   readonly logStart: Slot
 }
-/** The receiver verifies the copy, so the sender need not be a voter. */
+/** A copy of an entry that is damaged at the receiver. The receiver verifies it, so the sender need not be a voter. */
 export interface RepairResponse {
   readonly kind: 'repairResponse'
   readonly entry: Entry

@@ -40,7 +40,7 @@ import { onSyncChunk, onSyncRequired, onSyncReset, onCommitHint, pullTick } from
 import { advanceTransfer, onTransfer, onTransferNow, watchTransfer } from './election/transfer.ts'
 import { noteMarks, onCheckpointed, onReplayed } from './trim/trim.ts'
 
-/** Messages that a silenced replica still handles, because they involve no vote. */
+/** Messages that involve no vote. A voter handles only these while its store is fenced or not yet confirmed as intact. */
 const NON_VOTING_MESSAGES: ReadonlySet<MessageKind> = new Set([
   'syncRequest',
   'repairRequest',
@@ -70,7 +70,7 @@ export class Paxos {
     return new Rules()
   }
 
-  /** Throws InvariantError if the state is inconsistent. The replica must not be used after that. */
+  /** Handles one event and returns its effects. Throws InvariantError on inconsistent state; do not use the replica after that. */
   step(event: PaxosEvent, moment: Moment): readonly Effect[] {
     const core = this.#core
     const promisedBefore = core.promised
@@ -247,7 +247,7 @@ export class Paxos {
     return at === NEVER ? undefined : at
   }
 
-  /** Takes effect with the next event. */
+  /** Replaces the timeouts and limits. Takes effect with the next event. */
   configure(tuning: PaxosTuning): void {
     this.#core.tuning = tuning
   }
@@ -301,7 +301,7 @@ export class Paxos {
     return this.#core.log.commit
   }
 
-  /** How far the leader's log reached when this replica made contact, or took over. Undefined without a leader. */
+  /** The leader's last slot when this replica first heard from it, or itself became the leader. Undefined without a leader. */
   get backlogEnd(): number | undefined {
     const { leadership, leader, backlogEnd } = this.#core
     return leadership?.adopted ?? (leader === undefined ? undefined : backlogEnd)
@@ -354,7 +354,7 @@ export class Paxos {
     return this.#core.checkpoints
   }
 
-  /** Whether this replica leads and has passed the read barrier (docs/protocol-leaders.md#reads). */
+  /** Whether this replica leads and has committed the log that it adopted at its election (docs/protocol-leaders.md#reads). */
   get canServeReads(): boolean {
     return hasPassedBarrier(this.#core)
   }
@@ -379,7 +379,7 @@ export class Paxos {
     return this.#core.leadership === undefined ? 0 : voterBits(this.#core, this.#core.leadership, test)
   }
 
-  /** A leader reports all voters and learners. Other replicas report only themselves. */
+  /** Replication progress and lag. A leader reports all voters and learners; other replicas report only themselves. */
   progress(moment: Moment): readonly VoterProgress[] {
     this.#core.nowMs = moment.nowMs
     return describeProgress(this.#core)

@@ -13,7 +13,7 @@ export interface LogExtent {
 /** The slots (base, base + entries.length] of a leader's log, as carried by a message. */
 export interface LogPart {
   readonly base: Slot
-  /** Only AcceptSync carries it. */
+  /** The chain value at slot `base`. Only AcceptSync messages carry it. */
   readonly chainAtBase: number | undefined
   readonly entries: readonly Entry[]
 }
@@ -29,8 +29,8 @@ export class Rules {
   }
 
   /**
-   * P2c: the log with the higher accepted ballot wins, and length only breaks ties. A longer log of an older ballot may
-   * lack entries that were chosen since (docs/protocol.md#prepare).
+   * Whether phase 1 prefers log `a` to `b` (Lamport's P2c). The higher accepted ballot wins, and length only breaks ties: a longer log of
+   * an older ballot may lack entries that were chosen since (docs/protocol.md#prepare).
    */
   holdsMore(a: LogExtent, b: LogExtent): boolean {
     const order = compareBallots(a.accepted, b.accepted)
@@ -45,8 +45,8 @@ export class Rules {
   }
 
   /**
-   * A follower must adopt the whole suffix at once. A partial log under the new ballot would win the next phase 1
-   * against a complete one (docs/protocol.md#accept).
+   * The entries to send in an AcceptSync: all of them, because a follower must adopt the new leader's log at once. A partial log under the
+   * new ballot would win the next phase 1 against a complete one (docs/protocol.md#accept).
    */
   adoptionEntries(entries: readonly Entry[]): readonly Entry[] {
     return entries
@@ -76,7 +76,7 @@ export class Rules {
     return log.isAbstaining ? undefined : log.lastSlot
   }
 
-  /** Accepted asserts that the entries can be read back from this disk. */
+  /** Whether the replica may send Accepted. Not while an uncommitted entry is damaged: Accepted says that the entries are readable. */
   mayAcknowledge(log: ReplicaLog): boolean {
     return !log.isAbstaining
   }
@@ -88,8 +88,8 @@ export class Rules {
   }
 
   /**
-   * A replica that was deleted and recreated has forgotten its promises up to `minConfiguration`
-   * (docs/protocol-leaders.md#reconfiguration).
+   * Whether the replica may vote in this configuration. A replica that was deleted and recreated has forgotten the promises that it made in
+   * configurations up to `minConfiguration` (docs/protocol-leaders.md#reconfiguration).
    */
   votesIn(configuration: number, minConfiguration: number): boolean {
     return configuration > minConfiguration
@@ -108,10 +108,7 @@ export class Rules {
     return Math.max(commit, known, fromSlot) as Slot
   }
 
-  /**
-   * A TransferNow is valid only while the target holds exactly the log that it names
-   * (docs/protocol-leaders.md#leader-transfer).
-   */
+  /** A leader transfer is valid only while the target's log ends at the expected slot (docs/protocol-leaders.md#leader-transfer). */
   matchesTransfer(expectedLastSlot: Slot, lastSlot: Slot): boolean {
     return expectedLastSlot === lastSlot
   }
@@ -132,8 +129,8 @@ export class Rules {
   }
 
   /**
-   * I5: entries above a learned chunk stay, because a leader may have counted them. But if a learned entry differs from
-   * the local one, nothing built on the local one can have been chosen (docs/protocol.md#synchronize).
+   * Which local entries to keep above chosen entries fetched from a peer (invariant I5). Normally all, as a leader may have counted them.
+   * None if a fetched entry differs from the local one: nothing built on that can be chosen (docs/protocol.md#synchronize).
    */
   keptAboveLearned(above: readonly Entry[], differs: boolean): readonly Entry[] {
     return differs ? [] : above

@@ -34,7 +34,7 @@ export interface Configuration {
   readonly fromSlot: Slot
 }
 
-/** The state machine's part of a checkpoint, besides its rows. */
+/** The counters that the state machine stores in a checkpoint, in addition to its serialized state. */
 export interface MachineFacts {
   /** Offset of the next record. */
   readonly offset: number
@@ -70,7 +70,7 @@ export interface StateRecord {
   readonly logStart: Checkpoint
   /** Possible future log starts, in ascending order. At most CHECKPOINTS_MAX. */
   readonly checkpoints: readonly Checkpoint[]
-  /** The replica votes only in configurations above this number. Left behind by a deleted replica; otherwise 0. */
+  /** The replica votes only in configurations above this number. 0 unless an earlier replica of the group was deleted here. */
   readonly minConfiguration: number
   readonly lastSlot: Slot
 }
@@ -90,11 +90,11 @@ export interface RecoveredState {
   /** The highest applied slot. */
   readonly commit: Slot
   readonly chainAtCommit: number
-  /** The `known` slot of the newest persist, at most the end of the log. Defaults to `commit`. */
+  /** The highest slot that the newest persist recorded as chosen, at most the end of the log. Defaults to `commit`. */
   readonly known?: Slot
   /** The entries above `commit`, except damaged ones. */
   readonly tail: readonly Entry[]
-  /** In slot order. May include slots at or below `commit`. */
+  /** The corrupt entries, in slot order. May include slots at or below `commit`. */
   readonly damaged?: readonly DamagedEntry[]
 }
 

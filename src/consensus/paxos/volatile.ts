@@ -23,7 +23,7 @@ export interface Candidacy {
   isOwnPromiseDurable: boolean
   /** Other voters' promises that count towards the majority. */
   readonly promises: Map<BrokerId, Promised>
-  /** Promises that do not count. Their senders are synchronized after the election. */
+  /** Promises that do not count, as the voter's log is damaged or too far ahead. These voters are synchronized after the election. */
   readonly uncounted: Map<BrokerId, Promised>
   retransmitAtMs: number
   readonly deadlineMs: number
@@ -56,12 +56,12 @@ export interface Peer {
   activeAtMs: number
   /** The last slot that the leader has sent to the voter more than once, or -1. */
   resentSlot: number
-  /** The voter has sent a PrepareRequest since the last SyncRequired. */
+  /** The voter has asked to rejoin (PrepareRequest) since the leader last sent it off to catch up (SyncRequired). */
   hasCaughtUp: boolean
   isInSync: boolean
 }
 
-/** A linearizable read that waits for a probe (docs/protocol-leaders.md#reads). */
+/** A linearizable read that waits for a majority to confirm the leader (docs/protocol-leaders.md#reads). */
 export interface WaitingRead {
   readonly token: number
   /** The commit index when the read arrived. */
@@ -69,7 +69,7 @@ export interface WaitingRead {
   readonly arrivedAtMs: number
 }
 
-/** `probed` reads belong to the probe in flight. `waiting` reads arrived after it was sent. */
+/** The leader's pending linearizable reads. The ReadProbe in flight covers `probed`; `waiting` reads arrived after it was sent. */
 export interface Reads {
   waiting: WaitingRead[]
   probed: WaitingRead[]
@@ -100,7 +100,7 @@ export interface Leadership {
   readonly ballot: Ballot
   /** The end of the log adopted in phase 1. Linearizable reads are rejected until it is chosen. */
   readonly adopted: Slot
-  /** The best log of phase 1, used to compute each follower's base (docs/protocol.md#accept). */
+  /** The accepted ballot and end of the log that won phase 1. They show how far each follower's log matches the leader's. */
   readonly bestAccepted: Ballot
   readonly bestLastSlot: Slot
   readonly peers: readonly Peer[]
@@ -159,7 +159,7 @@ export interface OpenMark {
   readonly slot: Slot
   readonly chain: number
   readonly configuration: Configuration
-  /** See `Trim.upTo`. */
+  /** The slot of an earlier TRIM entry, up to which the log may be deleted. 0 if this entry only creates a checkpoint. */
   readonly upTo: number
 }
 

@@ -26,7 +26,7 @@ export function align(events: readonly TraceEvent[], toleranceMs: number): Map<T
     atMs: -Infinity,
   }))
   const aligned = new Map<TraceEvent, TraceEvent>()
-  // Clocks that drift have no single correction. Then an arrival, and what follows it, is delayed as far as needed.
+  // Merge the brokers' events by time. If clock drift still puts an arrival before its sending, delay it and its broker's later events.
   while (aligned.size < sorted.length) {
     const heads = lanes.flatMap((lane) => {
       const event = lane.waiting.at(-1)
@@ -44,7 +44,7 @@ export function align(events: readonly TraceEvent[], toleranceMs: number): Map<T
   return aligned
 }
 
-/** Copies of a message can be matched only if none is missing. An arrival long before the sending is another copy's. */
+/** Pairs receive events with send events. Skips messages with unequal counts of the two, and arrivals long before their sending. */
 function flightsOf(events: readonly TraceEvent[], toleranceMs: number): Flights {
   const ends = new Map<string, Record<MessageTrace['kind'], MessageTrace[]>>()
   for (const end of events.filter(isMessage)) {
@@ -58,7 +58,7 @@ function flightsOf(events: readonly TraceEvent[], toleranceMs: number): Flights 
   return new Map(pairs.filter(([arrival, sent]) => arrival.atMs - sent.atMs >= -toleranceMs))
 }
 
-/** The smallest corrections of whole clocks that fit all flights (Bellman-Ford). They leave all durations as measured. */
+/** The smallest shift of each broker's clock such that no message arrives before it left (Bellman-Ford). Durations stay as measured. */
 function clockShifts(brokers: readonly number[], flights: Flights): Map<number, number> {
   const shifts = new Map(brokers.map((broker) => [broker, 0]))
   for (let round = 1; round < brokers.length; round++) {

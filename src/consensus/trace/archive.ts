@@ -1,18 +1,18 @@
 import { EVENT_NUMBERS } from './packed.ts'
 import { ARCHIVED_EVENTS_MAX, type Tracer } from './tracer.ts'
 
-/** Rare events that are further apart than this belong to different elections or catch-ups. */
+/** A pause longer than this separates the events of one election or catch-up from those of the next. */
 export const QUIET_MS = 3_000
 
 export const CHAPTERS_MAX = 32
-/** A longer chapter loses its middle, because the start and the end of a long catch-up are the most informative. */
+/** The most events kept of one election or catch-up. Beyond this the middle is dropped: the start and the end say the most. */
 const RARE_EVENTS_MAX = 96
 const ROUTINE_EVENTS_MAX = 64
 
 /** The packed events of one replica around an election or a catch-up. */
 export interface Chapter {
   readonly id: number
-  /** The version of the archive at the last change of this chapter. */
+  /** The archive's change counter at the time when these events last changed. */
   version: number
   rare: readonly number[]
   /** The last accepts before a change of role, and the first ones after it. */
@@ -23,7 +23,7 @@ export interface Chapter {
 export class Archive {
   readonly #tracer: Tracer
   #chapters: Chapter[] = []
-  /** The chapter of the last election that this replica took part in. */
+  /** The events of the last election that this replica took part in. */
   #election: Chapter | undefined
   #openUntilMs = -Infinity
   #version = 0
@@ -50,12 +50,12 @@ export class Archive {
     this.#add('routine', numbers, ROUTINE_EVENTS_MAX)
   }
 
-  /** Call this after the first event of a change of leader. */
+  /** Marks the newest `Chapter` as the last election, which is never evicted. Call after the first event of a leader change. */
   markElection(): void {
     this.#election = this.#chapters.at(-1)
   }
 
-  /** Makes the next rare event start a chapter. */
+  /** Ends the current `Chapter`, so that the next election or catch-up event starts a new one. */
   close(): void {
     this.#openUntilMs = -Infinity
   }

@@ -6,9 +6,9 @@ import type { Episode, TraceEvent } from './event.ts'
 import { EVENT_NUMBERS, unpack } from './packed.ts'
 import { GROUP_EVENTS_PER_SECOND, type TraceReport, type TraceRequest } from './recorder.ts'
 
-/** How many elections and how many catch-ups a watcher gets at its start. */
+/** How many past elections, and how many past catch-ups, a client gets when it starts to watch a trace. */
 const HISTORY_MAX = 16
-/** Clocks also drift apart between an old event and now. */
+/** Extra tolerance when aligning the brokers' clocks, for their drift since an event was recorded. */
 const DRIFT_MS = 5
 
 /** A replica's report, with the readings that relate its clock to the collector's. */
@@ -29,10 +29,10 @@ interface Source {
   readonly chapters: Map<number, Chapter>
 }
 
-/** Collects the reports of a group's replicas for one watcher, and turns them into episodes on the watcher's clock. */
+/** Merges the trace reports of a group's replicas for one watching client, into `Episode`s (slots, elections, catch-ups) on one clock. */
 export class Collector {
   readonly #sources = new Map<number, Source>()
-  /** The number of events with which each election and catch-up was last given out. */
+  /** The size of each election and catch-up when it was last returned. It is returned again only if it has grown. */
   #sizes = new Map<string, number>()
   readonly #wantedSlot: number | undefined
   #wantedSize = 0
@@ -51,7 +51,7 @@ export class Collector {
   add(broker: number, report: TimedReport, askedAtMs: number, nowMs: number): void {
     const { bootId, position, version, aroundSlot } = report
     const known = this.#sources.get(broker)
-    // The request referred to the events of an earlier process, so the next one starts over.
+    // The broker has restarted, so the requested position was meaningless. Drop the report, and start over with the next request.
     if (known !== undefined && known.bootId !== bootId) return void this.#sources.delete(broker)
     const request = { position, version }
     const source: Source = known ?? {
@@ -65,7 +65,7 @@ export class Collector {
     }
     this.#sources.set(broker, source)
     source.request = request
-    // The fastest exchange gives the best estimate of the other clock. The bound ages, so that drift is followed.
+    // The fastest round trip gives the best estimate of the broker's clock. Inflate it each time, so that newer samples can track drift.
     source.roundTripMs *= 1.05
     if (nowMs - askedAtMs <= source.roundTripMs) {
       source.roundTripMs = nowMs - askedAtMs
@@ -104,7 +104,7 @@ export class Collector {
     })
   }
 
-  /** The path of the wanted slot, whenever more of it is known, and the path of one of the latest slots. */
+  /** The events of the slot that the client asked for, and those of one recent slot. Each is returned only if there is news. */
   takeSlots(): Episode[] {
     const events = this.#events(({ recent, chapters }) => [
       ...recent,
@@ -130,7 +130,7 @@ export class Collector {
     return [this.#finished(best)]
   }
 
-  /** An event can be in several lists of its replica. */
+  /** Unpacks the selected events of all replicas in time order. Removes duplicates, as a replica can report an event in several lists. */
   #events(numbersOf: (source: Source) => readonly number[]): TraceEvent[] {
     const events = [...this.#sources].flatMap(([broker, source]) =>
       unpack(numbersOf(source), broker, source.shiftMs),
@@ -148,7 +148,7 @@ export class Collector {
   }
 }
 
-/** A long catch-up goes on without gaining events, because the archive drops its middle. */
+/** The highest slot in the events. It shows the progress of a long catch-up, whose number of archived events is capped. */
 function lastSlotOf({ events }: Episode): number {
   return Math.max(0, ...events.map((event) => ('lastSlot' in event ? event.lastSlot : 0)))
 }

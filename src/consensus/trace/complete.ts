@@ -2,10 +2,10 @@ import { byTime, FLIGHT_MS_MIN } from './align.ts'
 import { isMessage, type MessageTrace, type TraceEvent } from './event.ts'
 import { messageKey, pairMessages } from './pair-messages.ts'
 
-/** The assumed transit time of a message with an inferred end, if no other message gives a measurement. */
+/** The transit time assumed for a message whose send or receive event is missing, if no other message gives a measurement. */
 const FLIGHT_MS_GUESS = 0.5
 
-/** Takes aligned events, and makes sure that each message and each write has both of its ends. */
+/** Infers or drops events, so that each message has a send and a receive, and each write a start and an end. Call `align` first. */
 export function complete(events: readonly TraceEvent[]): TraceEvent[] {
   const ends = wholeMessages(events)
   const kept = events.filter((event) => (isMessage(event) ? ends.has(event) : isWhole(event, events)))
@@ -13,9 +13,8 @@ export function complete(events: readonly TraceEvent[]): TraceEvent[] {
 }
 
 /**
- * A message that arrived was sent, even if its sender's events are gone. A message to such a broker is taken to have
- * arrived if that broker sent something afterwards. Any other single end is dropped, because the trace does not show whether the
- * message was lost or just not kept.
+ * The send and receive events of all messages that have both. A missing send is inferred. A missing receive is inferred if the receiver's
+ * events are gone but it sent something afterwards. Other sends are dropped: the message may be lost, or just untraced.
  */
 function wholeMessages(events: readonly TraceEvent[]): Set<MessageTrace> {
   const pairs = pairMessages(events)
@@ -41,7 +40,7 @@ function wholeMessages(events: readonly TraceEvent[]): Set<MessageTrace> {
   return ends
 }
 
-/** A message to several brokers left for all of them at once, so before it arrived at the first. */
+/** When a broadcast message reached its first receiver. All copies left at once, so they were all sent before this time. */
 function firstArrivalMs(received: MessageTrace, events: readonly TraceEvent[]): number {
   const copies = events
     .filter(isMessage)

@@ -2,9 +2,9 @@ import { QUIET_MS } from './archive.ts'
 import { isMessage, type Episode, type MessageTrace, type TraceEvent } from './event.ts'
 import { receiverOf, slotPath } from './slot-path.ts'
 
-/** A voter that responds to a new leader within this time takes part in its election. A later one catches up. */
+/** Events up to this long after a leader has won belong to its election. A voter that responds later is shown as catching up. */
 const SETTLE_MS = 1_000
-/** The live path is the most complete one among this many of the latest writes of each replica. */
+/** How many of each replica's latest writes are searched for the most completely traced slot, which the live view shows. */
 const CANDIDATES_MAX = 10
 
 /**
@@ -28,7 +28,7 @@ export function rareEpisodes(rare: readonly TraceEvent[], all: readonly TraceEve
   return episodes.sort((a, b) => a.events[0]!.atMs - b.events[0]!.atMs)
 }
 
-/** The path of a slot, if its proposal was kept at some replica and it is chosen. */
+/** The events of one slot, from proposal to commit. Undefined unless the trace shows both. */
 export function slotEpisode(events: readonly TraceEvent[], slot: number): Episode | undefined {
   const path = slotPath(events, slot)
   const chosen = path.find((event) => event.kind === 'chosen')
@@ -39,10 +39,10 @@ export function slotEpisode(events: readonly TraceEvent[], slot: number): Episod
   return chosen && isProposed ? { kind: 'slot', ballot: chosen.ballot, slot, events: path } : undefined
 }
 
-/** The most complete path among the latest slots above `after`, and of those the newest. */
+/** The events of the most completely traced recent slot above `after`. Ties go to the newest slot. */
 export function latestSlotEpisode(events: readonly TraceEvent[], after: number): Episode | undefined {
   const writes = events.flatMap((event) => (event.kind === 'syncing' && event.lastSlot > after ? event : []))
-  // A leader has more events per slot than a follower, so its sample of a busy second ends at an earlier slot.
+  // Take each broker's latest writes. A leader has more events per slot, so it reaches the tracing rate limit at an earlier slot.
   const latest = [...new Set(writes.map(({ broker }) => broker))].flatMap((writer) =>
     writes.filter(({ broker }) => broker === writer).slice(-CANDIDATES_MAX),
   )
@@ -58,7 +58,7 @@ function brokerOf(ballot: string): number {
   return Number(ballot.split('.')[2])
 }
 
-/** For each ballot that won, the first sign of it. Only a winner sends an AcceptSync. */
+/** Maps each ballot that won an election to the first event that shows it: a change to the leader role, or an AcceptSync. */
 function victories(rare: readonly TraceEvent[]): Map<string, TraceEvent> {
   const found = new Map<string, TraceEvent>()
   for (const event of rare) {
@@ -69,7 +69,7 @@ function victories(rare: readonly TraceEvent[]): Map<string, TraceEvent> {
   return found
 }
 
-/** Goes back over earlier attempts, but not into a catch-up under the previous leader. */
+/** The index of an election's first event. Includes earlier failed attempts, but not a catch-up under the previous leader. */
 function startOfElection(rare: readonly TraceEvent[], from: number, won: number): number {
   let start = won
   for (let at = won - 1; at >= from && rare[at + 1]!.atMs - rare[at]!.atMs < QUIET_MS; at--) {
@@ -123,7 +123,7 @@ function withAccepts(
   return all.filter((event) => events.has(event))
 }
 
-/** One episode for each replica that was sent chosen entries, and each time that this happened. */
+/** Finds the catch-ups in the events: one `Episode` for each time that a lagging replica was sent chosen entries. */
 function catchUps(rare: readonly TraceEvent[]): Episode[] {
   const replicas = new Set(rare.filter(isMessage).filter(bringsEntries).map(receiverOf))
   return [...replicas].flatMap((replica) => {
@@ -142,7 +142,7 @@ function catchUps(rare: readonly TraceEvent[]): Episode[] {
   })
 }
 
-/** The response to an AcceptSync ends a catch-up. Accepts that are repeated soon after are ordinary traffic. */
+/** Cuts a catch-up's events off after the response to its AcceptSync. Accepts that are resent soon after are ordinary traffic. */
 function untilJoined(events: readonly TraceEvent[]): readonly TraceEvent[] {
   const arrivals = (message: MessageTrace['message']) => (event: TraceEvent) =>
     event.kind === 'received' && event.message === message
@@ -156,7 +156,7 @@ function bringsEntries({ message, firstSlot, lastSlot }: MessageTrace): boolean 
   return firstSlot <= lastSlot && ['accept', 'syncChunk', 'repairResponse'].includes(message)
 }
 
-/** A pause between two chunks is the middle of a long catch-up, which the archive has dropped. */
+/** Splits the events at long pauses, except between two SyncChunks: there the archive has dropped the middle of a long catch-up. */
 function splitAtPauses(events: readonly TraceEvent[]): TraceEvent[][] {
   const parts: TraceEvent[][] = []
   for (const [at, event] of events.entries()) {

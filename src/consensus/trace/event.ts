@@ -17,8 +17,8 @@ interface Slots {
 }
 
 /**
- * One end of a message. The slots are those whose entries it carries. If it carries none, `lastSlot` is the slot that
- * it reports, such as the end of the sender's log.
+ * The sending or the receipt of a message. The slots are those whose entries it carries. If it carries none, `lastSlot` is the slot that it
+ * reports, such as the end of the sender's log.
  */
 export interface MessageTrace extends Occurrence, Slots {
   readonly kind: 'sent' | 'received'
@@ -29,7 +29,7 @@ export interface MessageTrace extends Occurrence, Slots {
   readonly ballot: string
   /** The sender knows that the log is chosen up to this slot. 0 if the message does not say. */
   readonly commit: number
-  /** The broker's own events are gone. This end is inferred from the other one, so its time is a guess. */
+  /** This event was not recorded, but inferred from the event at the message's other end. Its time is a guess. */
   readonly isInferred?: boolean
 }
 
@@ -44,7 +44,7 @@ export type SyncTrace =
       })
   | (Occurrence & { readonly kind: 'synced'; readonly id: number })
 
-/** The broker of `ballot` is the candidate or the leader. A follower with ballot '0' knows of neither. */
+/** A change of role. The broker in `ballot` is the candidate or the leader; a follower with ballot '0' knows of neither. */
 export interface RoleTrace extends Occurrence {
   readonly kind: 'role'
   readonly role: Role
@@ -68,10 +68,10 @@ export interface LivenessTrace extends Occurrence {
 
 /** The events of all replicas that belong to one slot, election or catch-up, in chronological order. */
 export interface Episode {
-  /** `slot`: the path of one slot. */
+  /** A `slot` episode follows one slot from proposal to commit. */
   readonly kind: 'slot' | 'election' | 'catch-up'
   readonly ballot: string
-  /** The slot of a path, or the first slot that a catch-up brought. */
+  /** The slot that a `slot` episode follows, or the first slot that a catch-up fetched. */
   readonly slot?: number
   /** The broker that caught up. */
   readonly replica?: number

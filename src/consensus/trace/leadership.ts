@@ -22,7 +22,7 @@ export interface TermStart {
   readonly leader: BrokerId
   readonly previous: BrokerId | undefined
   readonly reason: LeadershipReason
-  /** In epoch milliseconds. */
+  /** When the leadership began, in epoch milliseconds. */
   readonly sinceMs: number
   /** How long the group had no leader. After a failure, it counts from the last message of the previous leader. */
   readonly leaderlessMs: number | undefined

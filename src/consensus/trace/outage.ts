@@ -3,8 +3,8 @@ import { byTime } from './align.ts'
 import { isMessage, type Episode } from './event.ts'
 
 /**
- * Marks the moment at which the previous leader failed. A leader that was only cut off or paused has later events of its
- * own, which tell more than a mark would.
+ * Adds a `down` event to an election, at the moment when the previous leader failed. None is added for a leader that was only cut off or
+ * paused, because its own later events are more informative.
  */
 export function withOutage(election: Episode, { reason, previous, leaderlessMs }: TermStart): Episode {
   const { events } = election

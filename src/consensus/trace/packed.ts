@@ -2,7 +2,7 @@ import type { MessageKind } from '../paxos/messages.ts'
 import type { Role } from '../paxos/state.ts'
 import type { TraceEvent } from './event.ts'
 
-/** A stored event is this many numbers. Brokers exchange events in this form, so only append to the lists below. */
+/** How many numbers encode one trace event. Brokers exchange events in this form, so only append to the lists below. */
 export const EVENT_NUMBERS = 6
 
 const KINDS = ['sent', 'received', 'syncing', 'synced', 'role', 'chosen'] as const
@@ -54,7 +54,7 @@ export function pack(event: TraceEvent): number[] {
   return [event.atMs, lastSlot, detail, config, round * BROKERS + owner, code]
 }
 
-/** Adds `shiftMs` to each time. Skips events that only a newer version knows. */
+/** Decodes packed trace events, adding `shiftMs` to each time. Skips events that only a newer version knows. */
 export function unpack(numbers: readonly number[], broker: number, shiftMs: number): TraceEvent[] {
   const events: TraceEvent[] = []
   for (let at = 0; at < numbers.length; at += EVENT_NUMBERS) {

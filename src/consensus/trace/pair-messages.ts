@@ -5,15 +5,15 @@ export type MessagePair =
   | { readonly sent: MessageTrace; received?: MessageTrace }
   | { readonly sent?: undefined; readonly received: MessageTrace }
 
-/** Equal for both ends of a message, and for its repetitions. */
+/** A key that is equal for the send and receive events of a message, and for its retransmissions. */
 export function messageKey(end: MessageTrace): string {
   const [from, to] = end.kind === 'sent' ? [end.broker, end.peer] : [end.peer, end.broker]
   return [from, to, end.message, end.ballot, end.firstSlot, end.lastSlot, end.commit].join()
 }
 
 /**
- * Joins the two ends of each message. `events` are in the order of time. If a message was sent several times, an
- * arrival belongs to the latest copy, because a replica repeats a message when the earlier copy seems lost.
+ * Pairs the send and receive events of each message. `events` are in time order. If a message was sent several times, an arrival belongs to
+ * the latest copy, because a replica repeats a message when the earlier copy seems lost.
  */
 export function pairMessages(events: readonly TraceEvent[]): MessagePair[] {
   const pairs: MessagePair[] = []

@@ -9,8 +9,8 @@ export interface OriginRun {
 
 /** The recent elections and slots that the running replicas of a group remember. */
 export interface RecentPast {
-  /** Newest first. */
+  /** The recent elections, newest first. */
   readonly leaderships: readonly TermStart[]
-  /** Oldest first. */
+  /** The latest chosen slots, grouped by the ballot that proposed them, oldest first. */
   readonly logEnd: readonly OriginRun[]
 }

@@ -9,15 +9,15 @@ import { RING_EVENTS } from './ring.ts'
 import { traceOf } from './trace-of.ts'
 import type { Tracer } from './tracer.ts'
 
-/** A replica keeps this many routine events per second. A slot takes about ten at a leader of three replicas. */
+/** The most accept-phase events that one replica traces per second. A slot takes about ten at a leader of three replicas. */
 export const GROUP_EVENTS_PER_SECOND = 256
-/** The routine events that are archived before and after a change of role: enough for one slot each. */
+/** How many accept-phase events are archived before and after a change of role: enough for one slot each. */
 const EVENTS_BEFORE = 12
 const EVENTS_AFTER = 20
 /** The number of slots for which a replica remembers who proposed them. */
 export const LOG_END_SLOTS = 64
 
-/** The position up to which a watcher has the events, and a slot that it is looking for. */
+/** Asks a replica for its trace events after ring buffer `position` and archive `version`, and optionally for those of one slot. */
 export interface TraceRequest {
   readonly position: number
   readonly version: number
@@ -27,22 +27,22 @@ export interface TraceRequest {
 export interface TraceReport {
   readonly position: number
   readonly version: number
-  /** Packed routine events. */
+  /** The latest accept-phase events, encoded by `pack`. */
   readonly recent: readonly number[]
   readonly aroundSlot: readonly number[]
   readonly chapters: readonly Chapter[]
 }
 
 /**
- * Decides which events of one replica are kept (DESIGN.md). Routine events, those of the accept phase, go to the
- * broker's ring while there is budget for them. All others are rare, and go to the replica's archive.
+ * Decides which trace events of one replica are kept (DESIGN.md). Accept-phase ("routine") events go to the broker's ring buffer, up to a
+ * rate limit. Election and catch-up ("rare") events always go to the replica's own `Archive`.
  */
 export class Recorder {
   readonly #tracer: Tracer
   readonly #archive: Archive
   readonly #origins: OriginRun[] = []
   #origin = NO_BALLOT
-  /** The position of this replica's last event in the ring. */
+  /** The position of this replica's last event in the broker's ring buffer. */
   #position = 0
   #credit = 0
   #refillAtMs = -Infinity
@@ -50,13 +50,13 @@ export class Recorder {
   #isRareStep = false
   #linksChangedAtMs = -Infinity
   #areLinksNew = false
-  /** The last write that a rare input caused. Writes end in order, so those up to it end as rare events. */
+  /** The id of the last write caused by an election or catch-up. The completions of all writes up to it are archived too. */
   #rareWrite = 0
-  /** For each peer in a synchronization, the slot that an Accepted must reach to complete it. */
+  /** For each peer that is catching up, the slot that its Accepted must reach to complete the catch-up. */
   #awaited: Map<number, number> | undefined
   #eventsAfter = 0
   #eventsAfterUntilMs = 0
-  /** Undefined during an election. */
+  /** The broker that leads the group. Undefined during an election. */
   #leader: number | undefined
 
   constructor(tracer: Tracer) {
@@ -97,7 +97,7 @@ export class Recorder {
     this.#note(event, event.id <= this.#rareWrite)
   }
 
-  /** A request also renews the credit. A watcher asks all replicas at once, so they keep the same slots. */
+  /** Returns the new events, and resets the tracing rate limit. All replicas are asked at once, so they then trace the same slots. */
   report({ position, version, slot }: TraceRequest): TraceReport {
     this.#refill(this.#tracer.nowMs(), true)
     return {
@@ -119,7 +119,7 @@ export class Recorder {
     this.#isWatched = isWatched
   }
 
-  /** Returns whether the message is rare. */
+  /** Traces a message. Returns true if it belongs to an election or catch-up, rather than to the ordinary accept phase. */
   #message(step: PaxosEvent | Effect, peer: number, message: Message): boolean {
     if (message.kind === 'readProbe' || message.kind === 'readAck') return false
     const isRare = this.#isRare(peer, message)
@@ -134,7 +134,8 @@ export class Recorder {
       case 'learn':
         return false
       case 'accept':
-        // Chosen entries go to a follower that has just returned. At other times, they are mere retransmissions.
+        // An Accept is part of a catch-up only if it carries chosen entries soon after a link changed. At other times these are just
+        // resends.
         if (!this.#areLinksNew || message.commit <= message.previous) return false
         return this.#await(peer, message.previous + message.entries.length)
       case 'acceptSync':
@@ -154,7 +155,7 @@ export class Recorder {
     return true
   }
 
-  /** An election gets a chapter of its own, even if the last one was a moment ago. */
+  /** Starts a new section of the archive for this election, even if the last election was a moment ago. */
   #beginElection(): void {
     if (this.#leader !== undefined) this.#archive.close()
     this.#leader = undefined

@@ -20,7 +20,7 @@ export class Ring {
     return this.#last
   }
 
-  /** The numbers of at most `countMax` events of one group that end at `position` and lie above `after`, oldest first. */
+  /** Up to `countMax` packed events of one group, oldest first: the one at `position`, and its predecessors above position `after`. */
   read(position: number, after: number, countMax: number): number[] {
     const oldest = Math.max(after, this.#last - RING_EVENTS)
     const starts: number[] = []

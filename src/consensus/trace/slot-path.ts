@@ -19,7 +19,7 @@ export function slotPath(events: readonly TraceEvent[], slot: number): TraceEven
       accepts.some((accept) => accept.lastSlot === end.lastSlot && receiverOf(accept) === senderOf(end)),
   )
   const chosen = covering.filter((event) => event.kind === 'chosen')
-  // Under load, the next Accept carries the news instead of a Learn. That one belongs to another slot's path.
+  // Find the message that first reported the commit to each broker. Only a Learn is kept: an Accept belongs to a later slot's trace.
   const news = firstOfEach(messages.filter((end) => end.kind === 'received' && end.commit >= slot))
   const learns = new Set(
     news
@@ -50,7 +50,7 @@ export function receiverOf(end: MessageTrace): number {
   return end.kind === 'sent' ? end.peer : end.broker
 }
 
-/** The first end at each broker for each peer. */
+/** Keeps only the first event for each pair of broker and peer. */
 function firstOfEach(ends: readonly MessageTrace[]): MessageTrace[] {
   return ends.filter(
     (end) => end === ends.find(({ broker, peer }) => broker === end.broker && peer === end.peer),

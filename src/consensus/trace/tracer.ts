@@ -1,8 +1,8 @@
 import { Ring } from './ring.ts'
 
-/** All groups of a broker together keep at most this many routine events per second, unless they are watched. */
+/** The most accept-phase events that a broker traces per second, over all groups. Groups that a client watches are exempt. */
 const ROUTINE_EVENTS_PER_SECOND = 4_096
-/** Above this many archived events (48 bytes each), a replica keeps only its last election and its newest chapter. */
+/** Above this many archived events on a broker (48 bytes each), a replica keeps only its last election and its newest `Chapter`. */
 export const ARCHIVED_EVENTS_MAX = 65_536
 
 /** The state that the recorders of one broker share. */
@@ -28,7 +28,7 @@ export class Tracer {
     return this.#budget > 0
   }
 
-  /** Returns false if this second's budget is used up. */
+  /** Counts one event against the broker's tracing rate limit. Returns false if this second's budget is used up. */
   spend(): boolean {
     return this.#budget-- > 0
   }

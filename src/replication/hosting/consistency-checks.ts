@@ -14,7 +14,7 @@ import { majority } from '../../base/majority.ts'
 
 /** How often groups with new entries are compared. */
 export const EXCHANGE_MS = 10_000
-/** Every nth exchange also repeats unacknowledged probes. */
+/** Every nth round of consistency checks also resends the positions that peers have not acknowledged. */
 export const FULL_EXCHANGE_EVERY = 3
 /** Responses to one broker are batched for this long. */
 const BATCH_MS = 50
@@ -25,7 +25,7 @@ export const RECHECK_MS = 250
 export interface ComparedReplica {
   readonly group: GroupId
   readonly paxos: Pick<Paxos, 'commit' | 'chainAt' | 'configuration'>
-  /** Can be below the commit index for a moment after startup. */
+  /** How far the replica has applied its log. Can be below the commit index for a moment after startup. */
   readonly position: AppliedPosition
   onCommitHint(from: BrokerId, commit: Slot): void
   checksumState(): void
@@ -39,11 +39,11 @@ export interface ConsistencyCheckOptions {
   replica(group: GroupId): ComparedReplica | undefined
   isAlive(broker: BrokerId): boolean
   send(to: BrokerId, digest: Digest): void
-  /** A peer differs from this broker. Called once per peer and group. */
+  /** Reports that a peer's replica differs from this broker's. Called once per peer and group. */
   error(sentence: string): void
   /** No majority confirms this broker's data, so it must stop. */
   fatal(error: Error): void
-  /** A majority has the same log as this replica, but another state. The replica must not be used. */
+  /** Stops a replica whose state machine disagrees with a majority, although their logs are the same. */
   outvoted(group: GroupId, sentence: string): void
 }
 
@@ -64,7 +64,7 @@ interface Pair {
 }
 
 interface GroupChecks {
-  /** The applied slot at the previous exchange. */
+  /** The applied slot at the previous round of checks. */
   applied: number
   readonly pairs: Map<BrokerId, Pair>
 }
@@ -95,7 +95,7 @@ export class ConsistencyChecks {
     this.#ticker = new Ticker(options.clock, options.exchangeMs ?? EXCHANGE_MS, () => this.#exchange())
   }
 
-  /** Digests sent since startup. */
+  /** The number of consistency check messages sent since startup. */
   get sentCount(): number {
     return this.#sentCount
   }
@@ -136,7 +136,7 @@ export class ConsistencyChecks {
         this.#compare(replica, pair, from, digest.kind, position)
         this.#compareStates(replica)
       }
-      // The sender may be a voter of a newer configuration.
+      // The sender is not a known voter, but may vote in a newer configuration. Catch up from it if it is ahead.
       else if (position.slot > replica.paxos.commit) replica.onCommitHint(from, position.slot)
     }
   }
@@ -154,7 +154,7 @@ export class ConsistencyChecks {
     }
   }
 
-  /** Probes the voters that have not acknowledged the current position. */
+  /** Runs one round of checks: sends each replica's applied position to the voters that have not acknowledged it. */
   #exchange(): void {
     const { replicas, isAlive, self } = this.#options
     this.#exchangeCount++
@@ -167,7 +167,7 @@ export class ConsistencyChecks {
       const hasMoved = checks.applied !== slot
       checks.applied = slot
       const { voters } = replica.paxos.configuration
-      // A busy group gets its checksums at checkpoints. An idle one is at the same slot on all replicas.
+      // Checksum an idle group's state now, while all its replicas are at the same slot. A busy group gets its checksums at checkpoints.
       if (!hasMoved && voters.length > 1) replica.checksumState()
       this.#compareStates(replica)
       if (!hasMoved && !isFull) continue
@@ -206,7 +206,7 @@ export class ConsistencyChecks {
     }
   }
 
-  /** A bug that a caller can trigger may give each replica its own state. So a replica stops only if a majority contradicts it. */
+  /** Compares state checksums. A replica stops only if a majority agrees against it, since a bug could make all replicas differ. */
   #compareStates(replica: ComparedReplica): void {
     const { group, state: own } = replica.position
     if (own === undefined) return
@@ -301,7 +301,7 @@ export class ConsistencyChecks {
     return checks
   }
 
-  /** Undefined unless the broker is another voter of the group. */
+  /** The state of the comparison with this broker. Undefined unless it is another voter of the group. */
   #pair(replica: ComparedReplica, broker: BrokerId): Pair | undefined {
     const { pairs } = this.#checksOf(replica)
     let pair = pairs.get(broker)
@@ -350,7 +350,7 @@ export class ConsistencyChecks {
 interface Divergence {
   readonly group: GroupId
   readonly slot: Slot
-  /** The offset is known only for the replica's current position. */
+  /** The local values at that slot. `nextOffset` is known only if it is the last applied slot. */
   readonly own: { readonly chain: number; readonly nextOffset: number | undefined }
   readonly theirs: AppliedPosition
   readonly broker: BrokerId

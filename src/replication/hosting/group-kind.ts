@@ -14,8 +14,8 @@ export interface GroupKind<Group extends HostedGroup = HostedGroup> {
   /** Starts this broker's replica of a group. */
   open(start: GroupStart, config: TopicConfig): Group
   /**
-   * Creates an empty machine, with which a start replays a long log page by page. Without it, all unapplied entries are loaded
-   * into memory for the replica to apply. That suits short logs, and machines whose entries have side effects.
+   * Creates an empty state machine, on which startup replays a long log page by page. Without it, all unapplied entries are loaded into
+   * memory for the replica to apply. That suits short logs, and machines whose entries have side effects.
    */
   replayMachine?(config: TopicConfig): StateMachine<unknown>
 }
@@ -23,7 +23,7 @@ export interface GroupKind<Group extends HostedGroup = HostedGroup> {
 /** A topic whose partitions run a state machine other than the one for records. */
 export interface InternalTopic extends GroupKind {
   readonly name: `${typeof RESERVED_TOPIC_PREFIX}${string}`
-  /** The topic is not created below this level, because older brokers could not host it. The default is the first level. */
+  /** The feature level that the cluster needs before the topic is created, as older brokers cannot host it. Default: the first. */
   readonly level?: FeatureLevel
   readonly partitions: number
 }
@@ -31,7 +31,7 @@ export interface InternalTopic extends GroupKind {
 /** This broker's replica of a group, together with its state machine. */
 export interface HostedGroup {
   readonly replica: AnyReplica
-  /** Only groups of records have offsets. */
+  /** The first retained offset. Like the other offsets here, it exists only for groups that store records. */
   readonly logStart?: number
   readonly highWatermark?: number
   readonly logEnd?: number
@@ -63,7 +63,7 @@ export interface GroupStart extends StoredGroup {
   readonly host: ReplicaHost
   /** The group calls this at every change of its role or leader. */
   onLeaderChange(): void
-  /** See `ReplicaOptions`. */
+  /** Called if the state machine throws, and must stop the replica. Without it, the whole broker stops. */
   readonly onMachineFailure?: (failure: MachineFailure) => void
 }
 

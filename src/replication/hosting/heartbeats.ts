@@ -95,7 +95,7 @@ export class Heartbeats {
     return this.#diskSlowAtMs
   }
 
-  /** The peer is alive, is not fenced, and has named this store. A peer that has named none may run on any store. */
+  /** Whether the peer is alive and has reported a store that may vote: not fenced or declared lost, and `expected` if that is given. */
   votesWith(broker: BrokerId, expected: StoreId | undefined): boolean {
     if (!this.isAlive(broker)) return false
     const store = this.#view?.peers.get(broker)?.store
@@ -103,7 +103,7 @@ export class Heartbeats {
     return !store.isFenced && (expected === undefined || expected === store.storeId)
   }
 
-  /** Whether the peer may run on a store that was given up. Such a store's log must never reach the replicas here. */
+  /** Whether the peer may run on a store that an unsafe recovery declared lost. Its log must never reach the replicas here. */
   mayBeGivenUp(broker: BrokerId): boolean {
     const { givenUp } = this.#options.lossDetector
     if (givenUp.size === 0) return false
@@ -115,7 +115,7 @@ export class Heartbeats {
     return this.#options.lossDetector.givenUp
   }
 
-  /** Permanently shuts out these stores of other brokers. */
+  /** Permanently excludes these stores of other brokers, which an unsafe recovery has declared lost. */
   giveUp(stores: readonly StoreId[]): void {
     if (this.#options.lossDetector.giveUp(stores)) this.#publishStoreStatus()
   }
@@ -126,7 +126,7 @@ export class Heartbeats {
     this.#options.detector.setPeers(peers, this.#options.clock.nowMs())
   }
 
-  /** Call this after `StorageLossDetector.began`. From now on, groups receive the store status. */
+  /** Starts sending heartbeats, and passing the store's status to the replicas. Call this after `StorageLossDetector.began`. */
   start(): void {
     this.#options.registry.storeStatusChanged(this.#options.lossDetector.storeStatus)
     this.#isStarted = true
@@ -182,7 +182,7 @@ export class Heartbeats {
     this.events.emit('heartbeat', from, isNewProcess)
     const hasStoreStatusChanged = lossDetector.onHeartbeat(from, heartbeat)
     detector.onHeartbeat(from, heartbeat, clock.nowMs())
-    // Respond to a restarted peer immediately: it cannot vote until its store is confirmed.
+    // Respond to a restarted peer immediately: it cannot vote until other brokers confirm that its store lost no writes.
     if (isNewProcess && this.#isStarted) this.#send(from)
     if (hasStoreStatusChanged) this.#publishStoreStatus()
     this.#check()
@@ -251,8 +251,8 @@ export class Heartbeats {
 }
 
 /**
- * What a member can do now, judged by its heartbeats and by the metadata. This broker itself always counts as voting.
- * `Routes.reaches` says whether a call can get to a broker.
+ * Reports whether brokers can vote and have disk space, judged by their heartbeats and the metadata. This broker itself always counts as
+ * voting. To find out whether a call can get to a broker, use `Routes.reaches`.
  */
 export class Peers {
   readonly #self: BrokerId
@@ -269,7 +269,7 @@ export class Peers {
   readonly isVoting = (broker: BrokerId): boolean =>
     broker === this.#self || this.#heartbeats.votesWith(broker, this.#metadata.presentStore(broker))
 
-  /** Like `isVoting`, but only on its registered store, which is the one that votes in a new partition. */
+  /** Like `isVoting`, but the broker must run on the store that the metadata lists for it. Only that store votes in a new partition. */
   readonly isVotingAsRegistered = (broker: BrokerId): boolean => {
     const member = this.#metadata.broker(broker)
     return broker === this.#self || this.#heartbeats.votesWith(broker, member && storeId(member.store))
@@ -277,7 +277,7 @@ export class Peers {
 
   readonly isFull = (broker: BrokerId): boolean => this.#heartbeats.isFull(broker)
 
-  /** The registered store of this member is being replaced, or was given up. */
+  /** Whether the broker's registered store is being replaced, or was declared lost in an unsafe recovery. */
   readonly isStoreLost = (broker: BrokerId): boolean => {
     const { store, pendingStore } = this.#metadata.broker(broker)!
     return pendingStore !== undefined || this.#heartbeats.givenUp.has(storeId(store))

@@ -27,7 +27,7 @@ interface HostingOptions {
   readonly host: ReplicaHost
   readonly metadata: Placements
   readonly logger: Logger
-  /** Gets all groups whose replicas have stopped on this broker, whenever they change. */
+  /** Called with all groups whose replicas have stopped on this broker, whenever that list changes. */
   onStopped(groups: readonly GroupId[]): void
 }
 
@@ -63,7 +63,7 @@ export class Hosting {
     this.#defaultKind = kind
   }
 
-  /** Errors: IncompatibleVersionError for an internal topic of a newer version. */
+  /** The kind of group that runs the topic's partitions. Throws IncompatibleVersionError for an internal topic of a newer version. */
   kindOf({ name }: Topic): GroupKind {
     const kind = isInternalTopic(name) ? this.#kinds.get(name) : this.#defaultKind
     if (kind === undefined) throw unknownFeature(`the internal topic ${name}`)
@@ -88,8 +88,8 @@ export class Hosting {
   }
 
   /**
-   * Starts the partitions that the stored metadata places here. A partition's first state record is written before the index
-   * records its creation, so a missing one means that the store has lost data. Errors: DamagedStoreError.
+   * Starts the partitions that the stored metadata places here. Throws DamagedStoreError if the store lacks one of them. That proves data
+   * loss, because a partition's initial Paxos state is written before the index records its creation.
    */
   openAll(topics: Iterable<Topic>): void {
     for (const topic of topics)
@@ -115,7 +115,7 @@ export class Hosting {
     this.#reconcile(topic, placement)
   }
 
-  /** The broker may run on a new store, which then has to learn all of that broker's partitions. */
+  /** Call when a broker may have a new store. Makes that store a learner in all partitions that are assigned to the broker. */
   storeChanged(broker: BrokerId): void {
     for (const topic of this.#options.metadata.topics())
       for (const placement of topic.partitions)
@@ -182,7 +182,7 @@ export class Hosting {
     onStopped([...this.#stopped.keys()])
   }
 
-  /** Returns whether the store holds the group without a running replica. */
+  /** Forgets a group that is stored but has no running replica. Returns whether the group was in that state. */
   #forget(group: GroupId): boolean {
     if (!this.#stopped.delete(group)) return this.#stored.delete(group)
     this.#options.onStopped([...this.#stopped.keys()])
@@ -198,12 +198,12 @@ export class Hosting {
     if (!this.#isHere(placement)) this.#retire(placement)
     else if (this.#stopped.has(placement.group)) return
     else if (this.#options.registry.partition(placement.group) !== undefined) this.#setLearners(placement)
-    // The replica was created before a crash that lost the newest part of the metadata's index.
+    // Reopen a replica that is already stored: it was created before a crash that lost the newest part of the metadata's index.
     else if (this.#stored.has(placement.group)) this.#open(topic, placement)
     else if (this.#isMetadataCurrent || !this.#hasRetired(placement)) this.#create(topic, placement)
   }
 
-  /** A group that the store has deleted stays deleted, even if replayed metadata has not reached the deletion yet. */
+  /** Whether the partition belongs on this broker. One that the store has deleted stays deleted, even if replayed metadata lists it. */
   #isHere(placement: PartitionPlacement): boolean {
     const { self, host } = this.#options
     return isAssigned(placement, self.broker) && !host.store.wasDeleted(placement.group)
@@ -224,7 +224,7 @@ export class Hosting {
       registry.partition(group)?.replica.paxos.configuration ??
       this.#stopped.get(group) ??
       this.#stored.get(group)?.recovered.state.configuration
-    // The replica votes in a configuration that the metadata has not recorded yet. Once deleted, it could never vote there.
+    // Keep a replica that votes in a configuration which the metadata has not recorded yet. Once deleted, it could never vote there.
     const isAhead = known !== undefined && known.number > configuration
     if (isAhead && known.voters.some(({ broker }) => broker === self.broker)) return
     registry.remove(group)?.stop(movedAway())
@@ -240,14 +240,14 @@ export class Hosting {
   }
 
   /**
-   * A first voter that never had a replica here has no promises to forget, so it may vote at once. Any other replica starts as a
-   * learner in configuration 0, whose voters only say where to pull the log from.
+   * Creates a replica. An initial voter of the group votes at once, unless an earlier replica here was deleted with its promises. Any other
+   * replica starts as a learner in configuration 0, whose voters only say where to pull the log from.
    */
   #create(topic: Topic, placement: PartitionPlacement): void {
     const { self, host, metadata } = this.#options
     const { group, replicas, configuration } = placement
     const isFirstVoter = configuration === 1 && replicas.includes(self.broker) && !this.#hasRetired(placement)
-    // All first voters must write the same configuration, so they use the registered stores.
+    // All initial voters must write the same configuration, so they use the store ids that are registered in the metadata.
     const voters = withStores(replicas, (id) =>
       isFirstVoter ? metadata.broker(id)?.store : metadata.presentStore(id),
     )
@@ -297,7 +297,7 @@ export class Hosting {
   }
 }
 
-/** Opening a group restores its machine from the stored rows. */
+/** Opens a group. Returns the error instead of throwing it if the state machine cannot be restored from its stored rows. */
 function openOrFailure(kind: GroupKind, start: GroupStart, topic: Topic): HostedGroup | Error {
   try {
     return kind.open(start, topic.config)

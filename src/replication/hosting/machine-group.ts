@@ -85,14 +85,14 @@ const PROPOSE_TIMEOUT_MS = 5_000
  */
 class LogCompaction {
   readonly #intervalEntries: number
-  /** The position of the last attempt. If it fails, the next one follows an interval later. */
+  /** The log position of the last attempt to take a checkpoint. If it fails, the next one follows an interval later. */
   #attempt = { slot: 0, logBytes: 0 }
 
   constructor(intervalEntries = INTERVAL_ENTRIES) {
     this.#intervalEntries = intervalEntries
   }
 
-  /** Call this from `ReplicaListener.turnEnded`. */
+  /** On the leader, proposes a TRIM entry if a checkpoint is due. Call this from `ReplicaListener.turnEnded`. */
   turnEnded<Result>(replica: Replica<Result>): void {
     if (!replica.isLeader || replica.isMarking) return
     const { paxos, appliedSlot: slot, logBytes } = replica

@@ -111,7 +111,7 @@ export class Registry {
     return this.#partitions.values()
   }
 
-  /** Includes the replica of the metadata. */
+  /** All replicas on this broker, including that of the metadata. */
   replicas(): IterableIterator<AnyReplica> {
     return this.#replicas.values()
   }
@@ -134,7 +134,7 @@ export class Registry {
     }
   }
 
-  /** For one group, a broker whose replica has stopped is as good as dead. */
+  /** The failure detector's view as it applies to one group: a broker whose replica of that group has stopped counts as dead. */
   linksOf(group: GroupId, links: LinkView): LinkView {
     if (this.#stopped.size === 0) return links
     const isRunning = (broker: BrokerId) => !this.hasStopped(group, broker)

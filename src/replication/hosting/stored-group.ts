@@ -18,8 +18,8 @@ export function emptyGroup(group: GroupId, state: StateRecord): StoredGroup {
 }
 
 /**
- * Loads a group at startup. Recovery leaves chosen entries on disk if they are too many to hold in memory: usually none, but the
- * whole log after the index was lost. `replay.machine` applies them page by page; without a machine they join the tail.
+ * Loads a group at startup. Recovery leaves chosen entries on disk if they are too many for memory: usually none, but the whole log after
+ * the index was lost. `replay.machine` applies them page by page; without it, they are loaded for the replica to apply.
  */
 export async function loadGroup(
   store: LogStore,
@@ -44,7 +44,7 @@ export async function loadGroup(
     const last = Math.min(next + PAGE_SLOTS - 1, replayedThrough)
     const page = await store.readEntries(group, slot(next), slot(last), PAGE_BYTES)
     next += page.length
-    // A stopped broker has closed its store, which then accepts no writes.
+    // End the replay if the broker has stopped, because its closed store accepts no writes.
     if (replay?.isStopped() === true) break
     if (machine === undefined) {
       unapplied.push(...page)

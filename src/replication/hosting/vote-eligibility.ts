@@ -10,9 +10,9 @@ import type { Heartbeats } from './heartbeats.ts'
 import type { LogStore } from '../storage/log-store.ts'
 import { DamagedStoreError } from '../storage/storage-errors.ts'
 
-/** How often observations of peers' stores are saved. They are not promises, so they may be saved late. */
+/** How often the durable LSNs that peers reported are saved. Unlike Paxos promises, they may be saved late. */
 const SAVE_EVERY_MS = 10_000
-/** An observation of lost writes is saved within this time. */
+/** The fact that a peer's store has lost writes is saved within this time. */
 const URGENT_SAVE_MS = 1_000
 
 export interface VoteEligibilityOptions {
@@ -51,7 +51,7 @@ export class VoteEligibility {
     return this.#reason !== undefined
   }
 
-  /** Call it before the first hello is answered: a store that was given up may start at the same time, and ask. */
+  /** Loads the stores that an unsafe recovery declared lost. Call before answering any peer's hello, which may come from such a store. */
   async recallGivenUp(): Promise<void> {
     const { store, heartbeats } = this.#options
     const seen = seenStores(await store.notes.read('seen'))
@@ -64,7 +64,7 @@ export class VoteEligibility {
     return this.#save()
   }
 
-  /** The cluster went on without this store. Its records may differ from the cluster's, so the broker must not serve them. */
+  /** Fences the store and stops the broker, after an unsafe recovery went on without it. Its records may differ from the cluster's. */
   async onGivenUp(): Promise<void> {
     const { store, heartbeats, fatal } = this.#options
     this.#reason = `The cluster was recovered without this broker's store (${store.identity.storeId}), which can never rejoin.`
@@ -74,7 +74,7 @@ export class VoteEligibility {
     fatal(new DamagedStoreError(`${this.#reason} ${remedy}`))
   }
 
-  /** Records this startup and loads earlier observations. Call it after recovery and before the first heartbeat. */
+  /** Records this startup, and loads the saved LSNs of peers' stores. Call it after recovery and before the first heartbeat. */
   async begin(): Promise<void> {
     const { store, lossDetector, heartbeats } = this.#options
     await store.begin()
@@ -85,7 +85,7 @@ export class VoteEligibility {
     this.#ticker.runNow()
   }
 
-  /** Must be durable before any peer learns of this startup, so that later startups know of it too. */
+  /** Adds this startup to `starts.json`. That must be durable before any peer learns of it, so that later startups know of it too. */
   async #saveStart(): Promise<NotedStarts> {
     const { store, bootId } = this.#options
     const { notes, identity, recoveredLsn } = store
@@ -111,7 +111,7 @@ export class VoteEligibility {
     this.#ticker.stop()
   }
 
-  /** `registered` is the other store that this broker is registered with, or undefined if the stores match. */
+  /** Reports the broker as fenced while the metadata lists another store, `registered`, for it. Pass undefined if the stores match. */
   registeredWith(registered: string | undefined): void {
     const { storeId } = this.#options.store.identity
     const sentence =
@@ -158,19 +158,19 @@ export class VoteEligibility {
     return this.#write(() => store.notes.write('seen', seen.map(storedSighting)))
   }
 
-  /** Serializes the writes of notes. */
+  /** Runs the writes of the store's small status files (`Notes`) one at a time. */
   #write(write: () => Promise<void>): Promise<void> {
     this.#writing = this.#writing.then(write)
     return this.#writing
   }
 }
 
-/** Existing data folders call the LSN `walSeq`. */
+/** The form in which a `SeenStore` is saved. Existing data folders call the LSN `walSeq`. */
 function storedSighting({ storeId, bootId, lsn }: SeenStore) {
   return { storeId, bootId, walSeq: lsn }
 }
 
-/** Ignores malformed content. */
+/** Parses the contents of `seen.json`, ignoring anything malformed. */
 function seenStores(note: unknown): readonly SeenStore[] {
   const stored = Array.isArray(note) ? note.filter(isStoredSighting) : []
   return stored.map(({ storeId, bootId, walSeq }) => ({ storeId, bootId, lsn: walSeq }))

@@ -32,7 +32,7 @@ export class Applier<Result> {
   #appliedSlot: Slot
   #appliedChain: number
   #logBytes: number
-  /** Snapshots that the core has not received yet. */
+  /** The number of state snapshots taken for checkpoints that the core has not received yet. */
   #snapshotCount = 0
   /** The proposal whose replication time is being measured. */
   #sampled: { readonly slot: Slot; readonly atMs: number } | undefined

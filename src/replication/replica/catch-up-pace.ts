@@ -12,7 +12,7 @@ export const CATCH_UP_BYTES_MAX = 32 * 1024 * 1024
  * stalled disk, because chunks that were already requested still arrive.
  */
 const WRITE_WAIT_MS_MAX = 250
-/** Short enough that no disk drains the queue in between. */
+/** How often delayed requests check the disk's write queue. Short enough that no disk drains the queue in between. */
 const POLL_MS = 10
 /** After this long, a response is no longer expected: the core has asked another replica or given up. */
 const RESPONSE_MS_MAX = 500

@@ -2,7 +2,7 @@ import { DeadlineHeap } from '../../base/time/deadline-heap.ts'
 import type { Moment } from '../../consensus/paxos/effects.ts'
 import type { Clock, Timer } from '../../base/time/clock.ts'
 
-/** Both methods return the monotonic time at which the next turn is due, or undefined to sleep until woken. */
+/** Something that the loop runs. Both methods return the monotonic time of the next turn, or undefined to sleep until woken. */
 export interface TurnTaker {
   /** Processes pending input. */
   takeTurn(moment: Moment): number | undefined
@@ -87,7 +87,7 @@ export class Loop {
     if (this.#isStopped) return
     const moment = this.clock.moment()
     for (const taker of this.#deadlines.takeDue(moment.nowMs)) this.#awake.add(taker)
-    // Takers that are woken during this turn wait for the next one, behind those for which the time runs out.
+    // Run only the replicas that are awake now. Any that wake during this turn queue up behind those that the time limit leaves over.
     let left = this.#awake.size
     for (const taker of this.#awake) {
       this.#awake.delete(taker)
@@ -108,7 +108,7 @@ export class Loop {
     else this.#deadlines.set(taker, deadlineMs)
   }
 
-  /** Nearly every turn postpones a deadline, so a timer that is too early is kept, and set again when it fires. */
+  /** Sets the timer for the first deadline. Nearly every turn postpones one, so an early timer is kept, and set again when it fires. */
   #setTimer(): void {
     if (this.#isStopped) return
     const atMs = this.#deadlines.firstMs

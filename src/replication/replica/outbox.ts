@@ -20,7 +20,7 @@ export class ReplicaOutbox {
   readonly #group: GroupId
   readonly #isUrgent: boolean
   readonly #trace: Recorder | undefined
-  /** The core bounds this list: one message per write and follower, within the follower's window. */
+  /** Messages that wait for a write to become durable. At most one per write and follower, within the core's in-flight limits. */
   readonly #held: Outgoing[] = []
   readonly #taps = new Set<(to: BrokerId, message: Message) => void>()
   #flushes: Waiters<number> | undefined

@@ -7,7 +7,7 @@ import type { EntryKind } from '../../consensus/paxos/state.ts'
 /** The limit of queued proposals per group. Further ones fail with 'overloaded'. */
 export const QUEUE_COUNT_MAX = 10_000
 
-/** An entry must fit into a frame and into the queue of a lane. Otherwise no follower could get it, or any later one. */
+/** The largest entry. It must fit into a transport frame and a lane's queue, or no follower could get it or any later entry. */
 export const ENTRY_BYTES_MAX = 20 * 1024 * 1024
 
 /** The size of the queued proposals of all groups on a broker. */
@@ -59,7 +59,7 @@ export class Proposals<Result> {
   readonly #queued: QueuedBytes
   #queue: Waiting<Result>[] = []
   readonly #offered = new Map<number, Waiting<Result>>()
-  /** Bounded by the core's limit of undecided slots. */
+  /** The proposals that are in the log but not applied yet. Bounded by the core's limit of undecided slots. */
   readonly #appended = new Map<Slot, Appended<Result>>()
 
   constructor(queued: QueuedBytes) {
@@ -100,7 +100,7 @@ export class Proposals<Result> {
     for (const waiting of this.takeQueue()) waiting.reject(error())
   }
 
-  /** The core responds to each token with `appended` or `refused` in the same step. */
+  /** Tracks a proposal that is being passed to the core, which responds to its token with `appended` or `refused` in the same step. */
   offer(token: number, waiting: Waiting<Result>): void {
     this.#offered.set(token, waiting)
   }
@@ -110,7 +110,7 @@ export class Proposals<Result> {
     this.#offered.delete(token)
   }
 
-  /** If this displaces an earlier proposal, the outcome of that one is unknown: another replica may still hold it. */
+  /** Records a proposal's slot. An earlier proposal at that slot fails with 'outcome-unknown': another replica may still hold it. */
   appended(token: number, slot: Slot, ballot: Ballot): void {
     const waiting = this.#offered.get(token)
     this.#offered.delete(token)
@@ -122,7 +122,7 @@ export class Proposals<Result> {
     this.#appended.set(slot, { ballot, waiting })
   }
 
-  /** The entry that `origin` proposed was chosen at the slot and applied. */
+  /** Resolves or rejects the proposal at an applied slot. `origin` is the ballot that proposed the chosen entry. */
   applied(slot: Slot, origin: Ballot, result: Result): void {
     const appended = this.#appended.get(slot)
     if (appended === undefined) return
@@ -132,7 +132,7 @@ export class Proposals<Result> {
     else appended.waiting.reject(REFUSALS['not-leader']())
   }
 
-  /** A checkpoint replaced these slots, so this replica will never learn which values were chosen there. */
+  /** Fails the proposals up to this slot with 'outcome-unknown': a checkpoint replaced the slots, so their values cannot be learned. */
   passedOver(upTo: Slot): void {
     for (const [slot, { waiting }] of this.#appended) {
       if (slot > upTo) continue
@@ -141,7 +141,7 @@ export class Proposals<Result> {
     }
   }
 
-  /** Timeouts are about equal, so only the oldest proposals need to be checked. */
+  /** Rejects the proposals that have timed out. Timeouts are about equal, so only the oldest need to be checked. */
   expire(nowMs: number): void {
     while (this.#queue.length > 0 && this.#queue[0]!.deadlineMs <= nowMs) {
       const waiting = this.#queue.shift()!

@@ -14,7 +14,7 @@ export interface ReplicaEvents {
   leaderState: []
 }
 
-/** Supplies the histories of a broker's replicas with facts, and receives their reports. Nothing here affects the protocol. */
+/** Gives each `ReplicaHistory` the times that it needs, and receives its election and lag events. It does not affect the protocol. */
 export interface ReplicaObserver {
   readonly events: EventEmitter<ReplicaEvents>
   wallMs(): number
@@ -37,11 +37,11 @@ export class ReplicaHistory {
   readonly #self: BrokerId
   readonly #paxos: Paxos
   readonly #observer: ReplicaObserver
-  /** The last leader before the broker started. Its round is 0 in a new replica. */
+  /** The ballot that was last accepted before the broker started. Its round is 0 in a new replica. */
   readonly #recovered: Ballot
   #term: Term | undefined
   #links: LinkView | undefined
-  /** One bit for each voter, as in `Paxos.voterBits`. Both are 0 unless this replica leads. */
+  /** The in-sync and the lagging voters, as bit sets in the order of the voters. Both are 0 unless this replica leads. */
   #inSyncBits = 0
   #laggingBits = 0
 
@@ -73,7 +73,7 @@ export class ReplicaHistory {
       return
     }
     if (term !== undefined) term.end ??= { atMs: nowMs, reason: this.#reasonOf(event, term) }
-    // A follower also follows a mere candidate. It accepts a ballot only from a replica that has won.
+    // Record a new leader only once its ballot is accepted, which proves that it has won. Before that, `leader` may be a mere candidate.
     if (leader !== undefined && sameBallot(ballot, acceptedBallot)) this.#begin(ballot, nowMs)
   }
 
@@ -99,7 +99,7 @@ export class ReplicaHistory {
     )
   }
 
-  /** A follower keeps following a dead leader until the next election, so only the links show when it failed. */
+  /** Notes when the leader failed. Only the failure detector shows that: a follower keeps its dead leader until the next election. */
   #linksChanged(links: LinkView, nowMs: number): void {
     this.#links = links
     const term = this.#term
@@ -126,7 +126,7 @@ export class ReplicaHistory {
     const leader = ballot.broker
     this.#term = { ballot, bootId: this.#links?.peers.get(leader)?.bootId || undefined, end: undefined }
     const isNew = this.#recovered.round === 0 && ballot.config === 1
-    // A follower that has just started cannot know when its leader was elected.
+    // Record no election on a follower that has just started, because it cannot know when its leader was elected.
     if (before === undefined && leader !== this.#self && !isNew) return
     const previous = before?.ballot ?? this.#recovered
     const leadership: TermStart = {

@@ -63,7 +63,7 @@ export interface ReplicaOptions<Result> {
   readonly tuning: PaxosTuning
   /** The replica catches up even while the disk is busy. Meant for a small group that other groups depend on. */
   readonly isUrgent?: boolean | undefined
-  /** Must stop the replica. Without it, a failure of the machine stops the broker. */
+  /** Called if the state machine throws, and must stop the replica. Without it, the whole broker stops. */
   readonly onMachineFailure?: ((failure: MachineFailure) => void) | undefined
   readonly host: ReplicaHost
   readonly listener: ReplicaListener<Result>

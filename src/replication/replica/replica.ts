@@ -29,7 +29,7 @@ export class Replica<Result> implements TurnTaker {
   readonly machine: StateMachine<Result>
   readonly paxos: Paxos
   readonly trace: Recorder | undefined
-  /** Undefined if the host has no observer. */
+  /** Tracks elections and lagging followers, for monitoring. Undefined if the host has no `observer`. */
   readonly history: ReplicaHistory | undefined
   readonly #self: BrokerId
   readonly #host: ReplicaHost
@@ -110,7 +110,7 @@ export class Replica<Result> implements TurnTaker {
     this.#push({ kind: 'damaged', entries, isStateLost })
   }
 
-  /** The replica promises and accepts nothing until it gets a status that allows it to vote. */
+  /** Reports whether the local store is intact. The replica promises and accepts nothing until a status allows it to vote. */
   onStoreStatus(storeStatus: StoreStatus): void {
     this.#push({ kind: 'storeStatus', storeStatus })
   }
@@ -143,15 +143,15 @@ export class Replica<Result> implements TurnTaker {
   }
 
   /**
-   * Resolves when a configuration with these voters is in effect. Proposals are held meanwhile. Removed voters must
-   * keep their data until the new configuration has a leader (docs/protocol-leaders.md#reconfiguration).
-   * With `after`, ends exactly that configuration, even if the voters stay the same. Errors: see `leader-requests.ts`.
+   * Resolves when a configuration with these voters is in effect. Proposals wait meanwhile. Removed voters must keep their data until the
+   * new configuration has a leader (docs/protocol-leaders.md#reconfiguration). With `after`, ends exactly that configuration, even if the
+   * voters stay the same. Rejects if the core refuses the change, and with 'outcome-unknown' on a timeout.
    */
   reconfigure(voters: readonly ReplicaId[], timeoutMs: number, after?: number) {
     return this.#requests.reconfigure(voters, timeoutMs, after)
   }
 
-  /** Prepares `takeOver`: applies the undecided entries, without a majority. */
+  /** The first step of an unsafe recovery, before `takeOver`: applies the undecided entries without a majority. */
   chooseTail(): void {
     this.#push({ kind: 'chooseTail' })
   }
@@ -254,7 +254,7 @@ export class Replica<Result> implements TurnTaker {
     }
   }
 
-  /** The rest of the step is not carried out, which the protocol tolerates like a crash. */
+  /** Stops the replica or the broker after an error. The step's remaining effects are skipped, which Paxos tolerates like a crash. */
   #fail(error: unknown): void {
     if (!(error instanceof MachineFailure)) this.#host.fatal(error)
     else if (this.#onMachineFailure === undefined) this.#host.fatal(error.cause)
@@ -271,13 +271,13 @@ export class Replica<Result> implements TurnTaker {
     this.trace?.stop()
   }
 
-  /** Leadership is changing. If this replica wins, held proposals need no retry. */
+  /** Whether proposals must stay queued because the leadership is changing. If this replica ends up leading, they need no retry. */
   get #mustHold(): boolean {
     const { paxos } = this
     return paxos.transferTarget !== undefined || paxos.isReconfiguring || paxos.role === 'candidate'
   }
 
-  /** The leader change has ended. If this replica lost, its queue is already empty. */
+  /** Resumes the proposals that waited for a leader change. If this replica lost, its queue is already empty. */
   #offerAgain(): void {
     this.#isHolding = false
     const { deadlineMs } = this.#proposals
@@ -346,7 +346,7 @@ export class Replica<Result> implements TurnTaker {
     }
   }
 
-  /** The core has no link information yet about voters or learners that were just added. */
+  /** Passes the failure detector's view to the core again, so that it covers voters or learners that were just added. */
   #refreshLinks(): void {
     const links = this.#host.links(this.group)
     if (links !== undefined) this.links(links)
@@ -360,7 +360,7 @@ export class Replica<Result> implements TurnTaker {
     this.#push(event)
   }
 
-  /** Queued proposals were never appended, so a retry is safe. The owner of the promised ballot probably leads. */
+  /** After a loss of leadership, rejects queued proposals, which are safe to retry. The promised ballot's owner is the likely leader. */
   #roleChanged(effect: Extract<Effect, { kind: 'role' }>): void {
     if (effect.role !== 'leader' && effect.role !== 'candidate') {
       const { broker } = this.paxos.promised

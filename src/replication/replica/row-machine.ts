@@ -15,14 +15,14 @@ export interface StoredPart {
 
 const NO_ROWS: readonly Row[] = []
 
-/** All stored state of one machine. Each part adds itself when it is created, so none can be missing from the rows. */
+/** All stored state of one machine. Each `Cell` or `Table` adds itself when it is created, so none can be missing from the rows. */
 export class StoredState {
   readonly #byTag = new Map<number, StoredPart>()
   /** The steps that `restore` runs, in the order of definition. */
   readonly #steps: (StoredPart | (() => void))[] = []
   #changed: StoredPart[] = []
 
-  /** A tag is the first byte of a row's key. It is stored on disk, and belongs to one part. */
+  /** Registers a `Cell` or `Table` as the only owner of these tags. A tag is the first byte of a row's key, and is stored on disk. */
   add(part: StoredPart, tags: readonly number[]): void {
     for (const tag of tags) {
       invariant(!this.#byTag.has(tag), 'Each tag of a state machine is used once.', tag)
@@ -31,12 +31,12 @@ export class StoredState {
     this.#steps.push(part)
   }
 
-  /** Rebuilds what is derived from rows. It runs when the parts that were created before this call have been restored. */
+  /** Registers a callback that rebuilds derived state. `restore` runs it after the cells and tables created before this call. */
   onRestore(rebuild: () => void): void {
     this.#steps.push(rebuild)
   }
 
-  /** A part calls this at its first change after its `takeRows`. */
+  /** Marks a `Cell` or `Table` as having rows to store. Each calls this at its first change since its last `takeRows`. */
   noteChange(part: StoredPart): void {
     this.#changed.push(part)
   }
@@ -67,7 +67,7 @@ export class StoredState {
       if (typeof step === 'function') step()
       else step.restore(byPart.get(step) ?? NO_ROWS)
     }
-    // This check comes last, because a step may have a better explanation, such as a newer feature level.
+    // Check for unknown rows last, because a restore step may throw a more helpful error, such as one about a newer feature level.
     invariant(!byPart.has(undefined), 'Each row belongs to a part of its state machine.')
     this.#changed = []
   }
@@ -121,7 +121,7 @@ export class Cell<Value> implements StoredPart {
 
 /** The base of every state machine. A subclass keeps its state in the cells and tables of `stored`, and writes `apply`. */
 export abstract class RowMachine<Result> implements StateMachine<Result> {
-  /** A machine that replaces its parts in `restore` must replace this too. */
+  /** The machine's cells and tables. A subclass that creates new ones in `restore` must replace this object too. */
   protected stored = new StoredState()
 
   abstract apply(entry: Entry): Result

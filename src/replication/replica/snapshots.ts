@@ -14,7 +14,7 @@ const ROWS_PER_TURN = 2_000
 
 interface Job {
   readonly owner: object
-  /** Does one turn's work at each step. */
+  /** The job's work, in pieces. The loop runs one piece per turn. */
   readonly steps: Iterator<void>
   isWaitingForDisk: boolean
 }
@@ -35,7 +35,7 @@ export class Snapshots implements TurnTaker {
     this.#loop = loop
   }
 
-  /** `rows` is read later and must not change. `deliver` is called in a later turn, in the order of the calls. */
+  /** Queues the encoding of a checkpoint. `rows` is read later and must not change. Results are delivered in the order of the calls. */
   take(
     owner: object,
     { rows, ...mark }: Omit<Checkpointed, 'kind' | 'parts'> & { readonly rows: Iterable<Row> },
@@ -47,7 +47,7 @@ export class Snapshots implements TurnTaker {
     this.#add({ owner, steps, isWaitingForDisk: true })
   }
 
-  /** Reads the rows in turns, and keeps none. */
+  /** Iterates over the rows in the background and discards them. Used to compute a state checksum without a checkpoint. */
   read(owner: object, rows: Iterable<Row>): void {
     this.#add({ owner, steps: passOver(rows), isWaitingForDisk: false })
   }
@@ -57,7 +57,7 @@ export class Snapshots implements TurnTaker {
     this.#loop.wake(this)
   }
 
-  /** Call this when the owner has stopped or was reset to a later checkpoint. */
+  /** Cancels the owner's pending snapshots. Call this when its replica has stopped or was reset to a later checkpoint. */
   drop(owner: object): void {
     this.#waiting = this.#waiting.filter((job) => job.owner !== owner)
   }
@@ -68,7 +68,7 @@ export class Snapshots implements TurnTaker {
     if (oldest.isWaitingForDisk && this.#store.usage().pendingBytes > PENDING_BYTES_MAX)
       return nowMs + POLL_MS
     oldest.isWaitingForDisk = false
-    // A step can stop its owner, which drops the job.
+    // Remove a finished job only if it is still queued: a step can stop the replica, which drops its jobs.
     if (oldest.steps.next().done === true && this.#waiting[0] === oldest) this.#waiting.shift()
     if (this.#waiting.length > 0) this.#loop.wake(this)
     return undefined

@@ -3,10 +3,10 @@ import type { Slot } from '../../base/ids.ts'
 import type { StateChecksum } from '../digest.ts'
 import type { Row, StateMachine } from './state-machine.ts'
 
-/** A row takes about 10 µs, so a group that often goes idle spends at most a thousandth of the time on checksums. */
+/** The pause after a checksum, per row. A row takes about 10 µs, so checksums use at most a thousandth of a group's time. */
 const PAUSE_MS_PER_ROW = 10
 
-/** Computes checksums of one machine's state, by watching its rows pass. They do not depend on the order of the rows. */
+/** Computes checksums of a state machine while a caller iterates over its rows. They do not depend on the order of the rows. */
 export class StateChecksums {
   /** Undefined until the first checksum is complete. */
   latest: StateChecksum | undefined
@@ -20,7 +20,7 @@ export class StateChecksums {
     this.#nowMs = nowMs
   }
 
-  /** Whether the state at this slot is worth a pass over the rows for its checksum alone. */
+  /** Whether to compute a checksum outside a checkpoint: this slot has none yet, and the pause after the last one is over. */
   isDue(slot: Slot): boolean {
     return slot > this.#begunAt && this.#nowMs() >= this.#pausedUntilMs
   }

@@ -28,7 +28,7 @@ export interface StateMachine<Result> {
   allRows(): Iterable<Row>
   /** Replaces the whole state with rows from the index or from a checkpoint. */
   restore(rows: readonly Row[], applied: AppliedPoint): void
-  /** A u32 that is equal on all replicas for a row of `allRows` with the same meaning. */
+  /** The checksum (u32) of a row of `allRows`. Rows with the same meaning must give the same checksum on all replicas. */
   checksumOf(row: Row): number
 
   /** Records only: the offset of the next record. A machine without it gets a checkpoint at each TRIM entry. */
@@ -51,7 +51,7 @@ export class MachineFailure extends Error {
   override readonly name = 'MachineFailure'
 }
 
-/** The error to throw if a machine has thrown `cause` at this slot. A broker that is too old must still exit, and say so. */
+/** Wraps an error that a state machine threw. An IncompatibleVersionError stays as it is, so that an outdated broker exits with it. */
 export function machineFailure(cause: unknown, slot: number): Error {
   if (cause instanceof IncompatibleVersionError) return cause
   return new MachineFailure(`The state machine failed at slot ${slot}: ${String(cause)}`, { cause })

@@ -80,7 +80,7 @@ export class Table<Key, Value> implements StoredPart {
     this.#changed.clear()
   }
 
-  /** Without a value, the row deletes its key. */
+  /** Encodes one map entry as a row. Without a value, the row deletes its key. */
   protected rowOf(key: Key, value: Value | undefined): Row {
     const format = this.#format
     return {

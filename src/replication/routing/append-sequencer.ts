@@ -6,7 +6,7 @@ import type { CallRoute } from './routes.ts'
 export interface Ticket {
   readonly queue: Queue
   readonly number: number
-  /** Undefined while the append waits to be sent. */
+  /** The route on which the append is in flight. Undefined while it waits to be sent. */
   reservation: Reservation | undefined
   /** When the append began to wait for earlier appends at another broker. */
   heldUpSinceMs: number | undefined
@@ -23,7 +23,7 @@ interface Queue {
   readonly group: GroupId
   /** The appends that wait to be sent, oldest first. */
   readonly waiting: Ticket[]
-  /** The reservation of the append that was sent last. */
+  /** The route of the append that was sent last, and the number of appends in flight on it. */
   reservation: Reservation | undefined
   count: number
   lastNumber: number
@@ -37,7 +37,7 @@ const HOLD_UP_MS = 250
  * the new leader before those are sent again. Thousands may be waiting, so only the next one is woken.
  */
 export class AppendSequencer {
-  /** Wakes an append when it may be able to go. */
+  /** Wakes a waiting append when it may have become ready to send. */
   readonly turns = new Waiters<Ticket>()
   readonly #queues = new Map<GroupId, Queue>()
   readonly #isReachable: (broker: BrokerId) => boolean
@@ -109,7 +109,7 @@ export class AppendSequencer {
 
   #holdsUp({ route, count }: Reservation, nextRoute: CallRoute, next: Ticket, nowMs: number): boolean {
     if (count === 0) return false
-    // Unlike a former leader, the same leader would still store an append that arrives late on the old route.
+    // If only the route changed, wait for all earlier replies. The same leader would still store a late append, out of order.
     if (route.to === nextRoute.to) return true
     if (!this.#isReachable(route.to)) return false
     next.heldUpSinceMs ??= nowMs

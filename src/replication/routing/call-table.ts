@@ -47,7 +47,7 @@ export class CallTable {
     return call
   }
 
-  /** Errors: PeerUnreachable or 'overloaded' (the call did not run), PeerLost (it may have run), and the call's own. */
+  /** Runs a call at one broker. Throws PeerUnreachable or 'overloaded' (it did not run), PeerLost (it may have), or the call's error. */
   async at<Request, Reply>(
     broker: BrokerId,
     call: Call<Request, Reply>,
@@ -67,8 +67,8 @@ export class CallTable {
   }
 
   /**
-   * The replies of those brokers that can be reached, respond in time, and do not reject the call, as one of an older
-   * version does. Any other error is a bug in this broker, and is thrown.
+   * Runs a call at several brokers and returns their replies. Leaves out brokers that are unreachable, time out, or reject the call (as an
+   * older version may). Any other error is a bug in this broker, and is thrown.
    */
   async askAll<Request, Reply>(
     brokers: Iterable<BrokerId>,
@@ -88,7 +88,7 @@ export class CallTable {
     return new Map((await Promise.all(Array.from(brokers, ask))).flat())
   }
 
-  /** Like `askAll` for one broker. */
+  /** Runs a call at one broker. Resolves with undefined if the broker is unreachable, times out, or rejects the call. */
   async ask<Request, Reply>(
     broker: BrokerId,
     call: Call<Request, Reply>,
@@ -99,8 +99,8 @@ export class CallTable {
   }
 
   /**
-   * Gets each item handled by one of its `brokers`, which are tried in order. A round makes one call per broker. `take`
-   * gets each reply, and returns the items that it leaves open. Resolves with the items that no broker has handled.
+   * Gets each item handled by one of its `brokers`, which are tried in order. A round makes one call per broker. `take` processes each
+   * reply, and returns the items that are still unhandled. Resolves with the items that no broker has handled.
    */
   async askInTurn<Item extends { readonly brokers: readonly BrokerId[] }, Request, Reply>(
     items: readonly Item[],
@@ -139,7 +139,7 @@ export class CallTable {
     return route.relays.length === 0 ? send(route.to, request) : sendRelayed(route, holder, request, send)
   }
 
-  /** The sender may have chosen this relay by an old heartbeat. A call into a silent link would have an unknown outcome. */
+  /** Relays another broker's call. Fails at once if the next link is down, because sending would leave the outcome unknown. */
   #passOn(request: PeerRequest, context: CallContext): Promise<Uint8Array> {
     return passOn(request, async (route, holder, inner) => {
       if (!this.routes.isLinked(route.relays[0] ?? route.to)) throw new PeerUnreachable('The link is down.')
@@ -171,7 +171,7 @@ export class CallTable {
     return encodeBody(call.reply, await call.run(value, { group, timeoutMs, abort }))
   }
 
-  /** Includes the name, because a broker that skipped a command would give the next topic the same id and the same group. */
+  /** Identifies a group's topic by name and id. A broker that skipped a metadata command would give the same id to another topic. */
   #topicOf(group: GroupId): string | undefined {
     const topic = this.#metadata.partition(group)?.topic
     return topic === undefined ? undefined : `'${topic.name}' (${topic.id})`

@@ -4,7 +4,7 @@ import { SynodError } from '../../base/errors.ts'
 import type { Holder } from '../../base/pools/holder.ts'
 import type { GroupId } from '../../base/ids.ts'
 
-/** Something that a broker does for a group. The caller need not know whether it runs here or at another broker. */
+/** A remote procedure call for a Paxos group. The caller need not know whether it runs here or at another broker. */
 export interface Call<Request, Reply> {
   /** Unique among all calls of a broker. */
   readonly name: string
@@ -35,7 +35,7 @@ export interface CallContext {
   readonly timeoutMs: number
   /** Read `signal` only if the call needs it: the transport creates it on first use, together with a timer. */
   readonly abort?: { readonly signal: AbortSignal } | undefined
-  /** Whose share of the link the call uses. Without it, all calls of one name count as one holder. */
+  /** The client that the call counts against, in the limit on calls to a peer. By default, calls of one name share a quota. */
   readonly holder?: Holder | undefined
 }
 

@@ -8,17 +8,17 @@ import type { LogStore } from '../storage/log-store.ts'
 
 const MIB = 1024 * 1024
 const TIMEOUT_MS = 2_000
-/** A reservation ends by itself after this long, because its holder may have died. */
+/** A reservation of disk space expires after this long, because the broker that made it may have died. */
 const LEASE_MS = 30_000
-/** The holder of a reservation renews it this often, with the bytes that it has yet to write. */
+/** How often a task renews its reservation of disk space, with the bytes that it has yet to write. */
 export const RENEW_ROOM_MS = 2_000
-/** New work leaves this much free beside its own bytes, because LevelDB holds a table twice while it rewrites it. */
+/** The extra free space that a new reservation requires, because LevelDB holds a table twice while it rewrites it. */
 const MARGIN = { bytes: 16 * MIB, share: 1 / 8 }
-/** The part of a disk's reserve that work may borrow if its end frees space. */
+/** The share of a disk's minimum free space (`reserveBytes`) that a task may use if it frees space when it ends. */
 const BORROWED_SHARE = 1 / 2
 
 export interface RoomClaim {
-  /** A claim replaces an earlier one with this name. */
+  /** Identifies the reservation. A request replaces an earlier reservation of the same name. */
   readonly name: string
   /** The bytes that the work has yet to write. 0 ends the reservation. */
   readonly bytes: number
@@ -38,7 +38,7 @@ export class DiskRoom {
   readonly #store: Pick<LogStore, 'space'>
   readonly #clock: Pick<Timers, 'nowMs'>
   readonly #calls: CallTable
-  /** Responds with the bytes that are missing, or with 0. */
+  /** Asks a broker to reserve space. It responds with the bytes that it lacks, or with 0 on success. */
   readonly #call: Call<RoomClaim, number>
   readonly #held = new Map<string, { readonly bytes: number; readonly untilMs: number }>()
 
@@ -70,7 +70,7 @@ export class DiskRoom {
     await this.#calls.askAll(brokers, this.#call, { name, bytes: 0, stage: 'new' }, { timeoutMs: TIMEOUT_MS })
   }
 
-  /** Whether further records would leave too little space for work in progress, which could then never finish and free its own. */
+  /** Whether the remaining space is needed for reservations. More records would keep those tasks from finishing and freeing space. */
   isNeeded({ freeBytes, reserveBytes = 0 }: DiskSpace): boolean {
     const reserved = this.#reservedBytes()
     return reserved > 0 && freeBytes - reserved < reserveBytes * (1 - BORROWED_SHARE) + 2 * MARGIN.bytes
@@ -103,7 +103,7 @@ export class DiskRoom {
   }
 }
 
-/** Two digits are enough, and keep a message the same while the free space fluctuates. */
+/** Formats a size in MiB, rounded up to two significant digits, so that a message stays the same while free space fluctuates. */
 function mebibytes(bytes: number): string {
   const count = Math.ceil(bytes / MIB)
   const step = 10 ** Math.max(0, String(count).length - 2)

@@ -74,7 +74,7 @@ export class Inspector {
     }
   }
 
-  /** Undefined if the broker has no replica, or does not respond. */
+  /** A group's state at one broker. Undefined if the broker has no replica, or does not respond. */
   async at(broker: BrokerId, group: GroupId): Promise<PaxosGroupState | undefined> {
     const context = { group, timeoutMs: STATE_TIMEOUT_MS }
     const states = await this.#options.router.calls.ask(broker, this.#states, [group], context)

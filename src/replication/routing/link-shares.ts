@@ -4,14 +4,14 @@ import type { Holder } from '../../base/pools/holder.ts'
 import type { BrokerId } from '../../base/ids.ts'
 import { withAbort } from './call.ts'
 
-/** A larger call takes several slots in the pool, so that a full pool still fits into the transport's queue. */
+/** A call uses one more unit of the per-peer call limit for every this many bytes, so that all calls fit the transport's queue. */
 const PLACE_BYTES = 6 * 1024
-/** While the pool's usage is within this limit, calls cannot be evicted. That saves each of them an AbortController. */
+/** Calls that start while a peer's usage is within this limit are never evicted for other clients, and so need no AbortController. */
 const PINNED_MAX = OUTSTANDING_REQUESTS_MAX / 8
 
 /**
- * Shares the calls that may be in flight to each peer among their holders. The peer admits as many from each sender, so
- * the shares hold there too. One pool per peer keeps a stalled peer from affecting calls to the others.
+ * Divides the limit on calls in flight to each peer fairly among clients. The peer admits the same number from each sender, so the division
+ * holds there too. One pool per peer keeps a stalled peer from affecting calls to the others.
  */
 export class LinkShares {
   readonly #pools = new Map<BrokerId, Pool>()
@@ -20,7 +20,7 @@ export class LinkShares {
     return [...this.#pools.values()]
   }
 
-  /** An eviction aborts the signal of `send`. Errors: 'overloaded' if nothing was sent. */
+  /** Runs `send` within the client's share of calls, and aborts its signal on eviction. Throws 'overloaded' if nothing was sent. */
   async run<Reply>(
     peer: BrokerId,
     call: { readonly holder: Holder; readonly byteLength: number; readonly signal: AbortSignal | undefined },

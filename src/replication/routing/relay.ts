@@ -5,7 +5,7 @@ import { brokerId, type BrokerId } from '../../base/ids.ts'
 import { decodeBody, encodeBody, type Codec } from './call.ts'
 import type { CallRoute } from './routes.ts'
 
-/** The kind of a request that its receiver passes on. */
+/** The request kind that asks its receiver to forward a call to another broker. */
 export const RELAY = 'relay'
 
 const HEAD = z.object({
@@ -20,7 +20,7 @@ const ENVELOPE: Codec<CallRoute & Omit<PeerRequest, 'group'> & { readonly holder
   decode: (head, body) => ({ ...HEAD.parse(head), body }),
 }
 
-/** The target's own errors travel as errors. The two failures of the transport are not SynodErrors, and travel as this. */
+/** A relay's reply: the target's reply, or a transport failure on the way there. The target's own errors travel as SynodErrors. */
 const OUTCOME: Codec<{ readonly failure: 'unreachable' | 'lost' | null; readonly body: Uint8Array }> = {
   encode: ({ failure, body }) => [failure, body],
   decode: (failure, body) => ({ failure: z.enum(['unreachable', 'lost']).nullable().parse(failure), body }),

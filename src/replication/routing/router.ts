@@ -38,8 +38,8 @@ const HOP_MS = 500
 const HINTS_MAX = 100_000
 
 /**
- * The log itself decides these errors, so they also hold for an earlier attempt whose reply was lost. No other
- * rejection does: the earlier attempt may still reach the log, or it may have succeeded and caused the rejection.
+ * Errors that are reported even after an earlier attempt's reply was lost, because the log decides them for that attempt too. Any other
+ * rejection becomes 'outcome-unknown': the earlier attempt may still reach the log, or may have caused the rejection.
  */
 const DECIDED: ReadonlySet<ErrorCode> = new Set([
   'sequence-gap',
@@ -55,7 +55,7 @@ type Obstacle = 'leader' | 'turn' | 'earlier-replies'
 interface Search {
   readonly routed: RoutedGroup
   readonly effect: CallEffect
-  /** Only ordered calls have a ticket. */
+  /** The call's position in its group's queue of ordered calls. Undefined if the call is not ordered. */
   readonly ticket: Ticket | undefined
   /** The replicas that were asked in this round. Undefined while the leader is known. */
   tried: Set<BrokerId> | undefined
@@ -81,7 +81,7 @@ export class Router {
   readonly #clock: Clock
   readonly #peers: Pick<Peers, 'isVoting'>
   readonly #hints = new Map<GroupId, BrokerId>()
-  /** One per route, aborted when the route seems broken: a network partition does not close TCP connections. */
+  /** Cancels the repeatable calls on a route when it seems broken, because a network partition does not close TCP connections. */
   readonly #aborts = new Map<CallRoute, AbortController>()
   readonly #order = new AppendSequencer((broker) => this.#reaches(broker))
 
@@ -118,7 +118,7 @@ export class Router {
     let abort = this.#aborts.get(route)
     if (abort === undefined) {
       this.#aborts.set(route, (abort = new AbortController()))
-      // Each pending call listens to it, and the transport limits their number.
+      // Turn off the listener warning: each pending call listens to this signal, and the transport limits their number.
       setMaxListeners(0, abort.signal)
     }
     return abort
@@ -133,7 +133,7 @@ export class Router {
   }
 
   /**
-   * Whether there is a local follower, and another voter is behind a relay. Only calls are relayed, so the follower may
+   * Whether the local replica is a follower that reaches some voter only through another broker. Paxos messages are not relayed, so it may
    * miss both elections and records, and this broker must act as if it had no replica.
    */
   isCutOff(group: GroupId): boolean {
@@ -153,7 +153,7 @@ export class Router {
     return broker === this.#self || this.#peers.isVoting(broker) || this.#routes.isRelayed(broker)
   }
 
-  /** Ignores hints that name this broker: it is not a voter, so it cannot lead. */
+  /** The leader according to earlier replies. Ignores a hint that names this broker, whose own replica would know if it led. */
   #hinted(group: GroupId): BrokerId | undefined {
     const leader = this.#hints.get(group)
     return leader === this.#self ? undefined : leader
@@ -166,8 +166,8 @@ export class Router {
   }
 
   /**
-   * `timeoutMs` limits the call itself, not the wait for a leader.
-   * Errors: 'no-leader', 'no-quorum', 'not-enough-in-sync', 'partition-stopped' (nothing was done), 'outcome-unknown', and the call's own.
+   * Runs a call at the group's leader. `timeoutMs` limits the call itself, not the wait for a leader. Errors: 'no-leader', 'no-quorum',
+   * 'not-enough-in-sync', 'partition-stopped' (nothing was done), 'outcome-unknown', and the call's own.
    */
   async atLeader<Request, Reply>(
     routed: RoutedGroup,
@@ -231,7 +231,7 @@ export class Router {
     return ticket === undefined || this.#order.mayGo(ticket, route, nowMs) ? route : 'earlier-replies'
   }
 
-  /** Throws if the call has no time left. */
+  /** Waits for a leader, or for earlier ordered calls, before the next attempt. Throws if the call has no time left. */
   #waitFor(obstacle: Obstacle, search: Search): Promise<unknown> {
     const leftMs = Math.min(search.giveUpMs, search.endMs) - this.#clock.nowMs()
     if (leftMs <= 0 || this.#isStopped(search.routed)) throw this.#finalError(search)
@@ -264,10 +264,10 @@ export class Router {
     const { group } = routed
     const isCutOff = this.isCutOff(group)
     const leader = isCutOff ? this.#hinted(group) : this.leaderOf(group)
-    // A call to a suspected leader would leave its outcome unknown for seconds.
+    // Use the known leader only if it seems reachable. A call to a dead one would leave its outcome unknown for seconds.
     if (leader !== undefined && this.#reaches(leader)) return leader
     if (!isCutOff && this.#registry.replica(group)?.paxos.isVoter === true) return undefined
-    // Without a voter that hears the others, this broker would not notice an election, so it asks the replicas in turn.
+    // Ask the replicas in turn. This broker has no voter that is linked to the other voters, so it would not notice an election.
     const tried = (search.tried ??= new Set())
     const untried = this.#candidates(routed).filter(
       (broker) => broker !== this.#self && !tried.has(broker) && this.#reaches(broker),
@@ -278,14 +278,14 @@ export class Router {
     return next
   }
 
-  /** A learner may lead before the metadata lists it as a replica. */
+  /** The brokers that may lead the group. Includes learners, because one may lead before the metadata lists it as a replica. */
   #candidates(routed: RoutedGroup): readonly BrokerId[] {
     const learners = this.#metadata.partition(routed.group)?.placement.learners ?? []
     const known = this.leaderOf(routed.group)
     return [...(known === undefined ? [] : [known]), ...this.replicasOf(routed), ...learners]
   }
 
-  /** Throws unless the call may be retried. */
+  /** Updates the leader hint and the routes after a failed attempt. Throws unless the call may be retried. */
   #attemptFailed(error: unknown, route: CallRoute, search: Search, startedMs: number): void {
     const { routed, effect, ticket } = search
     if (error instanceof PeerUnreachable || error instanceof PeerLost) this.#routes.failed(route)

@@ -22,14 +22,14 @@ export class Routes {
     this.#self = self
   }
 
-  /** The direct route also stands for a broker that cannot be reached at all. */
+  /** The current route to a broker. Returns the direct route if the broker cannot be reached at all. */
   to(broker: BrokerId): CallRoute {
     let route = this.#relayed.get(broker) ?? this.#direct.get(broker)
     if (route === undefined) this.#direct.set(broker, (route = { to: broker, relays: [] }))
     return route
   }
 
-  /** Whether calls to the broker have a chance: it is this one, it is heard, or a peer has a link to it. */
+  /** Whether calls to the broker may succeed: it is this broker, its messages arrive here, or a peer can relay to it. */
   reaches(broker: BrokerId): boolean {
     return broker === this.#self || this.#peers.get(broker)?.alive === true || this.isRelayed(broker)
   }
@@ -43,7 +43,7 @@ export class Routes {
     return this.#relayed.has(broker)
   }
 
-  /** Stricter than `reaches`: a broker that is only heard may not hear this one. */
+  /** Whether there is a two-way link or a relay to the broker. Stricter than `reaches`, which also accepts a one-way link. */
   isWorking(broker: BrokerId): boolean {
     return this.isLinked(broker) || this.isRelayed(broker)
   }
@@ -52,7 +52,7 @@ export class Routes {
     return this.#relayed.size > 0
   }
 
-  /** A route that still works is kept, because appends must wait for each other when it changes. */
+  /** Recomputes the relays. A route that still works is kept, because after a change, appends must wait for all earlier replies. */
   update({ peers }: LinkView): void {
     this.#peers = peers
     for (const [broker, route] of this.#relayed)
@@ -65,20 +65,20 @@ export class Routes {
   }
 
   /**
-   * A replica at the end of a relay has named its leader. A leader needs only a majority of its own group, so no peer of
-   * this broker may have a link to it. It is then reached through that replica.
+   * Adds a route with two relays: a replica that was reached through a relay becomes the second relay to the leader that it named. A leader
+   * needs links only to a majority of its own group, so it may have none to this broker's peers.
    */
   extend({ relays, to: replica }: CallRoute, leader: BrokerId): void {
     if (relays.length === 1 && leader !== this.#self && !this.isWorking(leader))
       this.#relayed.set(leader, { to: leader, relays: [...relays, replica] })
   }
 
-  /** No heartbeat reports on the last link of an extended route, so only a failed call ends it. */
+  /** Drops a route with two relays after a call on it failed. No heartbeat reports on its last link, so only a call can test that. */
   failed(route: CallRoute): void {
     if (route.relays.length > 1 && this.#relayed.get(route.to) === route) this.#relayed.delete(route.to)
   }
 
-  /** Checks the first two links. A peer that is shutting down would lose the replies. */
+  /** Whether a relayed route's first two links are up, and its first relay is not shutting down, which would lose the replies. */
   #works({ to, relays }: CallRoute): boolean {
     const relay = this.#peers.get(relays[0]!)
     return (

@@ -61,7 +61,7 @@ export class StoppedReplicas {
     this.#ticker.stop()
   }
 
-  /** Repeats the notice for peers that restart, and ends once all have heard that no replica is stopped. */
+  /** Sends all peers the list of stopped replicas. This repeats, for peers that restart, until all have received an empty list. */
   async #announce(): Promise<void> {
     const { registry, heartbeats, calls } = this.#parts
     const peers = [...(heartbeats.view?.peers.keys() ?? [])]

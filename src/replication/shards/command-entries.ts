@@ -12,7 +12,7 @@ export interface CommandEntry<Command> {
   readonly commands: Command[]
 }
 
-/** Both times are 0 until `stampEntry` sets them. */
+/** Encodes commands as an entry body. The shard time and the wall time in its header are 0 until `stampEntry` sets them. */
 export function writeCommands(commands: readonly { readonly kind: string }[]): Buffer {
   let text = EMPTY_HEADER
   for (const command of commands) text += `${JSON.stringify(command)}\n`
@@ -25,7 +25,7 @@ export function stampEntry(body: Uint8Array, at: number, wallMs: number): void {
   writeU64(asBuffer(body), Math.max(0, Math.floor(wallMs)), 8)
 }
 
-/** One entry with all commands in order, and with the times of the first body. */
+/** Merges entry bodies into one, with all commands in order and with the timestamps of the first body. */
 export function joinEntries(bodies: readonly Uint8Array[]): Buffer {
   return Buffer.concat(bodies.map((body, index) => (index === 0 ? body : body.subarray(HEADER_BYTES))))
 }
@@ -37,8 +37,8 @@ export function commandCount(body: Uint8Array): number {
 }
 
 /**
- * Checks only the kinds of the commands. Throws `IncompatibleVersionError` if this version cannot have written the entry.
- * `subject` names the machine in that error.
+ * Decodes an entry body, and checks only the kinds of its commands. Throws `IncompatibleVersionError` if this version cannot have written
+ * the entry. `subject` names the state machine in that error.
  */
 export function readCommands<Command>(
   body: Uint8Array,

@@ -42,7 +42,7 @@ export abstract class CommandShard<
     this.#options = options
   }
 
-  /** Attaches a coordinator until `signal` is aborted. It gets each applied entry, and new entries carry the returned time. */
+  /** Attaches a coordinator until `signal` aborts: `applied` gets each applied entry, and the returned clock stamps new entries. */
   lead(clock: Timers, signal: AbortSignal, applied: (entry: Applied) => void): ShardTime {
     const time = new ShardTime(clock, this.machine)
     this.#leadership = { time, applied }
@@ -85,7 +85,7 @@ export abstract class CommandShard<
   }
 }
 
-/** Each proposal gets only the result of its own command. */
+/** Merges proposals into one entry. Each proposal still resolves with only the result of its own command. */
 function joined<Applied extends WithResults>(proposals: readonly Waiting<Applied>[]): Waiting<Applied> {
   const first = proposals[0]!
   if (proposals.length === 1) return first

@@ -7,7 +7,7 @@ import { notLeader } from '../errors.ts'
 import type { Placements } from '../hosting/group-kind.ts'
 import type { Registry } from '../hosting/registry.ts'
 
-/** A new leader rejects read barriers until the log that it inherited is chosen. */
+/** How often a new leader retries its read barrier, which fails until the log that it inherited is chosen. */
 const BARRIER_RETRY_MS = 10
 
 interface Host {
@@ -21,18 +21,18 @@ interface Options<Coordinator> {
   readonly topic: string
   /** Delays `start` until the replica has applied all entries of earlier leaders. */
   readonly needsBarrier?: boolean
-  /** May run inside the replica's turn. `signal` is aborted with a 'no-leader' error when the leadership ends. */
+  /** Creates a coordinator, possibly inside the replica's turn. `signal` aborts with a 'no-leader' error when the leadership ends. */
   readonly start: (shard: GroupId, signal: AbortSignal) => Coordinator
 }
 
 /** Keeps a coordinator for each shard of one service that this broker leads. Each ballot gets a new coordinator. */
 export class Coordinators<Coordinator> {
-  /** `change`: `all` may return other coordinators than before. */
+  /** Emits `change` when a coordinator has started or ended. */
   readonly events = new EventEmitter<{ change: [] }>()
   readonly topic: string
   readonly #host: Host
   readonly #options: Options<Coordinator>
-  /** Includes the shards that still wait for their barrier. */
+  /** The shards that this broker leads, including those whose coordinator still waits for earlier leaders' entries to be applied. */
   readonly #led = new Map<GroupId, AbortController>()
   readonly #running = new Map<GroupId, Coordinator>()
 
@@ -44,7 +44,7 @@ export class Coordinators<Coordinator> {
     for (const { group } of host.registry.led()) this.#roleChanged(group)
   }
 
-  /** Error: 'no-leader', with a hint for the router. */
+  /** The shard's coordinator on this broker. Throws 'no-leader', with a hint for the router, if it does not run here. */
   of(shard: GroupId): Coordinator {
     const coordinator = this.#running.get(shard)
     if (coordinator === undefined) throw notLeader(this.#host.registry.replica(shard)?.paxos.leader)

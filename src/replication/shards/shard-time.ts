@@ -7,14 +7,14 @@ const CHECK_MS = 500
 const GAP_MS_MAX = 1_000
 
 export interface Alarm {
-  /** Replaces an earlier setting. */
+  /** Sets the alarm to fire after this delay, replacing any earlier setting. */
   setIn(delayMs: number): void
   clear(): void
 }
 
 /**
- * The time of one leadership. It does not count pauses of this process, during which no client could reach the
- * coordinator. Without an alarm there is no timer, so a pause goes unnoticed, but then no deadline can suffer from it.
+ * A coordinator's clock, for as long as it leads its shard. It skips pauses of this process, during which no client could reach the
+ * coordinator. Pauses are detected only while an alarm is set; at other times there is no deadline that they could affect.
  */
 export class ShardTime {
   readonly #clock: Timers
@@ -58,7 +58,7 @@ export class ShardTime {
     return Math.floor(this.#readAtMs - atMs - (this.#ranMs % 1))
   }
 
-  /** Creates a timer that counts `ranMs`. */
+  /** Creates a timer whose delay excludes pauses of this process. */
   alarm(run: () => void): Alarm {
     const key = { run }
     return {
@@ -66,7 +66,7 @@ export class ShardTime {
         this.#alarms.set(key, this.ranMs() + delayMs)
         this.#schedule()
       },
-      // The timer stays, because a busy shard sets the next alarm at once.
+      // Leave the underlying timer running, because a busy shard sets the next alarm at once.
       clear: () => this.#alarms.delete(key),
     }
   }

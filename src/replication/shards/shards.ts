@@ -37,7 +37,7 @@ interface Options<Coordinator> extends ShardSource<Coordinator> {
   readonly timeoutMs: number
   /** The maximum number of concurrent `limited` calls, divided equally among the shards. Default: unlimited. */
   readonly runningMax?: number
-  /** Replaces errors of calls, because the router words them for producers. */
+  /** Replaces errors of calls, by code, because the router's messages are written for producers. */
   readonly reword: Partial<Record<ErrorCode, (cause: SynodError) => SynodError>>
 }
 
@@ -61,7 +61,7 @@ export class Shards<Coordinator> {
     return this.host.metadata.topic(this.#options.coordinators.topic)?.partitions
   }
 
-  /** Empty until some broker has called `create`. */
+  /** The placements of the service's shards. Empty until some broker has called `create`. */
   async all(): Promise<readonly PartitionPlacement[]> {
     if (this.#known === undefined) await this.#options.catchUp()
     return this.#known ?? []
@@ -89,7 +89,7 @@ export class Shards<Coordinator> {
     })
   }
 
-  /** Runs a call of a kind whose number depends on clients. Callers take turns, so such a call must not wait long at the coordinator. */
+  /** Runs a client's call at a coordinator, through a fair queue that limits concurrency. So the call must not wait long there. */
   limited<Request, Reply>(
     shard: PartitionPlacement,
     call: Call<Request, Reply>,
@@ -111,7 +111,7 @@ export class Shards<Coordinator> {
     )
   }
 
-  /** Runs a call of a kind whose number is bounded elsewhere. `waitMs` is how long the call may wait for events at the coordinator. */
+  /** Runs a call at a coordinator without a concurrency limit: the caller needs its own. The call may wait `waitMs` there for events. */
   async atShard<Request, Reply>(
     shard: PartitionPlacement,
     call: Call<Request, Reply>,

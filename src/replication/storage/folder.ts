@@ -36,7 +36,7 @@ export async function makeDatabasePrivate(path: string): Promise<void> {
   for (const name of await readdir(path).catch(() => [])) await makePrivate(join(path, name))
 }
 
-/** Leaves a shared folder such as /tmp as it is. Some volumes have no modes, which must not stop a broker. */
+/** Removes other users' access, except from a shared folder such as /tmp. Ignores errors, because some volumes have no modes. */
 async function makePrivate(path: string): Promise<void> {
   const mode = (await stat(path).catch(() => undefined))?.mode ?? 0
   if ((mode & OTHERS) !== 0 && (mode & STICKY) === 0) await chmod(path, mode & ~OTHERS).catch(() => {})
@@ -66,7 +66,7 @@ export function isGone(error: unknown): boolean {
   return error instanceof Error && 'code' in error && error.code === 'ENOENT'
 }
 
-/** An I/O error may be transient, so an unreadable file counts as neither missing nor damaged. */
+/** The error for a file that cannot be read. An I/O error may be transient, so the file counts as neither missing nor damaged. */
 export function unreadable(path: string, cause: unknown): DataFolderError {
   const reason = cause instanceof Error ? cause.message : String(cause)
   return new DataFolderError(

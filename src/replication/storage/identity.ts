@@ -29,8 +29,8 @@ export interface IdentityFile {
 }
 
 /**
- * Reads and compares both copies, or formats an empty store. The journal's copy is written first and has a checksum, so
- * a missing or damaged file is restored from it.
+ * Reads the store's identity from the journal and from store.json and compares the two, or formats an empty store. The journal's copy is
+ * written first and has a checksum, so a missing or damaged file is restored from it.
  */
 export async function openIdentity(
   { journal, identity: file, notes }: { journal: KeyValue; identity: IdentityFile; notes: Notes },
@@ -64,7 +64,7 @@ export async function openIdentity(
     )
   }
   if (inFile !== undefined && formatIdentity(inFile) === formatIdentity(identity)) return identity
-  // A crash while the store joined its cluster leaves the file one step behind.
+  // A crash while the store joined its cluster leaves store.json without the cluster id. That needs no warning.
   const isBehind = inFile?.storeId === identity.storeId && inFile.clusterId === ''
   if (inFile !== undefined) await checkJournalBelongs(identity, inFile, notes)
   await file.write(identity)
@@ -86,7 +86,7 @@ function otherFormat(format: number): IncompatibleVersionError {
   )
 }
 
-/** When the two copies disagree, the journal may be the wrong one. The note of the last start breaks the tie. */
+/** Throws if the journal, not store.json, has the wrong identity. If their store ids differ, `starts.json` breaks the tie. */
 async function checkJournalBelongs(journal: StoreIdentity, file: StoreIdentity, notes: Notes): Promise<void> {
   const { storeId: lastStarted } = ((await notes.read('starts')) ?? {}) as Record<string, unknown>
   if (file.storeId !== journal.storeId && lastStarted !== journal.storeId)

@@ -162,7 +162,7 @@ export class JournaledStore extends StoreReader implements LogStore {
 
   async begin(): Promise<void> {
     this.#checkOpen()
-    // If writes were lost, keep the note that proves it.
+    // Remove the record of the last clean shutdown, unless its LSN proves that writes were lost.
     if (!this.hasLostWrites) await this.notes.remove('clean')
     await this.#writeRecord(encodeStart, (lsn) => this.index.recordStart(lsn))
   }
@@ -218,7 +218,7 @@ export class JournaledStore extends StoreReader implements LogStore {
 
   async indexRelieved(): Promise<void> {
     const written = new Promise<void>((resolve) => this.#writer.afterPending(resolve))
-    // A failed writer drops its callbacks, but counts as drained.
+    // Also wait for `drained`, which resolves even if the writer fails and drops its callbacks.
     await Promise.race([written, this.#writer.drained()])
     await this.#flusher.relieved()
   }
@@ -284,7 +284,7 @@ export class JournaledStore extends StoreReader implements LogStore {
       await this.#recordCleanShutdown()
   }
 
-  /** If this note cannot be written, the next startup treats the shutdown as a crash. */
+  /** Saves the last LSN in a file that marks a clean shutdown. If that fails, the next startup treats the shutdown as a crash. */
   async #recordCleanShutdown(): Promise<void> {
     try {
       await writeClean(this.notes, this.#identity.storeId, this.durableLsn)

@@ -95,7 +95,7 @@ export function checkpointKey(group: number, slot: number, part: number): Buffer
   return key
 }
 
-/** `key` is chosen by the state machine. */
+/** The index key of a state machine's row. `key` is the part that the state machine chooses. */
 export function machineKey(group: number, key: Uint8Array): Buffer {
   const whole = groupKey(INDEX_TAG.MACHINE, group, key.length)
   whole.set(key, GROUP_KEY_BYTES)
@@ -126,8 +126,8 @@ export function groupRange(tag: number, group: number): KeyRange {
 export const SEAL_BYTES = 4
 
 /**
- * Writes the seal. It also covers the key, because LevelDB does not verify reads and may return a value under the wrong
- * key. `end` excludes trailing bytes that have their own checksums.
+ * Writes the checksum at the start of a value. It also covers the key, because LevelDB does not verify reads and may return a value under
+ * the wrong key. `end` excludes trailing bytes that have their own checksums.
  */
 export function seal(key: Uint8Array, value: Buffer, end = value.length): Buffer {
   writeU32(value, sealOf(key, value, end), 0)

@@ -44,7 +44,7 @@ export interface AppliedState {
   readonly slot: Slot
   readonly nextOffset: number
   readonly lastAppendedAtMs: number
-  /** Locations added since the group's last update. */
+  /** The offsets and slots of the batches that were applied since the group's last update. */
   readonly locations: readonly BatchLocation[]
   readonly rows: readonly Row[]
   /** Bytes of all bodies up to `slot`, trimmed ones included. */
@@ -56,13 +56,13 @@ export interface AppliedState {
 /** Damage that reads found in one group. */
 export interface DamageReport {
   readonly group: GroupId
-  /** In slot order, as described by the index. They may have been replaced since. */
+  /** The corrupt entries in slot order, as the index describes them. They may have been replaced since. */
   readonly entries: readonly DamagedEntry[]
-  /** The newest state record is unreadable in the journal, but still exists in the index or in memory. */
+  /** The newest `StateRecord` (ballots and configuration) is unreadable in the journal, but still exists in the index or in memory. */
   readonly isStateLost: boolean
 }
 
-/** A group as found at startup. Its tail has been verified. */
+/** A group as found at startup. Its unapplied entries have been verified. */
 export interface RecoveredGroup {
   readonly group: GroupId
   readonly state: StateRecord
@@ -83,7 +83,7 @@ export interface RecoveredGroup {
   readonly replayedThrough: Slot
   /** The intact entries after `replayedThrough`. */
   readonly tail: readonly Entry[]
-  /** All damaged entries of the tail, plus older ones that recovery happened to read. In slot order. */
+  /** All damaged entries above the applied slot, plus older ones that recovery happened to read. In slot order. */
   readonly damaged: readonly DamagedEntry[]
 }
 
@@ -101,7 +101,7 @@ export interface StoreUsage {
 export interface ScrubResult {
   readonly entryCount: number
   readonly bytes: number
-  /** Damaged entries and state records. */
+  /** The number of damaged entries and damaged `StateRecord`s (a group's ballots and configuration). */
   readonly damagedCount: number
   /** Damaged checkpoint parts. */
   readonly damagedPartCount: number
@@ -140,7 +140,7 @@ export interface LogStore {
   append(write: JournalWrite): void
   /** Queues applied state for the index; written lazily, never before the journal writes it reflects are durable. */
   indexApplied(update: AppliedState): void
-  /** The `nextOffset` of the last applied state that has reached the index. Reads of locations find the records below it. */
+  /** The offset up to which applied batches have reached the index. `readLocations` finds all records below it. */
   indexedOffset(group: GroupId): number
   /**
    * Resolves when all queued applied state has reached the index, and the index's backlog is small. Backpressure for callers
@@ -150,8 +150,8 @@ export interface LogStore {
   /** Durably and permanently deletes a group. Pending reads of it may fail with 'not-found'. */
   deleteGroup(group: GroupId): Promise<void>
   /**
-   * Like `deleteGroup`, but the broker may host the group again later. The new replica's first state record must have
-   * at least this `minConfiguration`, which must be positive (docs/protocol-leaders.md#reconfiguration).
+   * Like `deleteGroup`, but the broker may host the group again later. The new replica may vote only above `minConfiguration` (at least 1),
+   * and must store that limit in its first write (docs/protocol-leaders.md#reconfiguration).
    */
   retireGroup(group: GroupId, minConfiguration: number): Promise<void>
 
@@ -162,17 +162,17 @@ export interface LogStore {
    * reads of locations.
    */
   readEntries(group: GroupId, fromSlot: Slot, toSlot: Slot, bytesMax: number): Promise<readonly Entry[]>
-  /** The location whose batch holds `offset`, or the first one after it; undefined at the end. Applied state only. */
+  /** Locates the applied batch that holds `offset`, or else the next one. Undefined at the end of the log. */
   findOffset(group: GroupId, offset: number): Promise<BatchLocation | undefined>
-  /** The first location appended at or after the time; undefined when there is none. */
+  /** Locates the first batch that was appended at or after this time. Undefined if there is none. */
   findTime(
     group: GroupId,
     timeMs: number,
     timeOf?: (location: BatchLocation) => number,
   ): Promise<BatchLocation | undefined>
-  /** The first location that does not lie within the first `bytes` of the log's entries; undefined when there is none. */
+  /** Locates the first batch that extends beyond the first `bytes` of the log's entries. Undefined if there is none. */
   findBytes(group: GroupId, bytes: number): Promise<BatchLocation | undefined>
-  /** Locations from the one that holds `offset` on, at most `countMax`. */
+  /** Locates up to `countMax` consecutive batches, starting with the one that holds `offset`. */
   readLocations(group: GroupId, offset: number, countMax: number): Promise<readonly BatchLocation[]>
   /**
    * Returns one part of the checkpoint at `slot`, or undefined if it is no longer stored. Throws `DamagedEntryError`.

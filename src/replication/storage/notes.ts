@@ -15,7 +15,7 @@ import { exists, readText, syncFolder, replaceFile } from './folder.ts'
  */
 export type NoteName = 'clean' | 'seen' | 'starts' | 'fenced' | 'replaces' | 'folder' | 'short-runs'
 
-/** Existing data folders use this name. A broker that overlooked the file would let a fenced store vote. */
+/** The file that marks a store as fenced. Do not rename it: a broker that missed an existing one would let a fenced store vote. */
 export const FENCED_FILE = 'outsider.json'
 
 export interface Notes {
@@ -71,7 +71,7 @@ function decodeNote(text: string | undefined): unknown {
   }
 }
 
-/** Existing data folders call the LSN `walSeq`. */
+/** Records the last LSN at a clean shutdown. The field is called `walSeq` because existing data folders use that name. */
 export function writeClean(notes: Notes, storeId: string, lsn: number): Promise<void> {
   return notes.write('clean', { storeId, walSeq: lsn })
 }

@@ -20,22 +20,22 @@ export interface StoreTuning {
    */
   readonly unappliedBytesMax: number
   /**
-   * An index batch is in a synced table once this many bytes (three write buffers) have followed it. A simulated disk
-   * may lose any newer batch, unless the batch existed when the store was opened.
+   * An index batch counts as durable once this many bytes (three write buffers) have followed it, because LevelDB has then synced it to a
+   * table. A simulated disk may lose any newer batch, unless the batch existed when the store was opened.
    */
   readonly indexSettleBytes: number
-  /** The collector starts a pass at this many garbage records, or at `sweepBytesMin`. */
+  /** Garbage collection starts at this many superseded journal records, or when they reach `sweepBytesMin`. */
   readonly sweepCountMin: number
   readonly sweepBytesMin: number
-  /** Journal keys deleted per batch, so that the writer never stalls. Also the sweeper's minimum step size. */
+  /** Journal keys deleted per batch, so that the writer never stalls. Also the minimum budget of index rows for a `Sweeper` step. */
   readonly sweepCountMax: number
   /** Size of the journal range that is compacted at a time. LevelDB rewrites its live records. */
   readonly sweepWindowBytes: number
-  /** Garbage records per window. Limits the memory for their LSNs and row deletions. */
+  /** The most garbage records in a journal range that is compacted at once. Limits the memory for their LSNs and row deletions. */
   readonly sweepWindowCountMax: number
-  /** Minimum share of garbage for which rewriting a window pays off. */
+  /** A range of the journal is compacted only if at least this share of it is garbage. */
   readonly sweepShareMin: number
-  /** All other garbage is purged this long after a deletion or a trim, unless the last purge was costly. */
+  /** How long after a deletion or trim even sparse garbage is removed from the files. A costly last purge extends the delay. */
   readonly purgeDelayMs: number
 }
 
@@ -86,7 +86,7 @@ export interface StoreFiles {
   readonly notes: Notes
   /** Replaces the index with an empty database. Default: delete all rows. */
   readonly setIndexAside?: () => Promise<void>
-  /** Deletes an index that was set aside. Throws DataFolderError if a whole store was, which may hold the only copy of some data. */
+  /** Deletes the saved copy of a damaged index. Throws DataFolderError if a whole damaged store was saved, as its data may be unique. */
   readonly clearSetAside?: () => Promise<void>
 }
 

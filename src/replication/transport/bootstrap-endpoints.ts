@@ -120,7 +120,7 @@ export class BootstrapEndpoints {
     this.#handlers = handlers
   }
 
-  /** Throws RequestProblem 400, 401. */
+  /** Responds with this broker's identity and a single-use challenge for a bootstrap request. Throws RequestProblem 400 or 401. */
   hello(connection: IncomingConnection): void {
     const { headers } = connection
     const from = brokerHeader(headers, HEADER.FROM)
@@ -139,7 +139,7 @@ export class BootstrapEndpoints {
     })
   }
 
-  /** Throws RequestProblem 400, 401, 408, 413. */
+  /** Handles a request to form a new cluster with the given voters. Throws RequestProblem 400, 401, 408 or 413. */
   async form(connection: IncomingConnection): Promise<void> {
     const { headers } = connection
     const from = brokerHeader(headers, HEADER.FROM)

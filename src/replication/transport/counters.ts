@@ -13,7 +13,7 @@ export interface LaneCounters {
 /** Totals since the process started. */
 export interface TransportCounters {
   readonly lanes: Readonly<Record<LaneName, LaneCounters>>
-  /** Invalid proofs and authentication tags. */
+  /** Requests and messages that failed authentication with the cluster secret. */
   authenticationFailures: number
   /** Frames that could not be decoded. Each one closed its lane. */
   malformedFrames: number

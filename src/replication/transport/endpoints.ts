@@ -37,7 +37,7 @@ export class InternalEndpoints {
 
   async #handle(connection: IncomingConnection): Promise<void> {
     const { method, headers } = connection
-    // Any web page can post to localhost. Without a secret, only the Origin header reveals such a request.
+    // Reject browsers: any web page can post to localhost. Without a secret, only the Origin header reveals such a request.
     if (headers['origin'] !== undefined)
       throw new RequestProblem(403, 'Not for browsers', 'The internal port does not accept browser requests.')
     const [path = '', query] = connection.path.split('?', 2)

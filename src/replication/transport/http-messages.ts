@@ -13,9 +13,9 @@ export const PROTOCOL_VERSIONS = { min: 4, max: 5 } as const
 
 /** The headers of requests and responses between brokers. */
 export const HEADER = {
-  /** The sender's lowest version. In the response that opens a lane, the agreed one. */
+  /** The sender's lowest protocol version. In the response that opens a lane, the agreed version. */
   VERSION: 'synod-version',
-  /** The dialer's highest version. The default is its lowest. */
+  /** The connecting broker's highest protocol version. Defaults to its lowest. */
   VERSION_MAX: 'synod-version-max',
   FROM: 'synod-from',
   TO: 'synod-to',
@@ -84,7 +84,7 @@ export class BodyChunks {
   add(chunk: Buffer): boolean {
     this.#roomBytes -= chunk.length
     if (this.#roomBytes < 0) return false
-    // A list of one-byte chunks would take hundreds of times their size.
+    // Merge the chunks when there are many, because a list of one-byte chunks would take hundreds of times their size.
     if (this.#chunks.push(chunk) > CHUNKS_MAX) this.#chunks.push(Buffer.concat(this.#chunks.splice(0)))
     return true
   }
@@ -94,7 +94,7 @@ export class BodyChunks {
   }
 }
 
-/** Rejects with RequestProblem 413 (too large), 408 (too slow) or 400 (connection closed). */
+/** Reads a whole request body. Rejects with RequestProblem 413 (too large), 408 (too slow) or 400 (connection closed). */
 export function readFiniteBody(
   connection: IncomingConnection,
   clock: Timers,
@@ -127,9 +127,9 @@ export function readFiniteBody(
   })
 }
 
-/** Throws RequestProblem 400. */
+/** Parses a request body. Throws RequestProblem 400 if it is not JSON or has too many values. */
 export function parseJsonBody(body: Buffer): unknown {
-  // Counts commas, braces and brackets. Large messages are large because of their base64, which has none.
+  // Limit the number of values before parsing, by counting commas, braces and brackets. Large valid bodies are base64, which has none.
   let valueCount = 0
   for (let at = 0; at < body.length; at++)
     if ((body[at] === 0x2c || (body[at]! | 0x20) === 0x7b) && ++valueCount > JSON_VALUES_MAX)
@@ -147,7 +147,7 @@ export function headerText(headers: HttpHeaders, name: string): string | undefin
   return typeof value === 'string' ? value : undefined
 }
 
-/** Throws RequestProblem 400. */
+/** Parses a header that holds a broker id. Throws RequestProblem 400 if it is missing or invalid. */
 export function brokerHeader(headers: HttpHeaders, name: string): BrokerId {
   const text = headerText(headers, name) ?? ''
   const value = /^[0-9]{1,5}$/.test(text) ? Number(text) : 0

@@ -95,12 +95,12 @@ export class HttpTransport implements Transport {
     return this.#options.sockets.port
   }
 
-  /** Empty until the transport has started. */
+  /** The limits on incoming connections, for metrics. Empty until the transport has started. */
   get pools(): Pool[] {
     return this.#options.sockets.pools
   }
 
-  /** Returns a snapshot. */
+  /** Returns a copy of the traffic and error counters. */
   counters(): TransportCounters {
     return structuredClone(this.#counters)
   }
@@ -151,7 +151,7 @@ export class HttpTransport implements Transport {
     this.#linkTo(to)?.sendDigest(digest)
   }
 
-  /** Also rejects with SynodError 'overloaded' if too many requests to this peer are in flight. */
+  /** Implements `Transport.request`. Also rejects with SynodError 'overloaded' if too many requests to this peer are in flight. */
   request(
     to: BrokerId,
     request: PeerRequest,

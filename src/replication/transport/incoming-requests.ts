@@ -26,7 +26,7 @@ export interface IncomingRequestsOptions {
   reply(frame: EncodedFrame): void
 }
 
-/** Executes the requests of one incoming `fwd` session, and aborts them when the session ends. */
+/** Executes the requests that a peer sends on one connection, and aborts them when the connection ends. */
 export class IncomingRequests {
   readonly #options: IncomingRequestsOptions
   readonly #running = new Map<number, RunningRequest>()
@@ -37,7 +37,7 @@ export class IncomingRequests {
     this.#options = options
   }
 
-  /** Throws `MalformedBytesError`. */
+  /** Starts or cancels a request. Throws `MalformedBytesError` for any other or invalid frame. */
   receive(frame: ReceivedFrame): void {
     if (frame.type === FRAME.REQUEST.type) return this.#onRequest(frame)
     if (frame.type === FRAME.CANCEL.type) return this.#onCancel(decodePayload(FRAME.CANCEL, frame).id)
@@ -94,7 +94,7 @@ export class IncomingRequests {
     }
   }
 
-  /** Only reads have large responses. A read has no side effects, so it can still be rejected if the queue is full. */
+  /** Sends a response. A large one becomes 'overloaded' if the queue is full, which is safe because only reads have large responses. */
   #replyBody(id: number, response: Uint8Array): void {
     try {
       const frame = encodeFrame(0, FRAME.RESPONSE, { id, body: response })

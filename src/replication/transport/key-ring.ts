@@ -22,7 +22,7 @@ export class KeyRing {
     return this.accepted[0]!
   }
 
-  /** Never empty. */
+  /** The keys that a peer may sign with, one per cluster secret. Never empty. */
   get accepted(): readonly Buffer[] {
     const source = this.#secrets.all()
     if (source !== this.#source) {

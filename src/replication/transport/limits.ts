@@ -9,9 +9,9 @@ const MIB = 1024 * KIB
 
 /** The maximum size of a frame, including its header. A larger frame is never sent, and receiving one closes the lane. */
 export const FRAME_BYTES_MAX = 48 * MIB
-/** Maximum announced length of a flush, checked before it is buffered. */
+/** The largest flush (a batch of frames with one authentication tag). Its announced length is checked before it is buffered. */
 export const FLUSH_BYTES_MAX = 64 * MIB
-/** The writer stops adding frames to a flush at this size. */
+/** The writer stops adding frames to one socket write at this size. */
 export const FLUSH_BYTES = 1 * MIB
 /** Bytes written to the socket but not yet accepted by the kernel. Above this, frames stay in the lane's queue. */
 export const IN_FLIGHT_BYTES_MAX = 1 * MIB
@@ -38,17 +38,17 @@ export const REQUEST_DEADLINE_MS_MAX = 3_600_000
 /** How long a request waits for a lane that is being opened. */
 export const OPENING_WAIT_MS_MAX = 100
 
-/** A larger promise uses the `data` lane, so that it does not delay heartbeats. */
+/** The largest message on the control lane. A larger Paxos promise uses the `data` lane, so that it does not delay heartbeats. */
 export const CONTROL_MESSAGE_BYTES_MAX = 64 * KIB
 
 export const DIAL_TIMEOUT_MS = 1_000
-/** The dialer must send its first flush within this time. */
+/** A broker that opens a lane must send its first authenticated data within this time. */
 export const PROOF_TIMEOUT_MS = 5_000
 export const REOPEN_DELAY_MIN_MS = 50
 export const REOPEN_DELAY_MAX_MS = 1_000
-/** `ctl` retries more often, so that a restarted broker is found quickly. */
+/** The longest reconnection delay of the control lane. It is shorter than for other lanes, so a restarted broker is found quickly. */
 export const CONTROL_REOPEN_DELAY_MAX_MS = 250
-/** A session that lasts this long resets the backoff. */
+/** A connection that lasts this long resets the reconnection backoff. */
 export const STABLE_SESSION_MS = 1_000
 /** Interval of the keepalives that a broker returns while it receives data on a lane. */
 export const KEEPALIVE_MS = 500
@@ -56,7 +56,7 @@ export const KEEPALIVE_MS = 500
 export const SILENCE_MS_MAX = 3_000
 /** An idle lane is probed this often, so that firewalls keep the connection open. */
 export const QUIET_MS_MAX = 10_000
-/** How long the socket may take no data. One millisecond is added per 100 bytes. */
+/** A lane is closed if its socket accepts no data for this long, plus one millisecond per 100 pending bytes. */
 export const WRITE_TIMEOUT_MS = 40_000
 
 /** Enough for the largest cluster, plus headroom for reconnections, bootstrap and operators. */
@@ -64,13 +64,13 @@ export const CONNECTIONS_MAX = LANES.length * BROKERS_PER_CLUSTER_MAX + 256
 export const HEADERS_COUNT_MAX = 64
 export const HEADERS_TIMEOUT_MS = 5_000
 export const CONNECTIONS_CHECK_MS = 1_000
-/** Applies to JSON messages and bootstrap requests. */
+/** The size limit of an operator's JSON message, and of the response to a hello or bootstrap request. */
 export const JSON_BODY_BYTES_MAX = 4 * MIB
-/** A bootstrap request is read before its proof can be checked. It names at most seven voters. */
+/** The size limit of a bootstrap request. It is small, because the body is read before authentication and lists at most 7 voters. */
 export const BOOTSTRAP_BYTES_MAX = 16 * 1024
 export const JSON_VALUES_MAX = 20_000
 export const JSON_BODY_TIMEOUT_MS = 30_000
-/** Maximum number of unused challenges. */
+/** The most unused challenges to remember. A challenge is a single-use nonce that prevents the replay of a bootstrap request. */
 export const CHALLENGES_MAX = 256
 export const CHALLENGE_TTL_MS = 30_000
 export const SECRET_BYTES_MIN = 32

@@ -32,15 +32,15 @@ export interface PeerLinkOptions {
   onDuplicateBrokerId(detail: string): void
 }
 
-/** One attempt in this many uses the fallback address. That still allows two consecutive refusals at the main one. */
+/** One dial in this many uses the fallback address. The main one still gets two in a row, as needed to detect a dead process. */
 const FALLBACK_PERIOD = 4
-/** A lane is blocked once it has ended this often without opening in between, while `ctl` was open. */
+/** The link counts as blocked once a lane has failed this many times in a row while the control lane was open. */
 const BLOCKED_AFTER_ENDS = 3
 const BLOCKED_WARNING =
   'A broker gets heartbeats, but a connection for records cannot be opened, so the link counts as down. Check the MTU and the firewalls between the two.'
 
 /**
- * The four lanes from this broker to one peer. `ctl` always reconnects. The others connect only while it is open, so an
+ * The four lanes from this broker to one peer. The control lane (`ctl`) always reconnects. The others connect only while it is open, so an
  * unreachable peer costs one attempt at a time.
  */
 export class PeerLink {
@@ -50,10 +50,10 @@ export class PeerLink {
   readonly #requests: PendingRequests
   readonly #refusals = new RefusalWatch()
   #place: PeerPlace
-  /** Failed attempts to open `ctl`. A lost session does not count, so the next attempt uses the same address. */
+  /** Failed attempts to open the control lane. Losing an open connection does not count, so the next attempt uses the same address. */
   #failures = 0
   #isReached = false
-  /** How often each of the other lanes has ended since it was last opened. */
+  /** How often each lane except the control lane has failed since it was last opened. */
   readonly #ends = new Map<LaneName, number>()
   #isBlocked = false
   #controlHeardAtMs = 0
@@ -85,7 +85,7 @@ export class PeerLink {
     return isSameAddress(before, this.address)
   }
 
-  /** Opens `ctl` now if it is down. */
+  /** Opens the control lane now if it is down. The other lanes follow once it is open. */
   open(): void {
     this.#lanes.ctl.dial()
   }

@@ -41,7 +41,7 @@ export class PendingRequests {
     return this.#pending.size
   }
 
-  /** See `Transport.request`. At the limits, rejects with SynodError 'overloaded' without sending. */
+  /** Sends a request and resolves with its response. If too many are pending, rejects with SynodError 'overloaded' without sending. */
   send(
     request: PeerRequest,
     options: { readonly timeoutMs: number; readonly signal?: AbortSignal | undefined },
@@ -92,7 +92,7 @@ export class PendingRequests {
     }
   }
 
-  /** The peer has stopped before these requests arrived, so they can safely go to another broker. */
+  /** Fails the requests above `lastId`, the last one that a stopping peer received. They can safely go to another broker. */
   #rejectAfter(lastId: number): void {
     for (const [id, { isSent }] of this.#pending)
       if (isSent && id > lastId) this.#settle(id)?.reject(new PeerUnreachable('The broker has stopped.'))

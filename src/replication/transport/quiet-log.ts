@@ -2,7 +2,7 @@ import type { Logger } from '../../base/observability/logger.ts'
 
 export const QUIET_TOPICS_MAX = 1_000
 
-/** Suppresses repeated warnings, because a rejected peer may retry for hours. Facts must never contain secrets, proofs or bodies. */
+/** Suppresses repeated warnings, because a rejected peer may retry for hours. Never log secrets, HMACs or message bodies. */
 export class QuietLog {
   readonly #log: Pick<Logger, 'warn'>
   readonly #logged = new Set<string>()
@@ -11,7 +11,7 @@ export class QuietLog {
     this.#log = log
   }
 
-  /** Logs once per `topic`. When too many topics are remembered, all of them are forgotten. */
+  /** Logs a warning once per `topic`, an arbitrary deduplication key. When there are too many keys, all are forgotten. */
   warnOnce(topic: string, message: string, facts: Readonly<Record<string, unknown>> = {}): void {
     if (this.#logged.has(topic)) return
     if (this.#logged.size >= QUIET_TOPICS_MAX) this.#logged.clear()
@@ -19,7 +19,7 @@ export class QuietLog {
     this.#log.warn(facts, message)
   }
 
-  /** Allows the topic's warning to be logged again. */
+  /** Allows the warning with this deduplication key to be logged again. */
   ended(topic: string): void {
     this.#logged.delete(topic)
   }

@@ -62,7 +62,7 @@ export class SharedLookup {
     })
   }
 
-  /** Without a known address, the callers keep waiting for the query. */
+  /** Answers the waiting callers with the host's last known addresses. If there are none, they keep waiting for the DNS query. */
   #useKnown(host: string, { all }: LookupOptions, { waiting }: Query): void {
     const known = this.#known.get(host) ?? []
     const [first] = known
@@ -74,5 +74,5 @@ export class SharedLookup {
   }
 }
 
-/** Used for all connections to other brokers. */
+/** The DNS resolver for all connections to other brokers. */
 export const brokerNames = new SharedLookup(lookup)

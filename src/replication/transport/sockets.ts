@@ -61,7 +61,7 @@ export interface IncomingConnection extends HttpConnection {
   read(events: BodyEvents): void
   /** With a body, closes the connection afterwards. Without one, the body stays open for `write`. */
   respond(status: number, headers: HttpHeaders, body?: string): void
-  /** The dialer has proven that it is this broker. `host` is the name that it announces. */
+  /** Marks the connection as authenticated: it comes from the broker `peer`, which announces the host name `host`. */
   trust(peer: BrokerId, host: string | undefined): void
 }
 

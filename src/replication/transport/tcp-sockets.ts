@@ -49,7 +49,7 @@ const CLOSED: ConnectionFailure = { kind: 'lost', detail: 'The connection was cl
 /** Connections between processes: HTTP/1.1 over TCP, with or without TLS. */
 export class TcpSockets implements Sockets {
   readonly #options: TcpSocketsOptions
-  /** Each resolves when its connection is closed. */
+  /** One promise per outgoing connection, which resolves when the connection is closed. */
   readonly #dialled = new Set<Promise<void>>()
   #listening: { readonly http: Server; readonly listener: Listener } | undefined
 
@@ -69,7 +69,7 @@ export class TcpSockets implements Sockets {
   listen(bind: PeerAddress, server: InternalServer): Promise<void> {
     const http = createSingleRequestServer(
       {
-        // Lanes never end. Finite bodies have their own timeout in `readFiniteBody`.
+        // No request timeout, because a lane is a request that never ends. Other bodies have their own timeout in `readFiniteBody`.
         requestTimeout: 0,
         headersTimeout: HEADERS_TIMEOUT_MS,
         connectionsCheckingInterval: CONNECTIONS_CHECK_MS,
@@ -110,7 +110,7 @@ export class TcpSockets implements Sockets {
       request.once('close', () => {
         this.#dialled.delete(closed)
         resolve()
-        // A complete response may still have chunks to deliver.
+        // Report the close only if the response is incomplete. A complete one may still have chunks to deliver.
         if (!reader.isComplete) reader.end(CLOSED)
       })
     })
@@ -203,7 +203,7 @@ function respond(
 ): void {
   if (response.headersSent) return void socket.destroy()
   if (body === undefined) return response.writeHead(status, headers).flushHeaders()
-  // The request's body may be endless.
+  // Close the socket after the response instead of reading the rest of the request's body, which may be endless.
   response.once('finish', () => socket.destroySoon())
   response.writeHead(status, { ...headers, 'content-length': Buffer.byteLength(body) }).end(body)
 }
@@ -211,7 +211,7 @@ function respond(
 function write(message: OutgoingMessage, parts: readonly Buffer[], onTaken: () => void): void {
   const last = parts.length - 1
   const { socket } = message
-  // Node writes a chunk as four pieces, one tick later. If it holds nothing back, a whole chunk can go straight out.
+  // If nothing is buffered, write the HTTP chunk straight to the socket. Node would write it as four pieces, one tick later.
   if (last === 0 && isChunked(message) && message.writableLength === 0 && socket?.writable === true)
     return writeChunk(socket, parts[0]!, onTaken)
   message.cork()
@@ -220,7 +220,7 @@ function write(message: OutgoingMessage, parts: readonly Buffer[], onTaken: () =
   message.uncork()
 }
 
-/** The kernel usually takes a chunk at once. Node reports that a tick later, which would cost the lane a stall timer. */
+/** Writes one HTTP chunk. If the kernel takes it at once, calls `onTaken` now instead of a tick later, which saves a timeout timer. */
 function writeChunk(socket: Socket, data: Buffer, onTaken: () => void): void {
   let isTaken = false
   const taken = (): void => {

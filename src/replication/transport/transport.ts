@@ -18,8 +18,8 @@ export interface Transport {
   /** Sends applied positions for a consistency check. Like any message, it may be lost. */
   sendDigest(to: BrokerId, digest: Digest): void
   /**
-   * Sends a request on the `fwd` lane and returns the response. Rejects with `PeerUnreachable` if the request was
-   * certainly not sent, `PeerLost` if it may have been executed (lost connection, timeout), or the peer's `SynodError`.
+   * Sends a request to a peer and returns the response. Rejects with `PeerUnreachable` if the request certainly did not arrive, `PeerLost`
+   * if it may have been executed (lost connection, timeout), or the peer's `SynodError`.
    */
   request(
     to: BrokerId,
@@ -45,7 +45,7 @@ export function isSameAddress(a: PeerAddress, b: PeerAddress): boolean {
 }
 
 export interface PeerRequest {
-  /** 'append', 'read', 'command', … */
+  /** The name of the call, such as 'append' or 'read'. */
   readonly kind: string
   readonly group: GroupId
   readonly body: Uint8Array

@@ -27,7 +27,7 @@ export interface PresentedCredentials {
   readonly authorization: string | undefined
   /** The end of a SCRAM exchange, instead of a header. */
   readonly scram?: ScramProof | undefined
-  /** The client's IP address. Checks that have to wait are charged to it. */
+  /** The client's IP address. Credential checks that have to queue count against this address's quota. */
   readonly address: string
   /** The ticket in the URL. `isFrom` says whether the request comes from the origin that it was made for. */
   readonly ticket?:
@@ -47,7 +47,7 @@ export interface PresentedCredentials {
 export interface Credentials {
   /** No key and no issuer exists. Expired keys count, so a cluster never opens by itself. */
   readonly isEmpty: boolean
-  /** Also knows the id `anonymous`. */
+  /** Finds a key by its id. The id `anonymous` gives the entry for callers without credentials. */
   key(id: string): Key | undefined
   keyByHash(hash: string): Key | undefined
   /** Sorted by name. */
@@ -58,14 +58,14 @@ export interface AuthenticatorOptions {
   readonly credentials: () => Credentials
   /** While no key exists: 'local' opens the cluster to this machine, and 'all' to every caller. */
   readonly openTo: () => 'none' | 'local' | 'all'
-  /** The first one signs tokens. All of them verify. */
+  /** The cluster secrets. The first one signs new tokens, and a token signed with any of them is accepted. */
   readonly clusterSecrets: () => readonly Buffer[]
   readonly wallMs: () => number
   readonly jwts: Jwts
 }
 
 const BEARER = /^bearer +/i
-/** The header of a JWT begins with `{`. */
+/** Recognizes a JWT by its start: the `{` of its JSON header, in base64url. */
 const JWT_START = /^e[w-z]/
 const FIRST_KEY =
   'Create the first key on a broker’s machine: synod key create ops --grant admin --config broker.yaml'
@@ -78,7 +78,7 @@ const ADMIN: readonly Grant[] = ['admin']
 /** Turns credentials into principals, from this broker's own metadata. */
 export class Authenticator {
   readonly #options: AuthenticatorOptions
-  /** A change replaces the entry of a key, so a cached principal is never stale. */
+  /** Caches the principal of each key. A change replaces the `Key` object, so a cached principal is never stale. */
   readonly #keyPrincipals = new WeakMap<Key, Principal>()
   readonly #issuedPrincipals = new WeakMap<Statement, { issuer: Issuer; principal: Principal }>()
 
@@ -100,7 +100,7 @@ export class Authenticator {
     if (credential.startsWith(KEY_PREFIX)) return this.#ofKey(this.#findKey(credential))
     if (credential.startsWith(TOKEN_PREFIX)) return this.resolve(this.#verify(credential, caller))
     const anonymous = this.#anonymous(caller.isRelayed)
-    // A proxy in front of an open cluster may pass on the credentials that it has checked itself.
+    // A cluster that needs no credentials ignores unknown ones, because a proxy may pass on credentials that it has checked itself.
     if (anonymous.isOpen) return anonymous
     if (anonymous.whyClosed === undefined && JWT_START.test(credential)) {
       const verified = this.#options.jwts.verify(credential, caller.address)
@@ -121,7 +121,7 @@ export class Authenticator {
     const { expiresAtMs } = identity
     if (expiresAtMs <= this.#options.wallMs())
       throw new SynodError('token-expired', `The token expired at ${new Date(expiresAtMs).toISOString()}.`)
-    // Open connections and tickets outlast the check of the signature. With this code, clients get a new token.
+    // Check that the signing secret still exists, as connections and tickets outlast verification. 'token-expired' makes clients renew.
     if (
       'signer' in identity &&
       !this.#options.clusterSecrets().some((each) => signerOf(each) === identity.signer)
@@ -140,7 +140,7 @@ export class Authenticator {
     }
   }
 
-  /** See `Owners.rightsOf`. */
+  /** The current rights of the caller that owns background work, such as a webhook. A string says why it has no rights at all. */
   rightsOf({ id, group, subject = '', matched, names = [], issuedAtMs }: Owner): OwnerRights | string {
     if (id === CLUSTER_SECRET) return { grants: ADMIN, limits: {} }
     if (id === ANONYMOUS) return this.#anonymous(false)
@@ -196,7 +196,7 @@ export class Authenticator {
     })
   }
 
-  /** The error is the same whether or not the key exists. */
+  /** Authenticates a SCRAM proof, if there is one. The error does not reveal whether the key exists. */
   #ofScram({ scram }: PresentedCredentials): Principal | undefined {
     if (scram === undefined) return undefined
     const key = this.#options.credentials().key(scram.keyId)
@@ -210,7 +210,7 @@ export class Authenticator {
     )
   }
 
-  /** All clusters on localhost share their cookies, so an open one ignores them. */
+  /** Authenticates a login cookie. A cluster without credentials ignores it, because all clusters on localhost share their cookies. */
   #ofLogin({ login }: PresentedCredentials): Principal | undefined {
     if (login === undefined || this.#options.credentials().isEmpty) return undefined
     const claims = verifyToken(this.#options.clusterSecrets(), login)
@@ -224,7 +224,7 @@ export class Authenticator {
     const credentials = this.#options.credentials()
     const identity = { kind: 'anonymous', isRemote } as const
     const { grants, limits: stored } = credentials.key(ANONYMOUS)!
-    // Without grants, anonymous requests are mostly sessions that will send a token. Many can share one address.
+    // Do not limit anonymous callers that have no grants. Most are sessions about to send a token, and many can share one address.
     const limits = grants.length === 0 ? {} : stored
     if (!credentials.isEmpty) return { id: ANONYMOUS, name: ANONYMOUS, identity, grants, limits }
     const openTo = this.#options.openTo()
@@ -233,7 +233,7 @@ export class Authenticator {
     return { id: ANONYMOUS, name: ANONYMOUS, identity, grants, limits, whyClosed: WHY_CLOSED[openTo] }
   }
 
-  /** Without an issuer for them, certificates are not credentials. */
+  /** Authenticates the client certificate. It is ignored unless the cluster has an issuer for certificates. */
   #ofCertificate(caller: PresentedCredentials): Principal | undefined {
     const issuer = this.#options
       .credentials()
@@ -248,7 +248,7 @@ export class Authenticator {
     })
   }
 
-  /** `statement` is the same object in all requests with one credential, so the rules are evaluated once for it. */
+  /** The principal of a JWT or certificate. It is cached by `statement`, which is the same object in all requests with one credential. */
   #ofIssued(identity: JwtIdentity | CertificateIdentity, statement: Statement = identity): Principal {
     const { credentials, jwts, wallMs } = this.#options
     const { kind, issuerName, expiresAtMs } = identity

@@ -1,6 +1,6 @@
 import type { Claims, Scalar, Statement } from './statement.ts'
 
-/** Only OAuth scopes are lists of words. Splitting other claims would put the group `not admins` into `admins`. */
+/** The claims that are split at spaces: only OAuth scopes. Splitting others would put the group `not admins` into `admins`. */
 const WORD_LIST = /^\/?(?:scope|scp)$/
 
 /** The values that a rule compares. `claim` is a name or a JSON pointer. */
@@ -8,7 +8,7 @@ export function valuesOf({ claims, matched }: Statement, claim: string): readonl
   if (matched !== undefined) return matched.find(([name]) => name === claim)?.slice(1) ?? []
   const found = claimAt(claims, claim)
   if (typeof found === 'string' && isWordList(claim)) return found.split(' ')
-  // Zitadel lists roles as the members of an object.
+  // For an object, use its property names, because the identity provider Zitadel lists roles that way.
   if (isObject(found)) return Object.keys(found).filter((name) => isSet(found[name]))
   return [found].flat().filter((item) => isScalar(item))
 }
@@ -43,7 +43,7 @@ export function isObject(value: unknown): value is Claims {
 }
 
 function isScalar(value: unknown): value is Scalar {
-  // Parsing has rounded a larger number, so it could equal the id of another caller.
+  // Ignore numbers beyond the safe range. Parsing has rounded them, so one could equal the id of another caller.
   if (typeof value === 'number') return Math.abs(value) <= Number.MAX_SAFE_INTEGER
   return typeof value === 'string' || typeof value === 'boolean'
 }

@@ -28,7 +28,7 @@ export type Grant = string
 
 export const GRANTS_MAX = 100
 const NAME_PATTERN = '(?:[\\w.-]{1,249}\\*?|\\*)'
-/** The source of a regular expression for a key grant up to its key. */
+/** The regular expression source for the start of a grant on record keys, such as `read:orders/`. */
 export const KEY_GRANT_START = `(?:read|produce):${NAME_PATTERN}/`
 export const GRANT = new RegExp(
   `^(?:observe|operate|admin|(?:read|produce|manage):${NAME_PATTERN}|(?:join|transact):(?:${ENCODED_BYTE}{1,255}\\*?|\\*)|` +
@@ -55,7 +55,7 @@ export function partsOfGrant(grant: Grant): { right: Right; name?: string; keys?
   return { right: right as Right, ...(name !== undefined && { name }), ...(keys !== undefined && { keys }) }
 }
 
-/** Whether the grants give `right`, on all of `name` if the right needs one. Key grants never count here. */
+/** Whether the grants give `right`, on the whole topic or group `name` if it takes one. Grants on record keys never count here. */
 export function may(grants: readonly Grant[], right: Right, name = ''): boolean {
   for (const grant of grants) {
     if (grant === 'admin') return true
@@ -67,7 +67,7 @@ export function may(grants: readonly Grant[], right: Right, name = ''): boolean 
   return false
 }
 
-/** The record keys of a topic for which key grants give `right`. Ask `may` first, because a grant for the topic is not listed. */
+/** The record key patterns on which the grants give `right`. Grants on the whole topic are not listed: check those with `may`. */
 export function grantedKeys(grants: readonly Grant[], right: Right, topic: string): KeyPattern[] {
   const patterns: KeyPattern[] = []
   for (const grant of grants) {
@@ -87,7 +87,7 @@ function matches(pattern: string, name: string): boolean {
 
 /** Whether the grants allow everything that `grant` allows. */
 export function covers(grants: readonly Grant[], grant: Grant): boolean {
-  // A pattern can be tested like a name: only a pattern that is at least as wide matches its asterisk.
+  // Test the grant's pattern as if it were a name. That works because only a pattern that is at least as wide matches its asterisk.
   const { right, name = '', keys } = partsOfGrant(grant)
   if (may(grants, right, name)) return true
   return keys !== undefined && grantedKeys(grants, right, name).some((own) => includesKeys(own, keys))
@@ -99,7 +99,7 @@ export function intersect(one: readonly Grant[], other: readonly Grant[]): Grant
     ...one.filter((grant) => covers(other, grant)),
     ...other.filter((grant) => covers(one, grant)),
   ])
-  // A token is covered by its key when it is created, so its holder cannot make this product large.
+  // Compare the remaining grants pairwise. A caller cannot make this expensive, because a new token's grants are covered by its key's.
   const [oneRest, otherRest] = [one, other].map((grants) => grants.filter((grant) => !common.has(grant)))
   for (const grant of [...overlaps(oneRest!, otherRest!), ...overlaps(otherRest!, oneRest!)])
     common.add(grant)
@@ -107,8 +107,8 @@ export function intersect(one: readonly Grant[], other: readonly Grant[]): Grant
 }
 
 /**
- * Two patterns overlap only if one includes the other. So two grants overlap without one covering the other only if one has
- * fewer keys and the other fewer topics, like `read:orders-*` for the key `ada`, and `read:orders-eu`.
+ * The intersections of grants that overlap only partly. Patterns are either nested or disjoint, so this happens only if one grant has fewer
+ * record keys and the other fewer topics, like `read:orders-*` for the key `ada`, and `read:orders-eu`.
  */
 function overlaps(withFewerKeys: readonly Grant[], withFewerTopics: readonly Grant[]): Grant[] {
   return withFewerKeys.filter(isKeyGrant).flatMap((grant) => {

@@ -6,12 +6,12 @@ export const ISSUERS_MAX = 20
 export const RULES_MAX = 100
 export const BLOCKED_MAX = 1_000
 export const AUDIENCES_MAX = 20
-/** Entra ID lists up to 200 groups: 12 KiB as ids, and more as names. */
+/** The longest JWT accepted. Microsoft Entra ID lists up to 200 groups in one: 12 KiB as ids, and more as names. */
 export const JWT_LENGTH_MAX = 24 * 1024
 export const ISSUER_NAME = /^[A-Za-z0-9][\w.-]{0,63}$/
-/** A subject becomes part of a principal's id, which goes into logs. OpenID Connect has the same bound. */
+/** A valid subject: printable, because it goes into logs as part of a principal's id, and no longer than OpenID Connect allows. */
 export const SUBJECT = /^[^\p{C}]{1,255}$/u
-/** HMAC is missing on purpose: a broker could then forge what it verifies. `Ed25519` is the newer name of `EdDSA`. */
+/** Accepted JWT algorithms. HMAC is left out, as a broker could then forge what it verifies. `Ed25519` is the newer name of `EdDSA`. */
 export const ALGORITHMS = [
   'ES256',
   'ES384',
@@ -37,7 +37,7 @@ export interface Rule {
   readonly claim: string
   /** An exact value, or a prefix followed by `*`. Without it, any value matches. */
   readonly value?: string | undefined
-  /** May contain `{sub}`. */
+  /** The grants that a matching caller gets. `{sub}` in a grant is replaced by the caller's subject. */
   readonly grants?: readonly Grant[] | undefined
   /** The claim's values are themselves grants. Each applies only if the grants listed here cover it. */
   readonly within?: readonly Grant[] | undefined

@@ -16,7 +16,7 @@ const SPELLINGS = Array.from({ length: 256 }, (_, byte) => {
 })
 const UTF8 = new TextEncoder()
 
-/** The pattern of one key. It ends one byte after the longest pattern that a grant can have, because no grant depends on the rest. */
+/** Percent-encodes a record key. It is cut one byte past the longest pattern that a grant can have, since the rest never matters. */
 export function patternOfKey(key: string | Uint8Array): KeyPattern {
   let pattern = ''
   const bytes = typeof key === 'string' ? UTF8.encode(key) : key

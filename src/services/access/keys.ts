@@ -26,7 +26,7 @@ export interface KeySpec {
 /** A key in the metadata. */
 export interface Key extends KeySpec {
   readonly id: string
-  /** See `hashKey`. Empty for the anonymous entry. */
+  /** The SHA-256 of the key's secret text, in base64url. Empty for the entry of anonymous callers. */
   readonly hash: string
   /** Absent if the key has no secret, like `anonymous`. */
   readonly scram?: ScramVerifiers | undefined

@@ -20,7 +20,7 @@ export interface Owner {
   readonly group: string
   /** The subject of a token, a JWT or a certificate. */
   readonly subject?: string | undefined
-  /** The remaining fields are for the rules of an issuer: the claims that have matched them, and the names that can be blocked. */
+  /** For a JWT or a certificate: the claim values that matched the issuer's rules. `names` are those by which it can be blocked. */
   readonly matched?: Statement['matched']
   readonly names?: readonly string[] | undefined
   readonly issuedAtMs?: number | undefined
@@ -39,11 +39,11 @@ export type OwnerRights = Pick<Principal, 'grants' | 'limits'>
 export interface Owners {
   /** The owner's rights according to this broker's metadata. A string says why the owner has no rights at all. */
   rightsOf(owner: Owner): OwnerRights | string
-  /** As `Access.onChange`. */
+  /** Calls `listener` whenever rights may have changed, except by expiry. Returns a function that unsubscribes. */
   onChange(listener: () => Promise<void> | undefined): () => void
 }
 
-/** Errors: 'invalid-config'. */
+/** The `Owner` to store with work that outlives this caller's request. Throws 'invalid-config' if it would be too large. */
 export function ownerOf(principal: Principal, issuers: readonly Issuer[]): Owner {
   const { id, identity } = principal
   const owner = {
@@ -68,7 +68,7 @@ export function ownerKey({ id, subject = '' }: Pick<Owner, 'id' | 'subject'>): s
   return `${id}\n${subject}`
 }
 
-/** Why work that needs this requirement must not happen for the owner. Undefined if it may. */
+/** Why background work must stop because its owner does not meet `requirement`. Undefined if the owner has the rights. */
 export function whyStopped(
   owner: Owner,
   rights: OwnerRights | string,

@@ -38,7 +38,7 @@ export interface Access extends Owners {
   createToken(principal: Principal, spec: TokenSpec): SignedToken
   /** The token for a login cookie. Errors: 'forbidden', 'invalid-config'. */
   createLogin(principal: Principal): SignedToken
-  /** `origin` is the page that may use the ticket. `identify` redeems it. */
+  /** Creates a single-use ticket for a URL. `origin` is the web origin that may use it. `identify` redeems it. */
   createTicket(principal: Principal, origin: string | undefined): string
 
   /** The owner of the transactions, schedules and webhooks that this caller creates. Errors: 'invalid-config'. */

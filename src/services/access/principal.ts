@@ -73,7 +73,7 @@ export function isStranger({ id, grants }: Principal): boolean {
   return id === ANONYMOUS && grants.length === 0
 }
 
-/** The holder that pools charge for the work of a principal. `address` separates callers that have no subject. */
+/** The identity that a principal's use of shared resources is accounted to. `address` separates callers that have no subject. */
 export function holderOf(principal: Principal, address: string): Holder {
   const { id, identity, issuer, grants } = principal
   if (id === ANONYMOUS) return strangerAt(address)
@@ -83,7 +83,7 @@ export function holderOf(principal: Principal, address: string): Holder {
   return { group: id, caller: subject ?? networkOf(address), isAdmin }
 }
 
-/** The `group` of `holderOf`. */
+/** The group in which a principal competes for shared resources: its key, its issuer, or all anonymous callers. */
 export function groupOf({ id, issuer }: Principal): string {
   if (id === ANONYMOUS) return ANONYMOUS_GROUP
   return issuer === undefined ? id : `issuer:${issuer.name}`

@@ -37,7 +37,7 @@ export const REQUIREMENTS = {
 
 export type Requirement = keyof typeof REQUIREMENTS
 
-/** Only these requirements are met by a key grant. An operation that names one must restrict the caller to its granted record keys. */
+/** Whether a grant on some record keys can meet the requirement. Such an operation must restrict the caller to those keys. */
 export function acceptsKeyGrants(requirement: string): requirement is 'read-keys' | 'produce-keys' {
   return requirement === 'read-keys' || requirement === 'produce-keys'
 }
@@ -47,7 +47,7 @@ export interface Target {
   readonly topic?: string | undefined
   /** A consumer group, or a transactional id. */
   readonly group?: string | undefined
-  /** If the requirement accepts key grants: the record keys that they must include. Without it, any key will do. */
+  /** The record keys that the caller must be granted, for 'read-keys' and 'produce-keys'. If omitted, a grant on any key will do. */
   readonly keys?: readonly KeyPattern[] | undefined
 }
 
@@ -116,7 +116,7 @@ export function requireWriter(principal: Principal): void {
   )
 }
 
-/** The error for a principal that lacks grants. It carries both for the audit log. */
+/** The error for a principal that lacks grants. It carries the principal and the missing grants for the audit log. */
 export class Refusal extends SynodError {
   readonly principal: Principal
   readonly missing: readonly Grant[]
@@ -160,12 +160,12 @@ export function nameFor(right: Right, { topic, group }: Target): string | undefi
   return isForAnyText(right) ? group : topic
 }
 
-/** Kafka's clients choose these names freely, so grants percent-encode them. */
+/** Whether the right applies to group names or transactional ids. Kafka's clients choose those freely, so grants percent-encode them. */
 function isForAnyText(right: Right): boolean {
   return right === 'join' || right === 'transact'
 }
 
-/** The result of `nameFor`, encoded as it appears in a grant. */
+/** The topic, group or transactional id that the right applies to, encoded as it appears in a grant. */
 function spelled(right: Right, target: Target): string | undefined {
   const name = nameFor(right, target)
   return isForAnyText(right) && name !== undefined && /[^\w.-]/.test(name) ? patternOfKey(name) : name

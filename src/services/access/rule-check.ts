@@ -6,7 +6,7 @@ import { PLACEHOLDER, whyUnfit } from './rules.ts'
 /** What is wrong with a rule, as the rest of a sentence, and how to correct it. */
 export type Flaw = readonly [what: string, hint: string]
 
-/** Other products write Keycloak's nested claims with dots, or as JSONPath. Any other name may really contain dots. */
+/** Detects a nested claim written as JSONPath, or with dots as other products do for Keycloak. Other names may really contain dots. */
 const DOTTED_PATH = /^(?:\$\.|(?=(?:realm|resource)_access\.))(.*)$/s
 const BAD_POINTER = /\/\/|\/$|~(?![01])/
 
@@ -48,7 +48,7 @@ function valueFlaw(rule: Rule, issuer: IssuerSpec): Flaw | undefined {
     return ['{sub} works only in `grants` and `within`', 'Leave out `value` to match every subject.']
   if (isWordList(claim) && text.includes(' '))
     return [`the words of '${claim}' are compared one by one`, 'Write one rule for each word.']
-  // Whether `within` covers a grant with {sub} depends on the caller.
+  // The subject is not known here, so assume the widest case: treat everything from {sub} on as a wildcard.
   const widest = within.map((grant) => grant.replace(/\{sub\}.*/, '*'))
   if (within.length > 0 && !isPrefix && !(GRANT.test(value) && covers(widest, value)))
     return [`'${value}' is no grant that \`within\` covers`, 'Use `grants` instead, or leave out `value`.']

@@ -34,7 +34,7 @@ const SEARCHED = { claims: 100, depth: 3 }
  */
 export function explainRules({ identity }: Principal, issuers: readonly Issuer[]): RuleOutcome[] | undefined {
   if (identity.kind !== 'jwt' && identity.kind !== 'certificate') return undefined
-  // The holder of a narrowed token must not learn the other grants of its login.
+  // Explain nothing for a token with narrowed grants. Its bearer must not learn the other grants of the login that created it.
   if (identity.kind === 'jwt' && identity.grants !== undefined) return undefined
   const paths = pathsIn(identity.claims)
   return issuers
@@ -109,7 +109,7 @@ function missingHint(claim: string, { claims }: Statement, paths: readonly strin
     names.find((name) => wordsOf(name).join() === words.join()) ??
     names.find((name) => wordsOf(name).at(-1) === words.at(-1)) ??
     names.find((name) => [name, claim].toSorted().join() === 'scope,scp') ??
-    // The standard claims have three letters, and would pass for typos of each other.
+    // Suggest a typo only for longer names. The standard claims have three letters, and would pass for typos of each other.
     (claim.length > 3 ? suggestName(claim, names) : undefined)
   return meant === undefined ? '' : `Does the rule mean ${listed([meant])}?`
 }

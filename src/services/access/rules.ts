@@ -50,7 +50,7 @@ export function namesOf({ kind, subject, claims }: JwtIdentity | CertificateIden
         .filter((name) => typeof name === 'string')
 }
 
-/** Errors: those of `rightsUnder`. */
+/** Builds the principal of a JWT or a certificate from its issuer's rules. Throws 'unauthenticated' if it is blocked or revoked. */
 export function principalOf(identity: JwtIdentity | CertificateIdentity, issuer: Issuer): Principal {
   const { kind, subject, expiresAtMs } = identity
   const { grants, limits } = rightsUnder(issuer, identity, namesOf(identity))
@@ -68,7 +68,7 @@ export function principalOf(identity: JwtIdentity | CertificateIdentity, issuer:
   }
 }
 
-/** The fewest values that give the same grants and limits today. A JWT can list hundreds of groups, and a cookie has 4 KiB. */
+/** The fewest claim values that give the same rights under these rules. A JWT can list hundreds of groups, but a cookie has 4 KiB. */
 export function neededValues(statement: Statement, rules: readonly Rule[]): Statement['matched'] {
   const needed = new Map<string, Set<Scalar>>()
   for (const rule of rules) {
@@ -112,7 +112,7 @@ function whyUnfitFor(rule: Rule, template: Grant, subject: string): string | und
     return SUBJECT_IN_NAME.test(subject) ? undefined : 'is not 1 to 64 letters, digits, _ or -'
   const encoded = patternOfKey(subject)
   if (!GRANT.test(template.replace(PLACEHOLDER, encoded))) return 'is too long for a key grant'
-  // With `{sub}.*`, the keys of the subject `ann.b` would be among those of `ann`.
+  // Reject a subject that contains the byte after {sub}. With `{sub}.*`, the record keys of `ann.b` would be among those of `ann`.
   const bytes = bytesOfPattern(encoded)
   const separator = templatesOf(rule)
     .filter((grant) => isKeyGrant(grant) && grant.endsWith('*'))
@@ -125,7 +125,7 @@ function whyUnfitFor(rule: Rule, template: Grant, subject: string): string | und
 function namedGrants(rule: Rule, values: readonly Scalar[], subject: string): Grant[] {
   if (rule.within === undefined) return []
   const within = filledIn(rule, rule.within, subject)
-  // Not an intersection: many providers have a scope `admin` of their own, which must not give all of `within`.
+  // Keep only the values that `within` covers fully. An intersection would give all of `within` to a provider's own `admin` scope.
   return values.map(String).filter((value) => GRANT.test(value) && covers(within, value))
 }
 

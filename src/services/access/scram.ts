@@ -19,7 +19,7 @@ export interface ScramProof {
   readonly proof: Buffer
 }
 
-/** Checking a proof against these takes as long as for a real key, and fails. */
+/** Random verifiers for unknown users. Checking a proof against them takes as long as for a real key, and fails. */
 const DECOYS: ScramVerifiers = {
   sha256: randomBytes(2 * DIGEST_BYTES.sha256).toString('base64url'),
   sha512: randomBytes(2 * DIGEST_BYTES.sha512).toString('base64url'),

@@ -8,7 +8,7 @@ export interface Statement {
   readonly subject: string
   /** All claims are kept, because a rule that is added later may ask for any. */
   readonly claims: Claims
-  /** A login has these instead of claims: the `claim` of each rule that matched, followed by the values that did. */
+  /** Replaces `claims` in a login cookie: the name of each claim that matched a rule, followed by its matching values. */
   readonly matched?: readonly (readonly [claim: string, ...values: Scalar[]])[] | undefined
   readonly issuedAtMs?: number | undefined
   readonly expiresAtMs: number
@@ -30,12 +30,12 @@ export interface JwtIdentity extends Statement {
     readonly key: string
     /** When the issuer was last seen to publish the key. */
     readonly publishedAtMs: number
-    /** The audience of the issuer that the JWT names, and the issuer's settings by which it was read. */
+    /** Which of the issuer's configured audiences the JWT names. The next two fields are the issuer's settings at that time. */
     readonly audience: string
     readonly audienceClaim?: string | undefined
     readonly subjectClaim?: string | undefined
   }
-  /** Only in tokens that the cluster has signed for a login. `grants` narrows those of the rules. */
+  /** Set if this identity comes from a login cookie. `grants` is set in a token that a login created, and narrows its rights. */
   readonly isLogin?: true | undefined
   readonly grants?: readonly Grant[] | undefined
 }

@@ -12,7 +12,6 @@ const TICKET_BYTES_MAX = 16 * 1024 * 1024
 /** The memory of an entry, besides its content. */
 const ENTRY_BYTES = 600
 
-/** The data stored for a ticket. */
 export interface TicketContent {
   readonly identity: Identity
   /** The only origin that may use the ticket. Undefined if the client is not a web page. */
@@ -27,8 +26,8 @@ interface Entry {
 }
 
 /**
- * The unused tickets that this broker has created, by their hash. When it is full, it drops the oldest of the
- * largest holder. A ticket is normally used at once, so that harms far fewer clients than rejecting new tickets would.
+ * The unused tickets that this broker has created, by their hash. When full, it drops the oldest ticket of the caller that uses the most
+ * memory. A ticket is normally used at once, so that harms far fewer clients than rejecting new tickets would.
  */
 export class TicketStore {
   readonly bytes = new Pool({

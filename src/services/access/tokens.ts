@@ -2,21 +2,21 @@ import { createHmac, hkdfSync, timingSafeEqual } from 'node:crypto'
 import type { Identity } from './principal.ts'
 
 export const TOKEN_PREFIX = 'synod_token_'
-/** A match ends at the next prefix. Otherwise a URL full of prefixes would take quadratic time. */
+/** Finds a token in text. A match cannot run past another `synod_token_`, or a URL full of that prefix would take quadratic time. */
 export const TOKEN_TEXT = /synod_token_(?:(?!synod_token_)[\w-])+\.[\w-]{43}/
 export const TOKEN_LIFETIME_MS = { default: 3_600_000, max: 24 * 3_600_000 }
 /** The maximum lifetimes of a login and of a token that it creates. Scripts can read that token, unlike the cookie. */
 export const LOGIN_MS = { max: 12 * 3_600_000, token: 600_000 }
 /** Browsers drop a cookie of more than 4,096 bytes, including its name. */
 export const LOGIN_LENGTH_MAX = 4_000
-/** A token travels in a header, and many proxies accept no more. */
+/** The longest token. A token travels in an HTTP header, and many proxies reject longer headers. */
 export const TOKEN_LENGTH_MAX = 8 * 1024
-/** Brokers reject a token of the cluster secret that lasts longer. Commands use half, to allow for clock differences. */
+/** The longest lifetime of an admin token made from the cluster secret. The CLI uses half, to allow for clock differences. */
 export const SECRET_TOKEN_MS_MAX = 60_000
 
 export type TokenClaims = Extract<Identity, { kind: 'token' | 'jwt' | 'cluster-secret' }>
 
-/** The identity in a token. It holds only while the cluster accepts the secret that `signerOf` names. */
+/** The identity in a verified token. It is valid only while the cluster still has the secret whose fingerprint is `signer`. */
 export type VerifiedClaims = TokenClaims & { readonly signer: string }
 
 export interface SignedToken {
@@ -26,7 +26,7 @@ export interface SignedToken {
 
 /** A token is `synod_token_<claims>.<HMAC-SHA256>` in base64url. It is stored nowhere, so creating one needs no write. */
 export function signToken(clusterSecret: Buffer, claims: TokenClaims): string {
-  // Claims that come from another token still name its signer.
+  // Drop `signer`, which is still set if the claims were copied from another token.
   const json = JSON.stringify({ ...claims, signer: undefined })
   const body = TOKEN_PREFIX + Buffer.from(json).toString('base64url')
   return `${body}.${signatureOf(clusterSecret, body)}`
@@ -65,7 +65,7 @@ function signatureOf(clusterSecret: Buffer, body: string): string {
 
 const derived = new WeakMap<Buffer, { readonly key: Buffer; readonly signer: string }>()
 
-/** Brokers also prove the cluster secret to each other. A derived key keeps those proofs and tokens apart. */
+/** Derives the key that signs tokens. The secret is not used directly, because brokers also authenticate to each other with it. */
 function derivedFrom(clusterSecret: Buffer) {
   let found = derived.get(clusterSecret)
   if (found === undefined) {

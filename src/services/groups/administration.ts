@@ -77,7 +77,7 @@ function defineCalls(shards: ShardRouter) {
     act: shards.define('groups.act', 'idempotent', act),
     delete: shards.define('groups.delete', 'idempotent', async ({ leadership }, command: DeleteCommand) => {
       await leadership.submit(command).catch((error: unknown) => {
-        // The caller has just seen the group, so an earlier attempt has probably deleted it.
+        // A missing group counts as success: the caller has just seen it, so an earlier attempt has probably deleted it.
         if (!hasCode(error, 'group-not-found')) throw error
       })
     }),
@@ -116,7 +116,7 @@ export class Administration {
   async find(ref: GroupRef): Promise<GroupInfo | undefined> {
     try {
       const group = await this.#shards.call(ref, this.#calls.find, groupKey(ref))
-      // An older coordinator knows fewer settings.
+      // Fill in defaults for the settings that a coordinator of an older version does not know.
       return group && { ...group, config: groupSettings.merge(defaultGroupConfig(group.mode), group.config) }
     } catch (error) {
       if (!hasCode(error, 'group-not-found')) throw error
@@ -180,7 +180,7 @@ export class Administration {
     return (await Promise.all(asking)).flat()
   }
 
-  /** The command always names a revision, so that a delayed copy cannot overwrite a later change. */
+  /** Changes a group. The command always names the expected revision, so that a delayed duplicate cannot undo a later change. */
   async alter(ref: GroupRef, change: GroupChange, ifRevision: number | undefined): Promise<AlteredGroup> {
     await this.#host.ends.check(ref.topic, change.seek ?? [])
     await this.#checkCycle(ref.topic, change.config?.deadLetterTopic)

@@ -42,7 +42,7 @@ interface Fetch {
   readonly deadlineMs: number
   ticket: number
   scannedBytes: number
-  /** The first reply. Once it is set, the settlements have taken effect. */
+  /** The coordinator's first reply. Once it is set, the acks and nacks that were sent with the fetch have taken effect. */
   reply: Omit<FetchReply, 'outcome'> | undefined
 }
 
@@ -117,7 +117,7 @@ export class Deliveries {
       if (!isTransient(error, 'read') && !hasCode(error, 'outcome-unknown'))
         throw hasSettled ? withSideEffects('The earlier deliveries are settled', error) : error
       this.#cancel(fetch)
-      // The client must learn that its settlements have taken effect. Its next fetch reports the error.
+      // Return an empty result, so that the client learns that its acks have taken effect. Its next fetch reports the error.
       if (hasSettled) return nothing(fetch.reply)
       throw error
     })
@@ -182,7 +182,7 @@ export class Deliveries {
     }
   }
 
-  /** Undefined if the records were trimmed, or if the lease may already have ended. */
+  /** Reads the leased records: 'vanished' if all are gaps, and undefined if they were trimmed or the lease may have ended. */
   async #read(
     { ref, options, shard, reply }: Fetch,
     lease: Granted,
@@ -195,7 +195,7 @@ export class Deliveries {
     const content = await readLease(log, origin, lease, options)
     const { records, read, error } = content
     const failure = error?.code === 'offset-trimmed' ? undefined : error
-    // A repetition of the request at another broker may have delivered the records that failed here, did not fit, or are gone by now.
+    // Release undelivered records only if the fetch was not repeated. A repetition at another broker may have delivered them.
     const isPartial = failure !== undefined || !content.hasRoom || content.gaps.length > 0
     const unlessRepeated = (isPartial && options.idempotencyKey !== undefined) || undefined
     const base = { kind: 'settle', group: group.id, delivery: lease.delivery, unlessRepeated } as const
@@ -205,7 +205,7 @@ export class Deliveries {
     if (failure !== undefined && records.length === 0) throw failure
     if (isReleased && records.length === 0 && content.gaps.length > 0) return 'vanished'
     const { terms } = lease
-    // The two brokers' clocks can drift apart during a long wait.
+    // Cap the remaining time at a full lease, because this broker's clock and the coordinator's can drift during a long wait.
     const leaseMs = Math.min(terms.leaseMs, Math.floor(lease.endsMs - clock.nowMs()))
     if (records.length === 0 || leaseMs <= 0) return undefined
     const delivery = encodeToken(ref, { group: group.id, delivery: lease.delivery, runs: read })
@@ -220,7 +220,7 @@ export class Deliveries {
     }
   }
 
-  /** If this fails, the lease of the records expires. The token does not cover them, so they cannot be acknowledged. */
+  /** Releases leased records that the client will not get. If that fails, their lease expires: its token cannot acknowledge them. */
   async #releaseRest(ref: GroupRef, base: SettleCommand, { cut, unreadable, gaps }: LeaseContent) {
     const rest = { as: 'released', delayMs: UNREADABLE_DELAY_MS } as const
     const results = await Promise.all([
@@ -232,7 +232,7 @@ export class Deliveries {
     return (results?.[0]?.settled ?? 0) > 0
   }
 
-  /** A client with an idempotency key may already have repeated the fetch elsewhere, so its records stay leased. */
+  /** Cancels a fetch and releases its records. With an idempotency key they stay leased, as the client may have retried elsewhere. */
   #cancel({ ref, options, inbox, ticket, request }: Fetch): void {
     if (this.#isStopped) return
     const release = options.idempotencyKey === undefined
@@ -256,8 +256,8 @@ export class Deliveries {
 }
 
 /**
- * A repeated attempt can wait for a leader for longer than a broker drains, so an abort does not wait for it once the
- * settlements have taken effect. The attempt still ends in the background, and releases what it has leased.
+ * Resolves without records as soon as the fetch is aborted, provided that its acks have taken effect. A retry could wait for a leader for
+ * longer than a broker drains. That retry still ends in the background, and releases what it has leased.
  */
 function unlessAborted(fetch: Fetch, attempts: Promise<Fetched>): Promise<Fetched> {
   const { signal } = fetch.options

@@ -5,14 +5,14 @@ import type { GroupRef } from './port/groups.ts'
 import { GROUP_LIMITS } from './port/settings.ts'
 import type { RecordRun } from './machine/commands.ts'
 
-/** All that a settlement needs, so a token works at any broker and after its lease has expired. */
+/** The contents of a delivery's token. It has all that an ack needs, so it works at any broker, even after the lease expired. */
 export interface DeliveryToken {
   readonly group: number
   readonly delivery: number
   readonly runs: readonly RecordRun[]
 }
 
-// The layout, in bytes: checksum 4, group 6, delivery 6, and per run: partition 2, first offset 6, count 2.
+// The layout, in bytes: checksum 4, group 6, delivery 6, and per offset range: partition 2, first offset 6, count 2.
 const HEAD_BYTES = 16
 const RUN_BYTES = 10
 /** Names the format, and keeps a token from beginning with a dash like a command-line option. */
@@ -56,8 +56,8 @@ function invalid({ topic, name }: GroupRef, token: string): SynodError {
 }
 
 /**
- * Names the input of a worker's outputs (`Assignment.source`). Output topics store it as a producer id, so the format
- * must never change. It has the topic's id, because the numbers repeat in another cluster, and an output topic may outlive this one.
+ * Builds the producer id under which workers write their results for one input partition. Output topics store it, so the format must never
+ * change. The topic id is included because other clusters reuse the numbers, and an output topic may outlive this cluster.
  */
 export function outputSource(
   topicId: string,
@@ -66,6 +66,6 @@ export function outputSource(
   partition: number,
   seekFence: number,
 ): string {
-  // In decimal, the largest numbers would exceed the 64 bytes of a producer id.
+  // Use base 36, because in decimal the largest numbers would exceed the 64 bytes of a producer id.
   return `_group.${topicId}.${shard}.${group.toString(36)}.${partition}.${seekFence.toString(36)}`
 }

@@ -14,13 +14,13 @@ interface Queued {
 }
 
 /**
- * Creates groups within the limit per topic. The groups of a topic are spread over all shards, so no machine can enforce
- * that limit. Instead one coordinator per topic admits all creations, in rounds that each begin with a count.
+ * Creates groups within the limit per topic. A topic's groups are spread over all shards, so no single shard can enforce it. Instead one
+ * coordinator per topic handles all creations in batches, and counts the existing groups before each batch.
  */
 export class GroupCreator {
   readonly #shards: ShardRouter
   readonly #calls
-  /** By topic id. A topic is present while its rounds run. */
+  /** The pending group creations, by topic id. A topic has an entry only while its creations are being processed. */
   readonly #queues = new Map<string, Queued[]>()
 
   constructor(shards: ShardRouter) {
@@ -38,7 +38,7 @@ export class GroupCreator {
     }
   }
 
-  /** The shards must exist. At the limit, even the name of an existing group gets 'too-many-groups'. */
+  /** Creates a group; the shards must exist. If the topic is at its limit, even an existing name fails with 'too-many-groups'. */
   async create(command: CreateCommand): Promise<Results['create']> {
     const all = await this.#shards.all()
     return this.#shards.limited(all[shardIndex(command.topicId, all.length)]!, this.#calls.admit, command)

@@ -11,15 +11,15 @@ type NameQuery = Omit<GroupQuery, 'topic'> & { readonly topicId: string | undefi
 type Named = Pick<GroupSummary, 'topic' | 'name'>
 type Judged = Named & { readonly verdict: Pick<GroupSummary['verdict'], 'state'> }
 
-/** Up to this many groups of a shard are measured for one caller. */
+/** The most groups of a shard whose status is computed for a single list request. Larger requests share a cached result. */
 const MEASURED_AT_ONCE_MAX = 100
-/** Beyond that, all callers share one survey of the shard. It is kept this many times as long as it took. */
+/** The cached status of all groups of a shard is reused for this many times as long as it took to compute. */
 const SURVEY_REUSE = 10
 const SURVEY_AGE_MS_MAX = 10_000
 
 const surveys = new WeakMap<Coordinator, { readonly groups: Promise<GroupSummary[]>; untilMs: number }>()
 
-/** Lists the groups of all shards. By name, it merges the names first, so that only the groups on the page are measured. */
+/** Lists the groups of all shards. When sorting by name, it picks the page first, and computes the status only for those groups. */
 export function groupLister(shards: ShardRouter): (query: GroupQuery) => Promise<GroupPage> {
   const names = shards.define('groups.names', 'read-only', async ({ leadership }, query: NameQuery) => {
     const { after, limit } = query
@@ -66,7 +66,7 @@ export function groupLister(shards: ShardRouter): (query: GroupQuery) => Promise
     const groups = (await Promise.all(measuring)).flat().sort(byName)
     const isIncomplete = failures > 0
     if (groups.length === page.length) return { groups, isIncomplete }
-    // Groups have disappeared between the two steps. The caller would take a short page for the last one.
+    // Some listed groups have disappeared since. Fill the page up, because the caller would take a short page for the last one.
     const more = await list({ ...query, after: page.at(-1), limit: query.limit - groups.length })
     return { groups: [...groups, ...more.groups], isIncomplete: isIncomplete || more.isIncomplete }
   }

@@ -31,7 +31,7 @@ export class Inbox {
   readonly #calls: InboxCalls
   readonly #clock: Clock
   readonly #expected = new Map<number, Expected>()
-  /** The waiting tickets by mailbox. There are two mailboxes only while the coordinator changes. */
+  /** The ids of the waiting fetches, by the id of their `Mailbox` at the coordinator. There are two only during a failover. */
   readonly #collecting = new Map<string, Set<number>>()
   readonly #cancellations: Cancellation[] = []
   #received: readonly number[] = []
@@ -43,7 +43,7 @@ export class Inbox {
     this.#clock = clock
   }
 
-  /** Call this before sending the fetch, because its outcome can overtake the reply. `close` must follow. */
+  /** Registers a fetch and returns its id. Call it before sending, as the outcome can overtake the reply. `close` must follow. */
   open(): number {
     let resolve!: Expected['resolve']
     const outcome = new Promise<FetchOutcome>((own) => (resolve = own))
@@ -51,7 +51,7 @@ export class Inbox {
     return this.#lastTicket
   }
 
-  /** Resolves with `retry` if the mailbox is lost or the signal is aborted. */
+  /** Waits for a queued fetch's outcome. Resolves with `retry` if the coordinator has lost the fetch, or the signal is aborted. */
   async outcome(ticket: number, mailbox: string, signal: WaitSignal | undefined): Promise<FetchOutcome> {
     if (signal?.aborted) return RETRY
     const { resolve, outcome } = this.#expected.get(ticket)!

@@ -22,9 +22,9 @@ import {
 } from './port/kafka.ts'
 import { shardIndex, type ShardRouter } from './shard-router.ts'
 
-/** A waiting request asks again after this share of the time that it has waited, within these bounds. */
+/** The poll interval of a waiting JoinGroup or SyncGroup: this fraction of the time waited so far, within these bounds. */
 const POLL = { share: 1 / 8, minMs: 10, maxMs: 500 }
-/** Polling outlasts a failover of this length. After an error, a client may join under a new id, and leave a stale member behind. */
+/** Polling ignores transient errors for this long. A client that gets an error may rejoin with a new id, leaving a stale member. */
 const FAILOVER_MS_MAX = 10_000
 
 function defineCalls(shards: ShardRouter) {
@@ -111,7 +111,7 @@ export class KafkaGroupCalls implements KafkaGroups {
   }
 
   sync(ref: KafkaGroupRef, sync: ClassicSync, wait: ClassicWait) {
-    // The leader never waits, so a member that waits has no assignments to send.
+    // Omit the assignments from repeated polls. Only the group's leader has any to send, and it never has to wait.
     return this.#poll(wait, (isWaiting) =>
       this.call(ref, this.#calls.assignment, [ref.name, isWaiting ? { ...sync, assignments: [] } : sync]),
     )
@@ -171,7 +171,7 @@ export class KafkaGroupCalls implements KafkaGroups {
     return (await this.call(ref, this.#calls.submit, command)) as KafkaResults[Own['kind']]
   }
 
-  /** Polls, because a long call per waiting member would use up the links between brokers, and would have to survive a failover. */
+  /** Repeats `ask` until it has a result. A long call per member would use up the broker links, and have to survive failovers. */
   async #poll<Result>(wait: ClassicWait, ask: (isWaiting: boolean) => Promise<Pending<Result>>) {
     const { clock } = this.#parts.host
     const startMs = clock.nowMs()

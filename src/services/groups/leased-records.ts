@@ -12,11 +12,11 @@ import { appendToRuns, type GrowingRun } from './machine/runs.ts'
 import { GROUP_LIMITS } from './port/settings.ts'
 import { outputSource } from './delivery-token.ts'
 
-/** The runs of a lease, split by what became of them. */
+/** The result of reading a lease: its records, and its offset ranges split into delivered, left out and unreadable ones. */
 export interface LeaseContent {
   readonly records: LeasedRecord[]
   readonly read: GrowingRun[]
-  /** Leased records that are not delivered: they have vanished, exceed the limits, or follow the last readable one of their run. */
+  /** Leased offsets that are not delivered: the records are gone, exceed the limits, or follow the last readable one of their range. */
   readonly cut: RecordRun[]
   readonly unreadable: RecordRun[]
   /** The gaps that were met. They can reach beyond the lease. Their leased offsets are in `cut`. */
@@ -56,7 +56,7 @@ export async function readLease(
   let bytes = 0
   let runStart = 0
   let isFull = false
-  /** Returns the offset at which the run continues. An ordered delivery ends here: releasing a record releases all later ones. */
+  /** Notes a gap, and returns the offset after it. An ordered delivery ends here, as releasing an offset releases all later ones. */
   const passGap = (partition: number, from: number, to: number, runEnd: number): number => {
     const end = Math.min(to, runEnd)
     content.gaps.push([partition, from, to - from])
@@ -69,7 +69,7 @@ export async function readLease(
     const end = first + count
     let offset = first
     try {
-      // A repeated fetch gets its earlier lease, even if it now asks for fewer records.
+      // Enforce `limit` here too, because a repeated fetch gets its earlier lease even if it now asks for fewer records.
       while (offset < end && records.length < limit && !isFull && !failedPartitions.has(partition)) {
         const batch = await log.batchAt(topic, partition, offset, holder)
         const found = typeof batch === 'number' ? batch : batch.offsetOf(batch.indexAt(offset))

@@ -9,7 +9,7 @@ import { CONCURRENT_CALLS_MAX } from './consumed/log-ends.ts'
 
 /** A broker reports only the groups with the most lag, because clients can create any number of groups. */
 const REPORTED_GROUPS_MAX = 1_000
-/** The ages of records are read from disk. A scrape leaves out those that take longer, and the next one continues. */
+/** The time that a scrape may spend reading record ages from disk. It omits the remaining ages, and the next scrape continues. */
 const AGES_MS_MAX = 2_000
 const OUTCOMES = ['done', 'failed', 'silent', 'released'] as const
 
@@ -18,7 +18,7 @@ interface Reported {
   readonly group: ConsumerGroup
   readonly topic: Topic
   lag: number
-  /** Undefined if it is not known. */
+  /** The age of the oldest record that counts as lag. Undefined if it is not known. */
   lagMs?: number
 }
 

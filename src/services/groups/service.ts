@@ -91,7 +91,7 @@ export function groupsService(node: Node<Metadata>, { config, requireWritable }:
       join: members.join.bind(members),
       removeMember: members.remove.bind(members),
     })
-    // The metadata can report thousands of changes in one turn.
+    // Handle topic changes in one deferred pass, because the metadata can report thousands of them at once.
     const followTopics = new Ticker(clock, Infinity, () => {
       ends.forgetDeleted()
       for (const { topicSync } of coordinators.all()) topicSync.wake()
@@ -123,7 +123,7 @@ function groupRewinder(shards: ShardRouter): RewindGroups {
     'rewind',
     'idempotent',
     async ({ leadership, topicSync }, topics: RecoverCommand['topics']) => {
-      // The metadata may have lost a topic that has groups here.
+      // Check for groups whose topic no longer exists, because the recovered metadata may have lost a topic.
       topicSync.wake()
       // A shard without groups of these topics needs the command too, because it may have lost such groups.
       await leadership.submit({ kind: 'recover', topics })

@@ -10,7 +10,7 @@ import type { PartitionPlacement } from '../../base/topic.ts'
 import type { Coordinator } from './coordinator/coordinator.ts'
 import { COMMAND_TIMEOUT_MS, groupNotFound, type GroupKey } from './coordinator/leadership.ts'
 
-/** The limit of calls to all shards together. It is below a caller's share of a link, so that a burst of calls waits instead of failing. */
+/** The most concurrent calls to all shards. It is below what a broker link allows one caller, so bursts queue instead of failing. */
 const CALLS_MAX = 4_096
 
 /** Finds the shard of a group, and runs calls at its coordinator. All of these calls must be safe to repeat. */
@@ -29,7 +29,7 @@ export class ShardRouter extends Shards<Coordinator> {
     })
   }
 
-  /** Like `all`, for a client. Even a fetch writes to the log of its shard. Error: 'no-quorum' if this broker must not write. */
+  /** Returns all shards, or throws 'no-quorum' if this broker must not write. Even a client's fetch writes to its shard's log. */
   writable(): Promise<readonly PartitionPlacement[]> {
     this.requireWritable()
     return this.all()

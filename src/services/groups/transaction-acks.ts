@@ -25,7 +25,7 @@ export function transactionAcks(shards: ShardRouter): Pick<ConsumerGroups, 'part
 
 async function stageAtCoordinator({ leadership }: Coordinator, [key, fields]: StageCall): Promise<void> {
   const { group, topic } = await leadership.reach(key)
-  // No lease limits the offsets that a member names.
+  // Check a member's offsets against the log end. Unlike those of a delivery, they are not bounded by a lease.
   const named = fields.runs === undefined ? (fields.done ?? []) : []
   const nextOffset = Math.max(0, ...named.map(([, first, count]) => first + count))
   if (named.length > 0) await leadership.host.ends.check(topic, [{ partition: named[0]![0], nextOffset }])

@@ -20,14 +20,14 @@ interface KnownBroker {
   readonly changeCount: number
 }
 
-/** Turns what this broker sees into changes. It runs on the events of other parts, and has no timer. */
+/** Turns what this broker observes into `ClusterChange` entries for the event feed. It only reacts to events, and has no timer. */
 export class ChangeRecorder {
   /** The time at which this broker caught up with the metadata. Until then, it would mistake replayed changes for new ones. */
   caughtUpAtMs = Infinity
   readonly #parts: RecorderParts
   readonly #record: (key: string, change: ClusterChange) => void
   readonly #brokers = new Map<BrokerId, KnownBroker>()
-  /** Dead brokers. Another message may arrive first, but only a heartbeat tells whether one has restarted. */
+  /** Dead brokers without a new heartbeat. Their return is recorded only after one, as no other message shows whether they restarted. */
   readonly #unheard = new Set<BrokerId>()
   #runningOperations: readonly string[] = []
   #lagCount = 0
@@ -143,7 +143,7 @@ export class ChangeRecorder {
   }
 }
 
-/** How many partition changes are kept, and separately how many others, so that 20,000 elections cannot evict their own cause. */
+/** How many changes are kept. Those of partitions count separately, so 20,000 elections cannot evict the failure that caused them. */
 const KEPT_MAX = 1_000
 
 /** A change with a key that is equal at all brokers that have seen it. */
@@ -158,7 +158,7 @@ export interface LoggedChange extends KeyedChange {
   readonly isOwn: boolean
 }
 
-/** A follower's account of an election. It is the fallback for the leader's own, which is lost when the leader restarts. */
+/** Whether a follower reported this election. Such a report is the fallback for the leader's, which is lost when it restarts. */
 export function isSecondHand(change: ClusterChange): boolean {
   return 'leadership' in change && change.leadership.seenBy !== change.leadership.leader
 }
@@ -203,7 +203,7 @@ class Shelf {
   /** The changes, in order of their sequence numbers. */
   readonly byKey = new Map<string, LoggedChange>()
   droppedSequence = 0
-  /** A peer's change from before this time may be one that this log has already evicted. */
+  /** The time of the newest evicted change. Peers' changes up to this time are ignored, as they may have been evicted here already. */
   droppedThroughMs = -Infinity
 
   put(logged: LoggedChange): void {

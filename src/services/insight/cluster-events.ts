@@ -19,13 +19,13 @@ import { ClusterView, type Survey } from './cluster-view.ts'
 import { isInternalTopic, type Topic } from '../../base/topic.ts'
 import { PeerReports, POLL_MS, type ReportPosition, type PeerReport } from './peer-reports.ts'
 
-/** A stalled peer must not delay the first snapshot for long. */
+/** How long the first snapshot waits for the peers' reports. It is short, so that a stalled peer cannot delay it much. */
 const FIRST_REPORTS_MS = 500
 /** The pause between two batches of a feed, so that a burst of changes becomes one batch. */
 const PAUSE_MS = 25
 /** Above this number, a snapshot only counts the partitions. */
 const LISTED_PARTITIONS_MAX = 200
-/** A newer peer may send types that this version does not know. */
+/** The change types that are accepted from peers. A newer peer may send others, which are ignored. */
 const CHANGE_TYPES: readonly string[] = ['broker', 'leader', 'controller', 'replica', 'topic', 'operation']
 
 interface Parts extends RecorderParts {
@@ -41,9 +41,9 @@ export class ClusterEvents {
   readonly #throttle: Throttle
   readonly #waiters = new Waiters<'own' | 'any' | 'pause'>()
   readonly #latest = new Map<BrokerId, BrokerChange & { readonly timeMs: number }>()
-  /** Counts the changes of this broker's own report. */
+  /** Incremented whenever the report that this broker serves to its peers changes. */
   #ownVersion = 0
-  /** Counts everything that can change a feed. */
+  /** Incremented on anything that may give the watching clients something new. */
   #version = 0
   #states: PartitionStates | undefined
   #watcherCount = 0
@@ -114,8 +114,8 @@ export class ClusterEvents {
   }
 
   /**
-   * The visible changes after the sequence number, or else the whole history. Only the history includes followers' accounts
-   * of elections. `secondHand` remembers them, so that the leader's own account does not repeat the election.
+   * The visible changes after the sequence number, or the whole history if it is undefined. Only the history includes elections that a
+   * follower reported. `secondHand` remembers those, so that the leader's later report does not show them twice.
    */
   #changes(
     sequence: number | undefined,
@@ -182,7 +182,7 @@ export class ClusterEvents {
   #merge(changes: readonly KeyedChange[]): void {
     for (const keyed of changes) {
       const { change } = keyed
-      // A peer that cannot reach a third broker would contradict this broker's own view.
+      // Ignore peers' reports on broker states since this broker caught up. A peer with a broken link would contradict its own view.
       const isOpinion = change.type === 'broker' && change.timeMs >= this.#recorder.caughtUpAtMs
       if (!isOpinion && CHANGE_TYPES.includes(change.type)) this.#add(keyed, false)
     }

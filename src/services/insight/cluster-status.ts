@@ -15,7 +15,7 @@ export type ClusterStatus = ReturnType<typeof clusterStatus>
 export function clusterStatus(node: Node<Metadata>, survey: Survey) {
   const { metadata, router } = node
   return {
-    /** Undefined if the controller is unreachable. Without a majority, a replica keeps following a dead leader. */
+    /** The controller, if it is reachable. That check is needed because, without a majority, a replica keeps following a dead leader. */
     controller: () =>
       router.reachesLeader(CONTROLLER_GROUP) ? router.leaderOf(CONTROLLER_GROUP) : undefined,
     name: () => metadata.clusterName,
@@ -72,7 +72,7 @@ function replacementProgress(metadata: Metadata, broker: BrokerId): string {
 function stateOf({ self, heartbeats }: Node, broker: BrokerId): BrokerStatus['state'] {
   if (broker === self.broker) return 'alive'
   const peer = heartbeats.view?.peers.get(broker)
-  // Until its store id is known, nothing shows that the broker can vote.
+  // A broker also counts as dead until its store id is known, because nothing shows yet that it can vote.
   if (peer?.store === undefined || !peer.alive) return 'dead'
   return peer.draining ? 'draining' : 'alive'
 }
@@ -80,7 +80,7 @@ function stateOf({ self, heartbeats }: Node, broker: BrokerId): BrokerStatus['st
 function diskOf(node: Node, broker: BrokerId): BrokerStatus['disk'] {
   const { heartbeats } = node
   const isSelf = broker === node.self.broker
-  // A peer can be alive while its heartbeats, which report the disk, do not arrive.
+  // The disk state is unknown without heartbeats, which report it. They can be missing even while the peer is alive.
   if (stateOf(node, broker) === 'dead' || (!isSelf && !heartbeats.isHeard(broker))) return undefined
   const isStalled = isSelf ? heartbeats.view?.selfStalled : heartbeats.view?.peers.get(broker)?.stalled
   if (isStalled === true) return 'stalled'

@@ -12,9 +12,9 @@ import { Partition } from '../log/replica/partition.ts'
 import { latestRate, intervalAt } from '../log/replica/rate-history.ts'
 import type { Metadata } from '../metadata/machine/metadata.ts'
 
-/** Short, so that a stalled broker that is not yet suspected delays a response only a little. */
+/** The timeout for asking another broker. It is short, so that a stalled one that still counts as alive causes little delay. */
 export const ASK_TIMEOUT_MS = 1_000
-/** A view is reused for this long per replica in it: 10 ms for 50 replicas, and 4 s for 20,000. */
+/** A `ClusterView` is cached for this long per replica in it: 10 ms for 50 replicas, and 4 s for 20,000. */
 const CACHE_MS_PER_REPLICA = 0.2
 const CACHE_MS_MAX = 5_000
 
@@ -135,17 +135,17 @@ function parseFigures(broker: BrokerId, row: FiguresRow) {
   return { broker, logStart, highWatermark, sizeBytes, hasGaps, ...waits, ...rates }
 }
 
-/** Undefined asks for the leaders, including that of the metadata, without their figures. */
+/** Which replicas to report: all, or those of some groups. Undefined means only leaders, including the metadata's, without statistics. */
 const scopeSchema = z
   .union([z.literal('all'), z.array(z.number().transform(groupId)).max(PARTITIONS_PER_TOPIC_MAX)])
   .optional()
 type Scope = z.output<typeof scopeSchema>
 
-/** Takes views of the cluster, with one call to each live broker, and answers that call. Nothing runs in the background. */
+/** Builds a `ClusterView` by asking each live broker about its replicas, and answers such calls. Nothing runs in the background. */
 export class Survey {
-  /** Use this throttle only for jobs that concurrent callers share, so that none waits behind many others. */
+  /** Throttles jobs whose result concurrent callers share. Do not add per-caller jobs, which would make its queue long. */
   readonly throttle: Throttle
-  /** The leaders, in a view that is taken after the call. */
+  /** Asks all brokers which groups they lead. The result is never older than the call. */
   readonly leaders = this.#shared(undefined)
   readonly #all = this.#shared('all')
   readonly #cache = new Map<Scope, { readonly view: ClusterView; readonly untilMs: number }>()
@@ -174,7 +174,7 @@ export class Survey {
   partitions(placements: readonly PartitionPlacement[]): Promise<ClusterView> {
     const brokers = new Set<BrokerId>()
     for (const given of placements) {
-      // The partition may have moved, and a learner may lead before the metadata lists it as a replica.
+      // Use the current placement, as the partition may have moved. Ask learners too: one may lead before the metadata promotes it.
       const { replicas, learners } = this.#node.metadata.partition(given.group)?.placement ?? given
       for (const broker of [...replicas, ...learners]) brokers.add(broker)
     }

@@ -26,7 +26,7 @@ export class HistogramReader {
   readonly #node: Node
   readonly #spans: IndexCall
   readonly #offsets: IndexCall
-  /** A broker searches one partition at a time, so that histograms occupy at most one of the threads that also sync the journal. */
+  /** Chains the searches so that one runs at a time. They then occupy at most one of the threads that also sync the journal. */
   #lastSearch: Promise<unknown> = Promise.resolve()
 
   constructor(node: Node) {
@@ -127,7 +127,7 @@ export function bucketsOf(range: {
   const widthFor = (count: number) => Math.max(1, Math.ceil((toMs - fromMs) / count))
   if (!mayRound || bucketsMax === 1 || fromMs === toMs)
     return { fromMs, toMs, bucketMs: widthFor(bucketsMax) }
-  // Rounding the start down can take up one more bucket.
+  // Size for one bucket fewer, because rounding the start down can add one.
   const widthMs = widthFor(bucketsMax - 1)
   const bucketMs = ROUND_WIDTHS_MS.find((round) => round >= widthMs) ?? Math.ceil(widthMs / DAY_MS) * DAY_MS
   return { fromMs: fromMs - (fromMs % bucketMs), toMs, bucketMs }

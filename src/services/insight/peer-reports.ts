@@ -12,7 +12,7 @@ export const POLL_MS = 10_000
 const RETRY_MS = 500
 /** The pause between two requests to a peer, so that a burst of changes travels in few reports. */
 const PAUSE_MS = 25
-/** A report of many partitions is costly to make, so the pause grows with it. */
+/** Added to the pause between polls for each partition that the peer leads, because large reports are costly to build. */
 const PAUSE_MS_PER_PARTITION = 0.05
 
 const positionSchema = z.object({ bootId: z.string(), sequence: z.number(), version: z.number() })

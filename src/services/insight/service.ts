@@ -23,7 +23,7 @@ interface Uses {
 export function insightService(node: Node<Metadata>, { disk }: { readonly disk: DiskFigures }) {
   return ({ metadataGroup, inspector }: Uses) => {
     const survey = new Survey(node)
-    // A stop check must not wait behind other requests, because its view would go stale meanwhile.
+    // Checks of whether a broker can safely stop have their own throttle. Behind other requests, their data would go stale.
     const stopChecks = new Throttle(node.clock)
     const status = clusterStatus(node, survey)
     const events = new ClusterEvents({ ...node, group: metadataGroup, status, survey })

@@ -80,7 +80,7 @@ function topicStats(view: ClusterView, topic: Topic): TopicStats {
     }
     stats.records += Math.max(0, best.highWatermark - best.logStart)
     stats.sizeBytes += best.sizeBytes
-    // A replica that has restarted or lags behind has counted too few records, but none has counted too many.
+    // Take the maximum over the replicas: one that has restarted or lags has counted too few records, but none too many.
     stats.recordsPerSecond += Math.max(...replicas.map((replica) => replica.recordsPerSecond))
     stats.recentRecords += Math.max(...replicas.map((replica) => replica.recentRecords))
   }
@@ -94,7 +94,7 @@ const requestSchema = z.object({
     .int()
     .min(1)
     .max(INTERVALS_MAX + 1),
-  /** Each group with the index of the series that it is added to. With null, its counts go to one series per leader. */
+  /** Each partition's Paxos group, with the index of the time series to add its counts to. Null means one series per leader. */
   groups: z.array(z.tuple([z.number().transform(groupId), z.int().nullable()])),
 })
 type Request = z.output<typeof requestSchema>
@@ -107,7 +107,7 @@ interface Busy {
   readonly brokers: readonly BrokerId[]
 }
 
-/** Adds up the histories of partitions. Each broker adds up its share, so that only the sums cross the network. */
+/** Sums the record rates of partitions over time. Each broker sums its own part, so that only totals cross the network. */
 class RateReader {
   readonly #node: Node
   readonly #call: Call<Request, [series: number, counts: number[]][]>

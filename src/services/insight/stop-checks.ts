@@ -8,8 +8,8 @@ import type { ClusterView } from './cluster-view.ts'
 const EXAMPLES_MAX = 10
 
 /**
- * Tells whether writes would continue without a broker and the other processes of its machine. The view must be new.
- * If several replicas claim to lead a group, the worst answer counts, because a wrong "safe" would stop writes.
+ * Tells whether writes would continue without a broker and the others on its machine. `view` must be fresh, not cached. If several replicas
+ * claim to lead a group, the worst answer counts, because a wrong "safe" would stop writes.
  */
 export function judgeStop(
   broker: BrokerId,
@@ -17,7 +17,7 @@ export function judgeStop(
   members: readonly MemberStatus[],
   metadata: Metadata,
 ): StopCheck {
-  // The replicas of an idle partition stay in sync even on a broker that is shutting down, or whose disk hangs.
+  // Check each broker's health too: an idle partition's replica stays in sync even if its broker is draining or its disk hangs.
   const alive = members.filter(({ state }) => state === 'alive')
   const withRoom = new Set(alive.flatMap(({ id, disk }) => (disk === 'ok' ? id : [])))
   const remaining = new Set([...withRoom, ...alive.flatMap(({ id, disk }) => (disk === 'full' ? id : []))])

@@ -1,6 +1,6 @@
 import type { BatchLocation } from '../../replication/storage/log-store.ts'
 
-/** One row of the index holds this many batches, so reading them costs no more than reading one. */
+/** How many batch locations each search step reads. One row of the index holds this many, so it costs no more than reading one. */
 const LOCATIONS_PER_READ = 32
 
 export interface TimedLog {
@@ -44,7 +44,7 @@ export async function offsetsAt(log: TimedLog, times: readonly number[]): Promis
   return search(log, times, { low, high, lowMs, highMs }, true)
 }
 
-/** Interpolation finds its target at once under steady traffic. If it fails to halve the range, the next step bisects. */
+/** Finds offsets by time with interpolation search, which suits steady traffic. If a step fails to halve the range, the next bisects. */
 async function search(
   log: TimedLog,
   times: readonly number[],

@@ -12,7 +12,7 @@ import type { Node } from '../../replication/node.ts'
 import { jsonCodec, type Call } from '../../replication/routing/call.ts'
 import { LEADERSHIPS_MAX, type TermStart } from '../../consensus/trace/leadership.ts'
 
-/** The time between two polls of the replicas, and the timeout of one. Every second poll samples a slot. */
+/** The interval and timeout of polls for the replicas' traces. Every second poll also yields the trace of a sampled slot. */
 const POLL_MS = 500
 
 /** Collects what the replicas of a group have traced (src/consensus/trace/DESIGN.md). */
@@ -57,14 +57,14 @@ export class Traces {
   }
 
   /**
-   * Yields the kept history, possibly empty, and then the new episodes of each poll. Times are in epoch milliseconds. With `slot`, it also
-   * yields the path of that slot, if it was kept. Errors: 'topic-not-found' once the topic is deleted.
+   * Streams a group's traced episodes, such as elections: first the retained ones, if any, then the new ones of each poll. Times are epoch
+   * milliseconds. With `slot`, it includes that slot's trace if retained. Error: 'topic-not-found' once the topic is deleted.
    */
   async *watch(group: GroupId, slot?: number): AsyncGenerator<readonly Episode[], never> {
     const { clock, time } = this.#node
     const collector = new Collector(slot)
     const epochMs = time.nowMs() - clock.nowMs()
-    // The first exchange carries the history and is slow. The second one measures the clocks more precisely.
+    // Poll once in advance. That reply carries the history and is slow, so the next one measures clock offsets more precisely.
     await this.#throttle.run(() => this.#poll(group, collector))
     for (let round = 0; ; round++) {
       await this.#poll(group, collector)
@@ -117,7 +117,7 @@ function joinPasts(pasts: readonly RecentPast[]): RecentPast {
   }
 }
 
-/** The leader's own account of its election is exact. Otherwise the earliest one is the closest. */
+/** Keeps one report per election: the leader's own, which is exact, or else the earliest, which is closest to the true time. */
 function joinLeaderships(accounts: readonly TermStart[]): TermStart[] {
   const best = new Map<string, TermStart>()
   for (const account of accounts.toSorted((a, b) => a.sinceMs - b.sinceMs))
@@ -127,7 +127,7 @@ function joinLeaderships(accounts: readonly TermStart[]): TermStart[] {
     .slice(0, LEADERSHIPS_MAX)
 }
 
-/** All replicas agree on chosen slots, so runs that overlap have the same ballot. */
+/** Merges the replicas' slot ranges by proposing ballot. Replicas agree on chosen slots, so overlapping ranges have the same ballot. */
 function joinRuns(runs: readonly OriginRun[]): OriginRun[] {
   const first = Math.max(0, ...runs.map(({ lastSlot }) => lastSlot)) + 1 - LOG_END_SLOTS
   const joined: OriginRun[] = []

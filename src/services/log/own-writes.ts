@@ -25,7 +25,7 @@ interface Acknowledged {
 }
 
 const NOTHING: Readonly<Acknowledged> = { start: 0, end: 0, stableEnd: 0 }
-/** Exceeds the number of partitions in a cluster, so entries are evicted only after many topics were deleted. */
+/** The most partitions tracked. It exceeds the number in a cluster, so entries are evicted only after many topics were deleted. */
 const PARTITIONS_MAX = 100_000
 
 /**
@@ -114,13 +114,13 @@ export class OwnWritesLog {
     const nearest = await this.#log.read({ ...call, waitMs: 0 })
     const hasAdvanced = nearest.nextOffset > call.fromOffset
     const nearestEnd = readableEnd(nearest, call.isUncommitted)
-    // A page that is full before the replica's end would be no different at the leader.
+    // Keep the result if the replica has all acknowledged records, or if the read hit its size limit: the leader would return no more.
     const isFull = hasAdvanced && nearest.nextOffset < nearestEnd
     if (nearestEnd >= end || isFull) return nearest
     try {
       return await this.#log.read({ ...call, freshness: including(end, call.freshness) })
     } catch (error) {
-      // Committed records stay readable without a leader. The high watermark shows that more exist.
+      // If no leader is reachable, return the records read so far. The result's high watermark shows the reader that more exist.
       if (hasAdvanced && error instanceof SynodError && error.code === 'replica-behind') return nearest
       throw error
     }

@@ -77,7 +77,7 @@ export class PartitionLog implements Log {
     this.#produceTimeoutMs = produceTimeoutMs
   }
 
-  /** `callOf` replaces the call that takes the encoded batch to the leader. */
+  /** Encodes the records and appends them at the leader. `callOf` can supply a different remote call, such as a conditional append. */
   async append(
     {
       topic,
@@ -106,7 +106,7 @@ export class PartitionLog implements Log {
       isIdempotent: idempotency !== undefined,
       isShared: false,
     }
-    // This repeats `atLeader` to save every append an async call.
+    // The code of `this.atLeader` is inlined here, to save an async call on every append.
     const placement = this.#existingPlacement(topic, partition)
     try {
       if (refusal !== undefined) throw refusal
@@ -130,7 +130,7 @@ export class PartitionLog implements Log {
     }
   }
 
-  /** A scan does not wait here. `SelectedReads` adds that. */
+  /** Reads from the nearest suitable replica. A read with a selection does not wait for new records here; `SelectedReads` adds that. */
   async read(request: ReadRequest): Promise<ReadResult> {
     const { topic, partition, fromOffset, recordsMax, bytesMax, freshness, isUncommitted } = request
     const placement = placementOf(topic, partition)
@@ -190,7 +190,7 @@ export class PartitionLog implements Log {
     const freshness = { consistency: 'local', afterOffset: fromOffset } as const
     const request = { topic, partition, fromOffset, ...limits, freshness, waitMs: 0, signal: undefined }
     const read = await this.read(request).catch((error: unknown) => {
-      // The client did not ask for this offset, so the missing leader explains more than 'replica-behind' does.
+      // Report the missing leader instead of 'replica-behind', which would name an offset that the client never asked for.
       throw error instanceof SynodError && isLeaderless(error.cause) ? error.cause : error
     })
     if (read.nextOffset > fromOffset) return read
@@ -325,7 +325,7 @@ export class PartitionLog implements Log {
     }
   }
 
-  /** Errors: 'topic-deleted'. */
+  /** Runs a call at the partition's leader. Throws 'topic-deleted' if the topic no longer exists. */
   async atLeader<Request, Reply>(
     topic: Topic,
     partition: number,
@@ -363,7 +363,7 @@ export function standsInForLeader(local: Partition, router: Router): boolean {
   return local.isCurrent && !router.isCutOff(local.group)
 }
 
-/** The placement may be stale. The router knows where the partition has moved. */
+/** The partition's placement according to `topic`. It may be stale, which is harmless: the router knows where a partition has moved. */
 function placementOf(topic: Topic, partition: number): PartitionPlacement {
   const placement = topic.partitions[partition]
   invariant(placement?.partition === partition, 'The partition exists in the topic.', partition)

@@ -161,7 +161,7 @@ function defineRemovalCalls(calls: CallTable, registry: Registry) {
       async run(_, { group }) {
         const partition = registry.leading(group, Partition)
         await partition.replica.readBarrier()
-        // A group may not know of a trim yet, and the list omits trimmed records.
+        // Add the trimmed range, which `partition.dropped` omits. The consumer group that asks may not know of the trim yet.
         return [{ from: 0, below: partition.logStart }, ...partition.dropped]
       },
     }),
@@ -191,7 +191,7 @@ function defineTrim(calls: CallTable, registry: Registry) {
     effect: 'idempotent',
     async run(beforeOffset, { group, timeoutMs }) {
       const partition = registry.leading(group, Partition)
-      // A new leader may not have applied its whole log yet.
+      // Catch up before rejecting an offset as too high: a new leader may not have applied its whole log yet.
       if (beforeOffset > partition.highWatermark) await partition.replica.readBarrier()
       return mapDamage(
         partition.trim(beforeOffset, timeoutMs),
@@ -219,14 +219,14 @@ export async function freshEnough(
   const partition =
     (isAnyReplica ? registry.get(group, Partition) : undefined) ?? registry.leading(group, Partition)
   const needed = neededEnd(fromOffset, freshness)
-  // A leader that has just started may not have applied its whole log yet.
+  // A read barrier is needed if the replica seems to be behind: a new leader may not have applied its whole log yet.
   const isUnsure = needed > readableEnd(partition, isUncommitted) || (!isAnyReplica && !partition.isCurrent)
   if (freshness?.consistency === 'linearizable' || isUnsure) await partition.replica.readBarrier()
   if (needed > partition.logEnd) throw outOfRange(needed, partition.highWatermark)
   return partition
 }
 
-/** Whether resolving the position needs the end of the log, which a replica that is not current may lack. */
+/** Whether resolving the position needs the end of the log, which a lagging replica may not know. */
 export function dependsOnEnd({ kind }: LogPosition): boolean {
   return kind !== 'earliest' && kind !== 'offset'
 }

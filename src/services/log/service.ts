@@ -67,7 +67,7 @@ export function logService(node: Node<Placements>, { config, paceReads, fullDisk
       requireWritable,
     })
     const port: Log = {
-      // An async function would cost every append another promise and three microtasks.
+      // Deliberately not async, which would cost every append another promise and three microtasks.
       append(request) {
         try {
           requireWritable()
@@ -104,14 +104,14 @@ export function logService(node: Node<Placements>, { config, paceReads, fullDisk
   }
 }
 
-/** When a partition opens a term, what this broker remembers of its offsets may be about lost records. */
+/** Returns a function that clears a partition from all these caches. In a new term, cached offsets may refer to lost records. */
 function forgetting(...memories: readonly { forget(group: GroupId): void }[]) {
   return (group: GroupId) => {
     for (const memory of memories) memory.forget(group)
   }
 }
 
-/** A table scan needs no freshness check here, because its end offsets were already resolved with one. */
+/** Adds traffic counts to key reads, and read-your-writes to `get`. `scan` needs none: its end offsets were resolved with it. */
 function latestValues(keys: KeyLog, ownWrites: OwnWritesLog, traffic: Traffic): LatestValues {
   return {
     async get(request) {
@@ -132,7 +132,7 @@ function latestValues(keys: KeyLog, ownWrites: OwnWritesLog, traffic: Traffic): 
   }
 }
 
-/** A batch may begin before the wanted records, and end after them. */
+/** Adds a read to the traffic statistics. It counts only the requested records, since batches may extend beyond them. */
 function counted(traffic: Traffic, request: ReadRequest, read: ReadResult) {
   const { topic, recordsMax } = request
   const fromOffset = Math.min(request.fromOffset, read.nextOffset)

@@ -7,11 +7,11 @@ import { isScan, type ReadBounds, type ReadRequest, type ReadResult } from './po
 
 /** How long one shared read waits at the leader. */
 const WAIT_MS = 20_000
-/** A shared read that fails after more than this time must have reached a leader first. */
+/** The time allowed for finding a leader. A shared read that fails later than this must have reached one, and is retried. */
 const SEARCH_MS = 5_000
 /** How often a reader polls while the link has no capacity for waiting reads. */
 const POLL_MS = 1_000
-/** Waiting reads are charged to the anonymous group, which is the first to lose its slots in a full pool. */
+/** Waiting reads count as anonymous callers, so they are the first to be evicted when the link to the leader is full. */
 const WAITING_READERS: Holder = { group: ANONYMOUS_GROUP, caller: 'waiting readers', isAdmin: false }
 
 type Remote = (request: ReadRequest) => Promise<ReadResult>
@@ -43,7 +43,7 @@ export class SharedWaits {
     if (waitMs === 0 || isScan(request)) return readNow()
     const endMs = this.#clock.nowMs() + waitMs
     const leftMs = () => (signal?.aborted === true ? 0 : endMs - this.#clock.nowMs())
-    // The shared read may be older and smaller than this one, which only a reader that keeps reading can accept.
+    // Do a read of our own first, as the shared one may be older and smaller. Only a subscriber without `freshness` skips that.
     let result: ReadResult =
       isFollowing === true && freshness === undefined
         ? { batches: [], nextOffset: fromOffset, logStart: 0, highWatermark: fromOffset }
@@ -61,7 +61,7 @@ export class SharedWaits {
     return result
   }
 
-  /** Undefined if the reader's time is up or it has left, or if the read must be started again. */
+  /** Waits for the shared read at this offset, starting it if needed. Undefined on a timeout or abort, or if it must be restarted. */
   async #join(group: GroupId, request: ReadRequest, waitMs: number): Promise<ReadResult | undefined> {
     const key = `${group} ${request.fromOffset} ${request.isUncommitted === true}`
     const shared = this.#reads.get(key) ?? this.#start(key, request)
@@ -70,7 +70,7 @@ export class SharedWaits {
       await this.#readers.next(shared, waitMs, this.#clock, request.signal)
       return shared.result
     } finally {
-      // Without a reason, each abort would build an exception with a stack trace.
+      // The last reader cancels the shared read. Passing `null` as the reason avoids building an exception with a stack trace.
       if (--shared.readerCount === 0 && this.#forget(key, shared)) shared.abort.abort(null)
     }
   }
@@ -93,7 +93,7 @@ export class SharedWaits {
       },
       (error: unknown) => {
         this.#forget(key, shared)
-        // After a leader change the read may only have run out of time. The next one finds out.
+        // If a long read fails for lack of a leader, let its readers retry: it may only have run out of time after a leader change.
         if (isLeaderless(error) && this.#clock.nowMs() - startedMs > SEARCH_MS) this.#readers.wake(shared)
         else this.#readers.reject(shared, error as Error)
       },

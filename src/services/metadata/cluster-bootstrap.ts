@@ -31,7 +31,7 @@ export interface ClusterFormationOptions {
   /** Like `adopt`, for a broker that joins an existing cluster and learns the metadata from these voters. */
   adoptAsLearner(cluster: FirstConfiguration): Promise<void>
   newClusterId(): string
-  /** False if this store replaced a damaged one. */
+  /** Whether this broker may form a new cluster. False if its store replaced a damaged one. */
   mayFound(): boolean
   pause(delayMs: number): Promise<void>
   /** Reports why the cluster cannot form, once per distinct message. */
@@ -68,7 +68,7 @@ export class ClusterFormation {
     return this.#founder
   }
 
-  /** What this broker waits for, and what to do about it. */
+  /** A message for the operator: why this broker has not joined a cluster yet, and what to do about it. */
   get obstacle(): string | undefined {
     return this.#adopted === undefined ? this.#obstacle : undefined
   }
@@ -83,7 +83,7 @@ export class ClusterFormation {
     }
   }
 
-  /** Adopts the configuration that a founder sent. Throws if it does not include this store. */
+  /** Adopts the first configuration, which another initial broker of the cluster has sent. Throws if it does not include this store. */
   async accept(configuration: FirstConfiguration): Promise<void> {
     const { self, adopt, expectedClusterId = configuration.clusterId } = this.#options
     if (this.#adopted?.clusterId === configuration.clusterId) return
@@ -123,7 +123,7 @@ export class ClusterFormation {
     const unfit = statuses.find(({ empty }) => !empty)
     if (unfit !== undefined)
       return `Waiting for broker ${unfit.brokerId}, which is still starting, has replaced a damaged store, or expects an existing cluster (clusterId). See its log.`
-    // With seed lists that differ, two brokers can each be the lowest of their own list. Only one may form a cluster.
+    // Defer to a lower broker that another seed expects to form the cluster. If seed lists differ, two brokers could otherwise form one.
     if (lowest(seeds) === self.brokerId)
       this.#founder = lowest([self.brokerId, ...statuses.flatMap(({ founder }) => founder ?? [])])
     const rival = statuses.find(
@@ -165,7 +165,7 @@ export class ClusterFormation {
     const isVoter = controllers?.some(
       ({ broker, store }) => broker === self.brokerId && store === self.storeId,
     )
-    // A voter of a newly formed cluster is about to receive the first configuration.
+    // Do not join as a learner if this store is an initial voter of the cluster: it is about to receive the first configuration.
     if (controllers === undefined || isVoter !== false)
       return `Waiting for broker ${member.brokerId} to pass on the configuration of cluster ${clusterId}.`
     const cluster = { clusterId, voters: controllers }
@@ -200,15 +200,15 @@ function lowest(ids: readonly BrokerId[]): BrokerId {
 }
 
 /**
- * Sends the first configuration to its other voters until all have it or this broker stops. Every founder does so,
- * because the broker that formed the cluster may fail before it reaches them all.
+ * Sends the first configuration to its other voters until all have it or this broker stops. Every initial voter does so, because the broker
+ * that formed the cluster may fail before it reaches them all.
  */
 export async function spreadConfiguration(
   configuration: FirstConfiguration,
   options: Pick<ClusterFormationOptions, 'self' | 'ask' | 'send' | 'pause' | 'isStopped'>,
 ): Promise<void> {
   const waiting = new Map(configuration.voters.map((voter) => [voter.broker, voter.store]))
-  // A broker that joined later may know the first configuration from a checkpoint.
+  // Only initial voters send the configuration. A broker that joined later may also know it, from a checkpoint.
   if (!waiting.delete(options.self.brokerId)) return
   for (
     let pauseMs = RETRY_MS;
@@ -220,7 +220,7 @@ export async function spreadConfiguration(
         const status = await options.ask(broker)
         if (status.clusterId === configuration.clusterId) waiting.delete(broker)
         else if (status.clusterId !== '' || status.storeId !== store) waiting.delete(broker)
-        // A voter that was restarted with `clusterId` no longer reports that it is empty, but still needs the configuration.
+        // Send it even if the voter does not report being empty: one that was restarted with `clusterId` set still needs it.
         else await options.send(broker, configuration)
       } catch {
         // Unreachable: retry after the pause.

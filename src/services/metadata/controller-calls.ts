@@ -42,7 +42,7 @@ export class ControllerCalls {
     return this.#learned(await this.#ask(request))
   }
 
-  /** Like `change`, but does not wait for this broker to apply it. */
+  /** Sends a request to the controller and resolves with its response, without waiting for this broker to apply the change. */
   commit(request: ControllerRequest): Promise<ControllerResponse> {
     return this.#ask(request)
   }

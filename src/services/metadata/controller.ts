@@ -20,7 +20,7 @@ export type ControllerRequest =
   | { readonly kind: 'position' }
   | { readonly kind: 'dryRun'; readonly request: CommandRequest }
 
-/** The result holds from `slot` on. */
+/** The controller's reply. A broker sees the result once it has applied the metadata log up to `slot`. */
 export interface ControllerResponse extends CommandResult {
   readonly slot: number
 }
@@ -40,7 +40,7 @@ export class Controller {
   /** Errors: 'no-leader' if this broker is not the controller, and the errors of the request itself. */
   async handle(request: ControllerRequest): Promise<ControllerResponse> {
     const { group } = this.#options
-    // A newly elected controller may not have applied all chosen commands yet.
+    // Catch up first, because a newly elected controller may not have applied all chosen commands yet.
     const known = await group.replica.readBarrier()
     if (request.kind === 'position') return { slot: known }
     await group.reached(known, METADATA_TIMEOUT_MS)
@@ -75,7 +75,7 @@ export class Controller {
    * report that nothing happened.
    */
   #earlierResult(request: CommandRequest): CommandResult | undefined {
-    // The commands of one recovery share their id.
+    // An unsafe recovery sends several commands with the same request id, so a known id does not mean a retry there.
     if (!('requestId' in request) || request.kind === 'recoverUnsafely') return undefined
     const { metadata } = this.#options.group
     const former = metadata.formerRequest(request.requestId)
@@ -126,7 +126,7 @@ export class Controller {
       brokers,
       seed: Math.floor(clock.random() * 2 ** 32),
     })
-    // A new partition starts with the registered stores. If too many are lost, it would never have a majority.
+    // Reject a partition if too many of its brokers have lost their stores. Its first voters would be those stores, leaving no majority.
     const doomed = placed.find((set) => set.filter((id) => !isStoreLost(id)).length < majority(set.length))
     if (doomed === undefined) return placed
     const detail = `New partitions would have no majority, because broker ${doomed.filter(isStoreLost).join(', ')} lost its store.`
@@ -136,7 +136,7 @@ export class Controller {
     })
   }
 
-  /** The additional processes of two machines may register before the third machine does. They must not take its replicas. */
+  /** Throws until all initial brokers have registered. Otherwise extra processes on two machines could take the third's replicas. */
   #requireFounders(): void {
     const { voters, metadata } = this.#options.group
     const missing = voters.filter((broker) => metadata.broker(broker) === undefined)

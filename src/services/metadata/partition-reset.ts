@@ -30,7 +30,7 @@ export function partitionReset(
           hint: 'A reset is only for a partition that has stopped on most of its brokers. `synod doctor` names those.',
         },
       )
-    // Readers of the audit topic must notice that its offsets begin again. The next event creates a new topic.
+    // Delete the audit topic instead, so that its readers notice that offsets start over. The next audit event creates a new one.
     if (name === AUDIT_TOPIC) await controller.change({ kind: 'deleteTopic', name, ifRevision: null, by })
     else await controller.change({ kind: 'resetPartition', group: placement.group, by })
   }

@@ -109,7 +109,7 @@ export class TopicDirectory {
     const known = metadata.topic(name)
     if (known !== undefined) return known
     await this.#calls.catchUp()
-    // Workers often start together with a new cluster, and would give up after 'upgrade-unfinished'.
+    // Throw a retryable error while a new cluster forms. Workers often start with it, and would give up after 'upgrade-unfinished'.
     if (metadata.level < level && metadata.awaitedFounders.length > 0) {
       const detail = `The new cluster is still waiting for broker ${metadata.awaitedFounders.join(', ')} to register.`
       throw new SynodError('no-leader', detail, {
@@ -118,7 +118,7 @@ export class TopicDirectory {
       })
     }
     requireLevel(metadata.level, level, `The internal topic ${name}`)
-    // The default also counts drained brokers, which cannot take replicas. The controller adds the missing ones later.
+    // Count only the brokers that can take replicas; the default would count drained ones too. The controller adds replicas later.
     const replicationFactor = Math.min(REPLICATION_FACTOR_DEFAULT, metadata.loads().length)
     try {
       return (await this.#create(name, { partitions, replicationFactor, config })).topic
@@ -141,7 +141,7 @@ export class TopicDirectory {
     return this.#mustFind(name, topicId)
   }
 
-  /** Calls with the same `seed` open one term. */
+  /** Opens a new term of the topic at the offsets `starts`. Repeating a call with the same `seed` opens no second term. */
   async openTerm(
     { name, id: topicId }: Topic,
     starts: TopicTerm['starts'],
@@ -219,7 +219,7 @@ export class TopicDirectory {
     }
   }
 
-  /** Compares the id, because the name may belong to a newer topic by now. */
+  /** Returns the topic after a change, or throws if it was deleted. Compares the id, as the name may belong to a newer topic by now. */
   #mustFind(name: string, id: TopicId | undefined): Topic {
     const topic = this.#group.metadata.topic(name)
     if (topic !== undefined && topic.id === id) return topic

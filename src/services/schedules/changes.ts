@@ -28,7 +28,7 @@ import {
 const BATCH = { count: 500, bytes: 2 * 1024 * 1024 }
 const WAITING_MAX = 20_000
 
-/** Decides a change from the latest record of its schedule, and may look up others. It throws a SynodError to refuse. */
+/** Decides how to change a schedule, given its latest record. It may look up other schedules, and throws a SynodError to refuse. */
 export type ChangeRule = (
   before: Versioned<StoredSchedule> | undefined,
   shard: Pick<ShardLog, 'latest'>,
@@ -36,7 +36,7 @@ export type ChangeRule = (
 
 interface Decision extends ScheduleChange {
   readonly write?: StoredSchedule
-  /** A record that remembers the replaced request. It is stored in the same append. */
+  /** A record of the request whose schedule is being replaced, so that its retries are recognised. It is stored in the same append. */
   readonly receipt?: StoredSchedule | undefined
 }
 
@@ -85,7 +85,7 @@ export class ScheduleChanges {
   async #run(): Promise<void> {
     this.#isRunning = true
     while (this.#waiting.length > 0) {
-      // If the table cannot be read, the changes behind this batch would only wait for the same error.
+      // If the shard cannot be read, reject all queued changes, because they would only wait for the same error.
       await this.#shard
         .inTurn(() => this.#storeBatch())
         .catch((error: unknown) => this.#waiting.splice(0).forEach(({ reject }) => reject(error)))
@@ -100,7 +100,7 @@ export class ScheduleChanges {
     try {
       if (writes.length > 0) await this.#shard.write(writes)
     } catch (error) {
-      // Another leader has written, so the router must ask that one.
+      // An offset mismatch means that another leader has written. Report lost leadership, so that the router asks that leader.
       for (const { reject } of decided.keys())
         reject(hasCode(error, 'offset-mismatch') ? notLeader(undefined) : error)
       return
@@ -110,7 +110,7 @@ export class ScheduleChanges {
     if (writes.length > 0) await this.#shard.follow('leader').catch(ignoreExpected)
   }
 
-  /** A second change of a schedule waits for the next batch, because it depends on the first. */
+  /** Evaluates the next batch of changes. A second change to the same schedule waits for a later batch, as it depends on the first. */
   async #decideBatch(): Promise<Map<Waiting, Decision>> {
     const shard = this.#shard
     const decided = new Map<Waiting, Decision>()
@@ -178,7 +178,7 @@ export function putRule(
   holder: Holder,
 ): ChangeRule {
   const { topic, name, requestId, fingerprint, recurrence } = request
-  // An issuer has any number of callers. Hashing them to a byte bounds the number of capacity accounts, and stores no address.
+  // Hash the caller to one byte. An issuer has any number of callers, so this bounds the quota accounts, and stores no address.
   const owner = {
     group: request.owner.group,
     caller: hash('sha256', holder.caller, 'buffer')[0]!,
@@ -202,15 +202,15 @@ export function putRule(
       outcome: before?.state === 'pending' ? 'replaced' : 'created',
       dueMs,
       write: { state: 'pending', ...ids, dueMs, ...owner, recurrence, record },
-      // A late retry of the replaced request would otherwise undo this one.
+      // Remember the replaced request's id, so that a late retry of it is seen as a duplicate and cannot undo this change.
       receipt: before?.requestId ? { ...endedAs('cancelled', before), ...receiptId(before) } : undefined,
     }
   }
 }
 
 /**
- * Programs put their recurring schedules at each start. That must neither drop a turn that is due and waits, nor undo the move of a turn.
- * The kept turn appends the new record.
+ * Whether a replaced recurring schedule keeps its next due time, now with the new record. Programs put their schedules again at each start,
+ * which must neither drop a turn that is already due, nor undo the rescheduling of a turn.
  */
 function keepsTurn(before: PendingSchedule, request: PutSchedule, askedMs: number, nowMs: number): boolean {
   const { recurrence, atMs, delayMs } = request
@@ -239,7 +239,7 @@ export function moveRule(target: ScheduleTarget, dueMs: number, nowMs: number): 
   }
 }
 
-/** Errors: 'schedule-not-found'. */
+/** Returns the schedule if it is still pending and the caller may access it. Error: 'schedule-not-found'. */
 export function pendingOf(stored: StoredSchedule | undefined, target: ScheduleTarget): PendingSchedule {
   const schedule = reachable(stored, target)
   if (schedule.state === 'pending') return schedule
@@ -251,7 +251,7 @@ export function pendingOf(stored: StoredSchedule | undefined, target: ScheduleTa
   )
 }
 
-/** Errors: 'schedule-not-found'. */
+/** Returns the schedule if it exists and the caller may access its record key. Error: 'schedule-not-found'. */
 function reachable(stored: StoredSchedule | undefined, { name, keys }: ScheduleTarget): StoredSchedule {
   if (stored !== undefined && (keys === undefined || belongsTo(stored, keys))) return stored
   throw scheduleNotFound(name)
@@ -262,7 +262,7 @@ export function scheduleNotFound(name: string): SynodError {
 }
 
 function belongsTo(stored: StoredSchedule, keys: readonly KeyPattern[]): boolean {
-  // An ended schedule stores no key, so erasures can skip it. Only knowing an unguessable name then shows that it is the caller's.
+  // An ended schedule stores no record key (so erasures can skip it). Allow access only if its name is an unguessable generated one.
   if (stored.state !== 'pending') return stored.name.startsWith(GENERATED_NAME_PREFIX)
   const { key } = recordIn(stored)
   return key !== undefined && keys.some((pattern) => includesKeys(pattern, patternOfKey(key)))

@@ -7,17 +7,17 @@ const REACH_MS = SCHEDULE_YEARS_MAX * 365.25 * 24 * 3_600_000
 const CRON_HINT =
   "Give minute, hour, day, month and weekday, such as '0 9 * * MON', or a name such as '@daily'."
 
-/** The first turn after a time, both in epoch milliseconds. Undefined if none is within reach. Errors: 'invalid-field'. */
+/** The next time after `afterMs` that the cron expression matches, or undefined if none does in ten years. Error: 'invalid-field'. */
 export function nextTurn({ cron, timeZone }: Recurrence, afterMs: number): number | undefined {
   const isName = /^@[a-z]+$/.test(cron)
   if (!isName && !/^[\w*,/#+?-]+(?: +[\w*,/#+?-]+){4}$/.test(cron))
     throw invalid(`The cron expression '${cron}' does not have five fields.`, CRON_HINT)
-  // Without a last year, the search for a day that never comes takes up to 200 ms.
+  // Add a range of years to the pattern. Without it, searching for a date that never occurs takes up to 200 ms.
   const year = new Date(afterMs).getUTCFullYear()
   const pattern = isName ? cron : `0 ${cron} ${year - 1}-${year + SCHEDULE_YEARS_MAX - 1}`
   let turns: Cron
   try {
-    // The library keeps 30 KB for each spelling of a zone. By default it would treat a list of times like a wildcard when clocks change.
+    // Lowercase the zone, as the library keeps 30 KB per spelling. By default it treats lists of times like wildcards at DST changes.
     turns = new Cron(pattern, { timezone: timeZone.toLowerCase(), fixedTimeRule: 'no-wildcard' })
   } catch (error) {
     const reason = (error as Error).message.replace(/^CronPattern: /, '').replace(/\.$/, '')

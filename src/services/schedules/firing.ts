@@ -31,12 +31,12 @@ const PLAIN = { idempotency: undefined, expectedOffset: undefined, acks: 'majori
 
 export interface FiringParts {
   readonly shard: ShardLog
-  /** The shard's own group. */
+  /** The Paxos group of this shard of `_synod.schedules`. */
   readonly group: GroupId
   readonly log: PartitionLog
   readonly transactions: Transactions
   readonly owners: OwnerChecks
-  /** Owns the transactions of this shard, whichever broker leads it. */
+  /** The caller identity under which this shard's transactions run. It is the same whichever broker leads the shard. */
   readonly holder: Holder
 }
 
@@ -49,7 +49,7 @@ export interface FiringRequest {
   readonly isRetry: boolean
 }
 
-/** Not a fault: a caller has changed a schedule after the firing's claim ran out. The change wins. */
+/** Aborts a slow attempt to append due records, because a caller has changed one of their schedules. This is not a fault. */
 export const SCHEDULE_CHANGED = new SynodError('overloaded', 'A schedule changed while it was due.')
 
 /** The schedules that fire together, their records by partition, and what becomes of each schedule. */
@@ -81,7 +81,7 @@ async function carryOut(parts: FiringParts, request: FiringRequest, plan: Plan):
   const { shard, log, transactions, holder } = parts
   const { topic } = request
   const partitions = [...plan.parts.keys()]
-  // A transaction holds capacity at the coordinator until a dead partition is back, so such attempts must not pile up.
+  // On a retry, first check that the partitions respond. Transactions on a dead one would pile up at the coordinator until it is back.
   if (request.isRetry)
     for (const partition of partitions)
       await log.resolve(topic, partition, { kind: 'end' }, { consistency: 'linearizable' })
@@ -115,7 +115,7 @@ async function carryOut(parts: FiringParts, request: FiringRequest, plan: Plan):
   return plan.due.map(({ dueMs }) => dueMs)
 }
 
-/** Ends the first schedules of a deleted topic. */
+/** Cancels the next batch of a deleted topic's schedules. */
 export function dropSchedules(shard: ShardLog, topic: GroupId): Promise<void> {
   return shard.inTurn(async () => {
     const schedules = await pendingAt(
@@ -142,7 +142,7 @@ function planOf(
 ): Plan {
   const plan: Plan = { due: [], parts: new Map(), next: [] }
   const turns = new Map<string, number | undefined>()
-  // Records without a key stay together, and so in order.
+  // Send all records without a key to the same partition, so that they stay in order.
   const anyPartition = nowMs % topic.partitions.length
   for (const schedule of schedules) {
     if (turns.size >= EXPRESSIONS_MAX || plan.parts.size + 1 >= TRANSACTION_LIMITS.singleParticipants) break
@@ -163,7 +163,7 @@ function planOf(
   return plan
 }
 
-/** The topic may have got more partitions, or a key index, since the record was scheduled. */
+/** Chooses the partition when the record is due, as the topic may have gained partitions or a key index. Undefined means any. */
 function partitionOf({ config, partitions }: Topic, { key, partition }: ScheduledRecord): number | undefined {
   if (key === undefined || (partition !== undefined && !hasKeyIndex(config))) return partition
   return hashPartition(config.partitioner, key, partitions.length)

@@ -2,7 +2,7 @@ import type { TextOrBytes } from '../log/port/record.ts'
 import type { SchedulePlace } from './port/schedules.ts'
 import { SortedRows } from './sorted-rows.ts'
 
-/** The schedules of one owner that wait for the same thing. */
+/** The reason why some due schedules of one owner are held back: a missing right, or a rate limit. */
 export interface Hold {
   /** The owner as JSON, as the schedules store it. */
   readonly owner: string
@@ -20,11 +20,11 @@ interface Queue extends Hold {
   readonly rows: SortedRows<readonly [...SchedulePlace, bytes: number]>
 }
 
-/** The due schedules of one topic that wait for their owners. They are kept apart, so that they delay no other owner's. */
+/** The due schedules of one topic whose owners lack a right or are rate-limited. They are set aside, so they delay no others. */
 export class HeldSchedules {
   readonly #rows = new SortedRows<readonly [...SchedulePlace, queue: number]>(3)
   readonly #byName = new Map<string, Queue>()
-  /** The queue that was looked at last is at the end. */
+  /** The queues of held-back schedules by their number, least recently checked first. */
   readonly #byNumber = new Map<number, Queue>()
   #queueCount = 0
 
@@ -40,7 +40,7 @@ export class HeldSchedules {
     return this.#rows.from(dueMs, offset, limit).map((row) => [row[0], row[1]])
   }
 
-  /** The hold of an earlier schedule of this owner, which the schedule at this position must not overtake. */
+  /** If an earlier schedule of this owner is held back, returns why. The given schedule must then wait behind it. */
   holdBefore(owner: string, [dueMs, offset]: SchedulePlace): Hold | undefined {
     const queue = this.#byName.get(owner)
     const first = queue?.rows.first
@@ -71,7 +71,7 @@ export class HeldSchedules {
     return this.#byNumber.delete(queue.number)
   }
 
-  /** Visits the holds in turn, and releases as many bytes of schedules from each as `allowance` permits, in at most `stepsMax` steps. */
+  /** Releases held-back schedules, visiting their queues round-robin: up to `allowance` bytes each, and `stepsMax` steps in all. */
   *release(allowance: (hold: Hold) => number, stepsMax: number): Generator<SchedulePlace> {
     let [steps, queuesLeft] = [0, this.#byNumber.size]
     for (const queue of this.#byNumber.values()) {

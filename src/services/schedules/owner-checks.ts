@@ -10,7 +10,7 @@ import type { ScheduleTable } from './schedule-table.ts'
 import { recordIn, type PendingSchedule, type Versioned } from './stored-schedule.ts'
 
 const RATE = 'produceBytesPerSecond'
-/** Limits the holds examined plus the schedules released, per topic and check. */
+/** Bounds the work of releasing a topic's held-back schedules: the queues examined plus the schedules released in one check. */
 const RELEASE_STEPS_MAX = 10_000
 
 type Obstacle = Omit<Hold, 'owner'>
@@ -25,13 +25,13 @@ export class OwnerChecks {
     this.#usage = new UsageTable(clock)
   }
 
-  /** Why the schedule would not fire, however long it waited. */
+  /** Explains which right the schedule's owner lacks to append its record, if any. Rate limits are not considered. */
   whyStopped(topic: string, schedule: PendingSchedule): string | undefined {
     const found = this.#check(topic, schedule.owner, recordIn(schedule))
     return 'problem' in found ? found.problem : undefined
   }
 
-  /** Charges a due schedule to its owner and returns true, or holds it in the table. */
+  /** If the owner's rights and rate limit allow a due schedule, charges it and returns true. Otherwise sets the schedule aside. */
   admit(
     table: ScheduleTable,
     topic: Topic,

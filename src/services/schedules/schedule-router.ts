@@ -70,7 +70,7 @@ export function scheduleRouter(node: Node<Metadata>, source: ShardSource<ShardLe
   }
 }
 
-/** These calls skip the queue of `Shards.limited`, because the leader bounds the changes that wait. */
+/** Defines the calls to a shard's leader. They bypass this broker's concurrency limit, as the leader bounds waiting changes itself. */
 function defineCalls(shards: Shards<ShardLeader>) {
   const define = <Request, Reply>(
     name: string,
@@ -82,7 +82,7 @@ function defineCalls(shards: Shards<ShardLeader>) {
       shards.atShard(shard, call, request, 0, request.holder)
   }
   return {
-    // Without an id, a repeated put could undo what another caller has stored under that name meanwhile.
+    // Retry a put only if it has a request id. Otherwise the retry could overwrite what another caller has stored meanwhile.
     put: define(
       'put',
       ({ requestId }: Parameters<ShardLeader['put']>[0]) =>
@@ -103,7 +103,7 @@ function idOf({ partitions }: Topic): GroupId {
   return partitions[0]!.group
 }
 
-/** The result must never change, because it decides where schedules are stored. */
+/** The shard that stores a topic's schedules. This mapping must never change, or stored schedules would no longer be found. */
 function shardOf(shards: readonly PartitionPlacement[], topic: Topic): PartitionPlacement | undefined {
   return shards[crc32(String(idOf(topic))) % shards.length]
 }

@@ -7,9 +7,9 @@ import { SCHEDULE_LIMITS, type SchedulePlace } from './port/schedules.ts'
 import { SortedRows } from './sorted-rows.ts'
 import type { PendingSchedule, ScheduleId, StoredSchedule, Versioned } from './stored-schedule.ts'
 
-/** A small schedule still takes memory here, and a recurring one makes the cluster work for ever. */
+/** A schedule's quota cost has a minimum, as even a small one takes memory, and a factor if it recurs and so causes endless work. */
 const COST = { bytesMin: 1_024, recurringFactor: 16 }
-/** A row packs the account's number and the cost into one number. The cost stays below this bound. */
+/** Each index row packs two values as `accountNumber * COST_RANGE + cost`. A schedule's quota cost is always below this. */
 const COST_RANGE = 2 ** 28
 /** While a shard remembers more ended schedules than this, each topic keeps only its latest few. */
 const CROWDED = { endedCount: 300_000, endedPerTopic: 1_000 }
@@ -20,10 +20,10 @@ type EndRow = readonly [forgetAtMs: number, offset: number, hashHigh: number, ha
 
 interface TopicRows {
   readonly byName: SortedRows<NameRow>
-  /** The pending schedules that are not held. */
+  /** The pending schedules by due time, except those held back by their owner's rights or rate limit. */
   readonly byDue: SortedRows<SchedulePlace>
   readonly held: HeldSchedules
-  /** The number of pending schedules, by the group of their owner. */
+  /** The number of pending schedules for each `Owner.group`. */
   readonly counts: Map<string, number>
   readonly ends: SortedRows<EndRow>
 }
@@ -50,7 +50,7 @@ export class ScheduleTable {
     return this.#topics.get(topic)?.counts.get(group) ?? 0
   }
 
-  /** Infinity if the topic has no pending schedule, or only held ones. */
+  /** The topic's earliest due time, ignoring schedules held back by their owner's rights or rate limit. Infinity if there is none. */
   nextDueMs(topic: GroupId): number {
     return this.#topics.get(topic)?.byDue.first?.[0] ?? Infinity
   }
@@ -63,7 +63,7 @@ export class ScheduleTable {
     return both.sort((a, b) => a[0] - b[0] || a[1] - b[1]).slice(0, limit)
   }
 
-  /** The offsets of the first schedules that are due by this time, and are not held. */
+  /** The offsets of the first schedules that are due by this time, except those held back by their owner's rights or rate limit. */
   dueOffsets(topic: GroupId, untilMs: number, limit: number): number[] {
     const places = this.#topics.get(topic)?.byDue.from(0, 0, limit) ?? []
     return places.filter(([dueMs]) => dueMs <= untilMs).map(([, offset]) => offset)
@@ -81,12 +81,12 @@ export class ScheduleTable {
     return this.#topics.get(topic)?.held.holds() ?? []
   }
 
-  /** See `HeldSchedules.holdBefore`. */
+  /** If an earlier schedule of the same owner is held back, returns why. The given schedule must then wait behind it. */
   holdBefore({ topic, owner, dueMs, offset }: Versioned<PendingSchedule>): Hold | undefined {
     return this.#topics.get(topic)?.held.holdBefore(owner, [dueMs, offset])
   }
 
-  /** See `HeldSchedules.release`. */
+  /** Lets held-back schedules fire again: up to `allowance` bytes from each owner's queue, in at most `stepsMax` steps. */
   release(topic: GroupId, allowance: (hold: Hold) => number, stepsMax: number): void {
     const rows = this.#topics.get(topic)
     for (const place of rows?.held.release(allowance, stepsMax) ?? []) rows!.byDue.add(place)
@@ -152,7 +152,7 @@ export class ScheduleTable {
     const [forgetAtMs, offset, high, low] = ends.first!
     ends.delete(forgetAtMs, offset)
     this.#endedCount--
-    // The name may have been used again.
+    // Delete the entry only if it still refers to the ended schedule, because a new schedule may have reused the name.
     if (byName.get(high, low)?.[3] === offset) byName.delete(high, low)
   }
 

@@ -11,7 +11,7 @@ const CHECK_MS = 1_000
 const RETRY_MS = { min: 50, max: 2_000 }
 /** How many topics fire at once. Failed topics have a separate limit of this size, so they cannot keep the others waiting. */
 const TOPICS_AT_ONCE = 16
-/** The factor by which batches grow. After a failure they restart at one record, because aborted records stay in the topic's log. */
+/** The batch size grows by this factor after a success. A failure resets it to 1, as aborted records stay in the topic's log. */
 const GROWTH = 8
 
 export interface SchedulerParts extends FiringParts {
@@ -20,7 +20,7 @@ export interface SchedulerParts extends FiringParts {
   readonly appended: (latenessMs: number) => void
 }
 
-/** The firing of one topic, while its schedules are due. */
+/** The background task that appends one topic's due records, and its current batch size. */
 interface Firing {
   readonly chore: Chore
   countMax: number
@@ -55,7 +55,7 @@ export class Scheduler {
     for (const topic of this.#firings.keys()) this.#endFiring(topic)
   }
 
-  /** Why due schedules of the topic wait. A delay by an owner's rate limit counts only with `withLimits`, because the cluster is healthy then. */
+  /** Why the topic's due schedules are delayed. Rate limits are reported only with `withLimits`, as they are no cluster fault. */
   problemOf(topic: GroupId, { withLimits = false } = {}): string | undefined {
     const failure = this.#failureOf(topic)
     if (failure !== undefined) return failure
@@ -76,7 +76,7 @@ export class Scheduler {
 
   async #load(): Promise<void> {
     const { shard, transactions, holder } = this.#parts
-    // Transactions that the previous leader left open would block the readers of their topics until they time out.
+    // Abort the previous leader's open transactions, which would otherwise block their topics' readers until they time out.
     await transactions.abortAll(holder)
     await shard.refresh()
     this.#isLoaded = true
@@ -109,7 +109,7 @@ export class Scheduler {
         this.#firingOf(topic).chore.wake()
   }
 
-  /** An owner's limit allows a burst of several seconds, so this pace costs it nothing. */
+  /** Rechecks schedules held back by rights or rate limits, at most twice a second. Limits allow longer bursts, so no rate is lost. */
   #releaseHeld(): void {
     const { shard, node, owners } = this.#parts
     if (node.clock.nowMs() - this.#releasedAtMs < CHECK_MS / 2) return
@@ -148,10 +148,10 @@ export class Scheduler {
       firing.countMax = Math.min(FIRING_COUNT_MAX, GROWTH * firing.countMax)
     } catch (error) {
       firing.countMax = 1
-      // The transaction may have committed.
+      // Reread the shard's log, because the transaction may have committed despite the error.
       await shard.refresh().catch(ignoreExpected)
       if (error === SCHEDULE_CHANGED) return sleep(node.clock, RETRY_MS.min)
-      // Another topic can fire while this one pauses.
+      // Wake the planner, so that another topic can fire while this one backs off.
       this.#planning.wake(0)
       throw error
     }

@@ -14,7 +14,7 @@ import { ShardLeader } from './shard-leader.ts'
 import { ShardLog } from './shard-log.ts'
 
 const SHARDS = { name: SCHEDULES_TOPIC, partitions: 3 } as const
-/** A tombstone must outlast `endedMs`, because a new leader learns of recently ended schedules from it. */
+/** The internal topic's settings. Tombstones must outlast `endedMs`, as a new leader learns of recently ended schedules from them. */
 const CONFIG = { cleanup: 'compact', keyPlacement: 'free', tombstoneMs: 30 * 60_000 } as const
 const REPORT_MS = 1_000
 /** How long due schedules may wait before a warning. An ordinary election also delays them briefly. */

@@ -115,7 +115,7 @@ export class ShardLeader {
     return { items, next: since < shard.end ? [CHANGES_DUE_MS, since] : undefined, ...status }
   }
 
-  /** Each change moves a schedule to the end of the log, so a list that follows the log to its end has met them all. */
+  /** Lists the schedules changed from this offset on. Every change appends a record, so reading to the log end finds them all. */
   async #changedFrom(
     topic: GroupId,
     from: number,
@@ -173,7 +173,7 @@ export class ShardLeader {
     })
   }
 
-  /** Does a bounded part of a transfer, as `erase` does. */
+  /** Gives one page of schedules to a new owner, and returns the offset at which the next call continues. */
   async transfer({ group, to, from }: TransferStep): Promise<{ next: number; isDone: boolean }> {
     const { shard } = this.parts
     await shard.refresh()

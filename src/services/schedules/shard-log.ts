@@ -20,12 +20,12 @@ import {
 } from './stored-schedule.ts'
 
 const PAGE = { recordsMax: CHANGES_PER_PAGE, bytesMax: 1024 * 1024 }
-/** An open transaction normally ends within milliseconds. */
+/** How long a read of the shard waits for an open transaction to end. That normally takes milliseconds. */
 const OPEN_TRANSACTION_MS = 2_000
-/** A firing that takes longer is stuck, and must not keep callers from cancelling. */
+/** The longest that due schedules stay locked while they fire. A slower attempt is stuck, and must not block cancellations. */
 const CLAIM_MS = 1_000
 
-/** The schedules that a firing has chosen. */
+/** A lock on the due schedules whose records are being appended. Changes to them wait until it is released. */
 interface Claim {
   /** In the order of their due times. */
   readonly offsets: ReadonlySet<number>
@@ -44,8 +44,8 @@ export interface ShardParts {
 }
 
 /**
- * One partition of `_synod.schedules`, as its leader sees it. The table changes only by reading the log, and every write has the
- * condition that the log ends where the table does. So a late write, or one of a deposed leader, stores nothing.
+ * One partition of `_synod.schedules`, as its leader sees it. The in-memory index (`table`) changes only by reading the log, and each write
+ * requires the log to end where that reading stopped. So a late write, or one of a deposed leader, stores nothing.
  */
 export class ShardLog {
   readonly table = new ScheduleTable()
@@ -58,7 +58,7 @@ export class ShardLog {
     this.#parts = parts
   }
 
-  /** The table has all records below this offset. */
+  /** The in-memory index (`table`) reflects all records below this offset. */
   get end(): number {
     return this.#end
   }
@@ -75,8 +75,8 @@ export class ShardLog {
   readonly refresh = sharedRun(() => this.inTurn(() => Promise.resolve()))
 
   /**
-   * Chooses the first due schedules of a topic, and makes their changes wait. Each change would abort the firing, so one caller could
-   * hold up the whole topic. It waits for the change that is being stored.
+   * Picks the first due schedules of a topic and locks them, after any change that is being stored. Without the lock, each change to one of
+   * them would abort the transaction that fires them, so one caller could hold up the whole topic.
    */
   claim(topic: GroupId, untilMs: number, countMax: number): Promise<Claim> {
     return this.#turns.run(async () => {
@@ -93,7 +93,7 @@ export class ShardLog {
     })
   }
 
-  /** Resolves when the schedule is no longer claimed. Undefined if it is not claimed now. */
+  /** If the schedule is locked because it is firing, returns a promise that resolves when the lock is released. */
   firingOf(id: ScheduleId): Promise<void> | undefined {
     const claim = this.#claims.get(id.topic)
     return claim?.offsets.has(this.table.offsetOf(id) ?? -1) === true ? claim.released : undefined
@@ -119,7 +119,7 @@ export class ShardLog {
     for (let waitMs = 0; ; waitMs = OPEN_TRANSACTION_MS) {
       const from = this.#end
       const read = await this.#page(from, waitMs, waitMs === 0 ? consistency : 'leader')
-      // After a long pause, compaction may have removed tombstones that this table has not seen.
+      // Stop if the leadership has ended: after a long pause, compaction may have removed tombstones that this index never saw.
       signal.throwIfAborted()
       const nowMs = clock.nowMs()
       for (const stored of schedulesIn(read, from)) this.table.apply(stored, nowMs)

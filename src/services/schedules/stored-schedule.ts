@@ -22,7 +22,7 @@ import { SCHEDULED_RECORD, type ScheduledRecord } from './port/scheduled-record.
 import type { Recurrence } from './port/schedules.ts'
 
 export interface ScheduleId {
-  /** The group of the topic's first partition. A new topic of the same name has another one, and the metadata knows if it is deleted. */
+  /** Identifies the topic by its first partition's Paxos group. That differs for a recreated topic, and its deletion is detectable. */
   readonly topic: GroupId
   readonly name: string
 }
@@ -32,7 +32,7 @@ interface PendingFields {
   readonly dueMs: number
   readonly requestId: string
   readonly fingerprint: string
-  /** The account that the schedule is charged to: the group of a `Holder`, and a hash of its caller. */
+  /** With `caller`, the quota account that is charged for the schedule: the owner's `Owner.group`, and a hash of the caller. */
   readonly group: string
   readonly caller: number
   /** An `Owner` as JSON. Loading a shard does not parse it. */
@@ -72,7 +72,7 @@ const ENDED = struct<EndedFields>({
   requestId: shortText,
   fingerprint: shortText,
 })
-/** The index of the value in a header's span. The name comes before it. */
+/** Where the value is among the numbers that `batch.spans` returns for a header. The name's start and length come first. */
 const HEADER_VALUE = 2
 const NO_VALUE = new Uint8Array(0)
 
@@ -119,7 +119,7 @@ export function endedAs(
   return { topic, name, state, dueMs, requestId, fingerprint }
 }
 
-/** Where a request is remembered after another one has replaced its schedule. No caller can choose a name with `~`. */
+/** The name under which a replaced request is remembered, to recognise its retries. No caller can choose a name with `~`. */
 export function receiptId({
   topic,
   name,

@@ -24,7 +24,7 @@ export const TRANSACTION_CALL_MS = 5_000
 /** How long a call waits for markers. It outlasts an election in one of the participants. */
 const MARKERS_WAIT_MS = 2_000
 const CHECK_MS = 250
-/** A successor continues from the time of the last entry, so without ticks each leader change would restart a timeout. */
+/** While a transaction is open, the shard time is logged at least this often. Otherwise each failover would restart its timeout. */
 const TICK_GAP_MS_MAX = 5_000
 
 export interface CoordinatorTools {
@@ -32,7 +32,7 @@ export interface CoordinatorTools {
   readonly wallMs: () => number
   readonly markers: MarkerSender
   readonly ownership: Ownership
-  /** Counts what this broker has decided. */
+  /** The number of transactions that this broker has decided, by outcome. */
   readonly outcomes: Record<Outcome, number>
 }
 
@@ -46,18 +46,18 @@ export class TransactionShard extends CommandShard<TransactionMachine, AppliedCo
 }
 
 /**
- * One period in which this broker leads a shard. It needs no barrier before it begins: it acts only on applied entries, and
- * it learns of the inherited ones when they are applied.
+ * Coordinates a shard's transactions for one period of leadership. It needs no read barrier at the start: it acts only on applied entries,
+ * and handles those of earlier leaders as they are applied.
  */
 export class TransactionCoordinator {
   readonly machine: TransactionMachine
   readonly #shard: TransactionShard
   readonly #tools: CoordinatorTools
   readonly #time: ShardTime
-  /** The serials whose markers are on their way. */
+  /** The serial numbers of the transactions whose markers are being sent. */
   readonly #marking = new Set<number>()
   readonly #marked = new Waiters<number>()
-  /** The serials whose `done` has failed. */
+  /** The serial numbers of transactions whose markers are applied, but whose final `done` command failed and must be retried. */
   readonly #undone = new Set<number>()
   readonly #check: Alarm
   #isCheckDue = false
@@ -85,7 +85,7 @@ export class TransactionCoordinator {
     this.#scheduleCheck()
   }
 
-  /** Each entry forgets the ids that are due, so only a quiet shard needs this. */
+  /** Writes a `tick` if an idle transactional id is due to expire. Any entry expires such ids, so only a quiet shard needs this. */
   forgetIdleIds(): void {
     if ((this.machine.nextExpiryMs ?? Infinity) <= this.#tools.wallMs()) void this.#tick()
   }
@@ -110,7 +110,7 @@ export class TransactionCoordinator {
       if (verdict !== 'not-open') return verdict
     }
     if (command.kind === 'end' && command.isCommit) {
-      // A key expires without an event, and the abort after a revocation may have failed.
+      // Recheck the owner's rights before a commit: a key expires without an event, and the abort after a revocation may have failed.
       const state = this.machine.get(command.id)
       const aborting = state && this.abortForbidden([state])
       if (aborting !== undefined) await aborting
@@ -120,11 +120,11 @@ export class TransactionCoordinator {
     if (typeof verdict === 'string' && verdict !== 'busy') return verdict
     const isMarked = await this.#awaitMarkers(command.id)
     if (verdict === 'busy') return isMarked ? (await this.#submit(command))! : 'busy'
-    // A decision holds whether or not its markers have arrived. But a new producer expects to read all that came before it.
+    // Only `init` fails if markers are outstanding, as a new producer expects to read all earlier writes. A decision is final anyway.
     return command.kind === 'init' && !isMarked ? 'busy' : verdict
   }
 
-  /** See `Transactions.abort`. It waits for the markers. */
+  /** Aborts a transaction as its timeout would, and waits for the markers. Returns false if it is committing or already finished. */
   async abort({ producerId, serial }: TransactionRef): Promise<boolean> {
     if (typeof (await this.#submit({ kind: 'abort', producerId, serial })) === 'string') return false
     const state = this.machine.unfinished.get(serial)
@@ -144,7 +144,7 @@ export class TransactionCoordinator {
       )
   }
 
-  /** An id is free again once its owner cannot use it. So the successor of a revoked key needs no further grant. */
+  /** Takes over a transactional id whose owner may no longer use it. So the replacement of a revoked key needs no extra grant. */
   async #inherit(command: InitCommand): Promise<Verdict> {
     const { ownership } = this.#tools
     await ownership.catchUp()
@@ -159,7 +159,7 @@ export class TransactionCoordinator {
     return result.results[0]
   }
 
-  /** Returns false if it gave up. */
+  /** Waits until the markers of this id's last transaction are applied. Returns false on timeout. */
   async #awaitMarkers(id: string): Promise<boolean> {
     const serial = this.machine.get(id)?.serial ?? 0
     if (this.#marking.has(serial)) await this.#marked.next(serial, MARKERS_WAIT_MS, this.#tools.clock)
@@ -172,10 +172,10 @@ export class TransactionCoordinator {
     const marker = { producerId, serial, isCommit: isCommit!, takesOffset: !isSingle(state) }
     this.#marking.add(serial)
     const { markers, clock } = this.#tools
-    // The successor sends the markers again. This leader keeps sending only for the callers that wait here.
+    // After losing leadership, keep sending only as long as callers may wait here. The new leader resends the markers anyway.
     const isWanted = () => clock.nowMs() < this.#stoppedAtMs + MARKERS_WAIT_MS
     markers.send(participants, marker, isWanted, () => {
-      // The waiting callers need not wait for `done` too: their next commands enter the log behind it.
+      // Wake the callers without waiting for the `done` command, because their next commands enter the log after it.
       void this.#finish(serial)
       this.#marking.delete(serial)
       this.#marked.wake(serial)
@@ -190,7 +190,7 @@ export class TransactionCoordinator {
     })
   }
 
-  /** A shard without unfinished transactions has no such timer. */
+  /** Schedules the next check for timeouts, unless the shard has no unfinished transactions. */
   #scheduleCheck(): void {
     if (this.#isCheckDue || this.machine.unfinished.size === 0) return
     this.#isCheckDue = true

@@ -8,7 +8,7 @@ const PATIENCE_MS = 30_000
 
 type Parts = Pick<Node, 'registry' | 'metadata' | 'conditions' | 'wallMs'>
 
-/** Sets the condition for the partitions that this broker leads. They know what holds them back even if its coordinator is down. */
+/** Raises a health warning if an old transaction blocks readers of a partition led here. It works even if the coordinator is down. */
 export function reportHeldPartitions(node: Parts): void {
   const [first, ...others] = heldPartitions(node).filter(
     ({ sinceMs }) => node.wallMs() - sinceMs >= PATIENCE_MS,
@@ -37,7 +37,7 @@ export function describeHeldPartitions(metrics: Metrics, node: Parts): void {
   )
 }
 
-/** Oldest first. */
+/** The partitions led by this broker in which an open transaction hides records, longest blocked first. */
 function heldPartitions({ registry, metadata }: Parts) {
   const found: (HeldBack & { topic: string; partition: number })[] = []
   for (const hosted of registry.partitions()) {

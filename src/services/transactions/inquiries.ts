@@ -3,7 +3,7 @@ import type { Node } from '../../replication/node.ts'
 import type { Participant, TransactionRef } from '../log/port/transaction.ts'
 import { isParticipant } from './marker-sender.ts'
 
-/** The limit of transactions that one sweep asks about. The others wait for a later sweep. */
+/** The most open transactions that one periodic check asks their coordinators about. The rest wait for a later check. */
 const ASKED_MAX = 10_000
 const MARKER_MS = 5_000
 
@@ -16,14 +16,14 @@ interface Suspect {
 }
 
 /**
- * Aborts strays in the participants that this broker leads. A stray is a write that arrived after its marker was forgotten. No
- * coordinator would end it, so it would block the readers of its partition for ever.
+ * Aborts stray transactions in the participants that this broker leads. A stray is opened by a write that arrives after its transaction has
+ * ended and been forgotten. No coordinator would end it, so it would block the partition's readers for ever.
  */
 export class Inquiries {
   strayCount = 0
   readonly #node: Pick<Node, 'registry'>
   readonly #findStrays: FindStrays
-  /** The transactions that were open at the last sweep, and the sweep that first saw them or last asked about them. */
+  /** For each transaction that was open at the last check, the number of the check that first saw it or last asked about it. */
   #waitingSince = new Map<string, number>()
   #sweepCount = 0
 
@@ -32,7 +32,7 @@ export class Inquiries {
     this.#findStrays = findStrays
   }
 
-  /** Asks about the transactions that were already open at the previous sweep. */
+  /** Asks the coordinators about transactions that have been open since the previous call, and aborts those that they do not know. */
   async sweep(): Promise<void> {
     const suspects = this.#suspects()
     if (suspects.length === 0) return

@@ -29,7 +29,7 @@ export class MarkerSender {
   readonly #node: Node
   readonly #catchUp: () => Promise<void>
   readonly #call: Call<readonly Marker[], true>
-  /** A participant is present while its calls run. */
+  /** The pending markers of each participant. An entry exists only while there are markers to send. */
   readonly #queues = new Map<GroupId, { markers: Queued[]; readonly chore: Chore }>()
   #isStopped = false
 
@@ -80,7 +80,7 @@ export class MarkerSender {
     })
     const queue = { markers: [] as Queued[], chore }
     this.#queues.set(participant, queue)
-    // This runs inside the turn of the shard's replica, whose other entries may add more markers.
+    // Start sending in a microtask, because the other entries that the shard is applying now may add more markers.
     queueMicrotask(() => chore.wake())
     return queue
   }

@@ -14,7 +14,7 @@ import {
 export class Ownership {
   readonly #owners: Owners
   readonly #metadata: Node['metadata']
-  /** A key that this broker has not heard of yet looks like a revoked one. So call this before you act on a missing right. */
+  /** Updates this broker's metadata. Call it before acting on a missing right: a key that is not known here yet looks revoked. */
   readonly catchUp: () => Promise<void>
 
   constructor(owners: Owners, metadata: Node['metadata'], catchUp: () => Promise<void>) {
@@ -41,7 +41,7 @@ export class Ownership {
   }
 }
 
-/** How a transaction stores a group. The first partition stands for the topic, so a recreated topic does not match. */
+/** The key under which a transaction records a consumer group. It uses partition 0's Paxos group id, so a recreated topic differs. */
 export function offsetsKey({ topic, group }: OffsetsTarget): string {
   return `${topic.partitions[0]!.group}/${group}`
 }

@@ -40,7 +40,7 @@ export function refusalError(cause: RefusalCause): SynodError {
   return new SynodError(code, detail, { facts })
 }
 
-/** Replaces an 'outcome-unknown', whose message is meant for producers. */
+/** An 'outcome-unknown' error with a message about transactions. The default message is meant for produce requests. */
 export function unconfirmedTransaction(cause?: SynodError): SynodError {
   const detail =
     'The coordinator of the transaction did not confirm the request, so it may or may not have succeeded.'

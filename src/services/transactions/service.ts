@@ -27,7 +27,7 @@ import { TransactionRouter } from './transaction-router.ts'
 
 const CALLS_PER_SHARD_MAX = 512
 const SWEEP_MS = 5_000
-/** A broker confirms a revocation after its aborts, or after this time. The next sweep repeats those that have failed. */
+/** The longest that revoking a credential waits for its transactions to abort. The periodic check retries aborts that fail. */
 const ABORTS_WAIT_MS = 1_500
 
 interface Given {
@@ -110,7 +110,7 @@ export function transactionsService(node: Node<Metadata>, { config, requireWrita
   }
 }
 
-/** Returns a promise only if an owner has lost a right that its transaction needs. */
+/** Aborts the transactions whose owners have lost a right that they need. Returns a promise only if there are any. */
 function abortForbidden(all: readonly TransactionCoordinator[], clock: Timers): Promise<void> | undefined {
   const aborts = all.flatMap((coordinator) => coordinator.abortForbidden()?.catch(ignoreExpected) ?? [])
   if (aborts.length === 0) return undefined

@@ -20,7 +20,7 @@ interface ListPart {
 
 export type ShardCalls = ReturnType<typeof defineShardCalls>
 
-/** The calls that run at the coordinator of a shard. Refusals are replies, because they also hold after a lost reply. */
+/** The calls that run at a shard's coordinator. Refusals are returned, not thrown, as they are definite even after a lost reply. */
 export function defineShardCalls(shards: Shards<TransactionCoordinator>, { metadata }: Node) {
   const define: typeof shards.define = (name, effect, run) =>
     shards.define(`transactions.${name}`, effect, run)

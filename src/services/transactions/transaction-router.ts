@@ -126,7 +126,7 @@ export class TransactionRouter implements Transactions {
       async commit(text) {
         const verdict = await end(true, idempotency && text)
         if (typeof verdict !== 'string') return
-        // Without a key, the shard forgets a transaction when it is done. This may have been a repetition of its commit.
+        // Without an idempotency key, a finished transaction is forgotten. An earlier try may have committed, so the outcome is unknown.
         const isForgotten =
           idempotency === undefined && (verdict === 'unknown-producer' || verdict === 'stale')
         throw isForgotten ? unconfirmedTransaction() : refusalError('not-open')
@@ -213,7 +213,7 @@ export class TransactionRouter implements Transactions {
     return { leader: this.#node.router.leaderOf(group), replicas }
   }
 
-  /** A producer id is a multiple of the number of shards, plus its shard. That is how an inquiry finds the coordinator. */
+  /** Picks a random producer id that, modulo the shard count, gives the shard of `id`. Participants find the coordinator that way. */
   #withFreshId(id: string): { readonly id: string; readonly freshId: number } {
     const random = this.newProducerId() + TRANSACTION_SHARDS
     return { id, freshId: random - (random % TRANSACTION_SHARDS) + shardOfId(id) }
@@ -232,7 +232,7 @@ export class TransactionRouter implements Transactions {
   }
 }
 
-/** The result must never change, because it decides where an id is stored. */
+/** The shard that stores a transactional id. This mapping must never change, or stored ids would no longer be found. */
 function shardOfId(id: string): number {
   return sha256(id).readUInt32BE() % TRANSACTION_SHARDS
 }
@@ -257,7 +257,7 @@ function fieldsOf({ id, producerId, epoch, owner }: TransactionalProducer) {
   return { id: ID_PREFIX.kafka + id, producerId, epoch, sender: ownerKey(owner) }
 }
 
-/** The machine checks the limit too, but only after the command has been replicated. */
+/** Encodes the groups for a command, and checks their size early. The machine checks too, but only after replicating the command. */
 function offsetsKeys(groups: readonly OffsetsTarget[]): string[] | undefined {
   const keys = groups.map(offsetsKey)
   if (groupsBytes(keys) > TRANSACTION_LIMITS.groupsBytes) throw refusalError('too-many-groups')

@@ -12,7 +12,7 @@ type Network = readonly [Address, bits: number]
 const LOOPBACK = ['127.0.0.0/8', '::1']
 const NAT64 = ipaddr.parseCIDR('64:ff9b::/96')
 const GLOBAL_IPV6 = ipaddr.parseCIDR('2000::/3')
-/** A connection to an unspecified address reaches this machine. */
+/** Address ranges that are always forbidden. They include 0.0.0.0 and ::, because a connection to those reaches this machine. */
 const NEVER = ['unspecified', 'multicast', 'broadcast']
 const DNS = { timeout: 2_000, tries: 2 }
 const SYSTEM_WAIT_MS = 5_000
@@ -47,8 +47,8 @@ export class Destinations {
   }
 
   /**
-   * The permitted addresses of the URL's host. The caller must connect to one of these, because a second lookup could return
-   * others. Errors: ForbiddenDestination, and those of the DNS.
+   * The permitted addresses of the URL's host. The caller must connect to one of these, because a second lookup could return others. Throws
+   * `ForbiddenDestination` if there is none, or the DNS error if the lookup fails.
    */
   async addressesOf(url: URL, owner: string): Promise<string[]> {
     // The URL parser has already turned forms such as 0x7f.1 and 2130706433 into 127.0.0.1.
@@ -76,7 +76,7 @@ export class Destinations {
   /** Whether a broker listens on this port at an address. */
   async #brokerTest(port: number): Promise<(address: Address) => boolean> {
     const brokers = this.#options.brokers()
-    // A public URL without a port names a proxy, which may serve receivers too.
+    // Collect the brokers' ports. A public URL without a port is ignored: it names a proxy, which may serve receivers too.
     const ports = brokers.flatMap((each) => [
       each.internalPort,
       each.kafka?.port,
@@ -125,8 +125,8 @@ function contains([start, bits]: Network, address: Address): boolean {
 }
 
 /**
- * The system's resolver blocks a thread that LevelDB and the lookups of peers need too, for as long as a name server likes. So it only gets
- * the names that the DNS does not know, such as those in /etc/hosts or below a search domain, and one at a time.
+ * Resolves names by direct DNS queries. The system resolver is only the fallback, one name at a time, for /etc/hosts and search domains. It
+ * blocks a thread that LevelDB and peer lookups need too, for as long as a name server takes.
  */
 function nameResolver(clock: Timers): NonNullable<DestinationOptions['resolve']> {
   const unit = 'places for lookups of names'

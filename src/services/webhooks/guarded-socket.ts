@@ -1,13 +1,13 @@
 import type { Duplex } from 'node:stream'
 
-/** One read has up to 64 KiB, which can be thousands of interim responses. Node's parser would handle all, even after `destroy`. */
+/** Node's HTTP parser is fed this much at a time. It would parse thousands of 1xx responses in a 64 KiB read, even after `destroy`. */
 const SLICE_BYTES = 1_024
 
 const allowances = new WeakMap<Duplex, { bytes: number }>()
 
 /**
- * Lets the receiver send this many more bytes, and closes the connection if it sends more. Node limits only a head: not the blank
- * lines before it, the number of heads, or what arrives while the connection is idle.
+ * Lets the receiver send this many more bytes, and closes the connection if it sends more. Node limits only the size of one header block:
+ * not the blank lines before it, the number of such blocks, or what arrives while the connection is idle.
  */
 export function allowIncoming(socket: Duplex, bytes: number): void {
   const known = allowances.get(socket)

@@ -8,7 +8,7 @@ type Settle = (settlement: Omit<Settlement, 'delivery'>) => Promise<Settled>
 
 /** Keeps the records of one fetch leased while their requests run. */
 export class RenewedLease {
-  /** Aborts when the lease has run out. The requests must end then, because the next record of a key may follow. */
+  /** Aborts when the lease has run out. Requests must stop then, because the next record with the same key may be sent. */
   readonly signal = new LightAbort()
   /** Resolves with undefined if the coordinator cannot be reached. The records are then sent again. */
   readonly settle: (...settlement: Parameters<Settle>) => Promise<Settled | undefined>

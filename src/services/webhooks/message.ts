@@ -6,10 +6,10 @@ import type { Webhook } from '../metadata/port/webhook.ts'
 import type { WebhookRequest } from './sender.ts'
 
 const SECRET_PREFIX = 'whsec_'
-/** Common servers reject request headers above 8 KiB, and a producer must not be able to cause that. */
+/** The most bytes of headers taken from a record, so that no producer can push a request over the 8 KiB that common servers accept. */
 const RECORD_HEAD_BYTES_MAX = 4_096
 const FIELD_VALUE = /^[\t\u0020-\u007e\u0080-\u00ff]*$/
-/** A structured CloudEvent has its own attributes, which the defaults would contradict. */
+/** The content type of a structured CloudEvent. It gets no default `ce-` headers, which would contradict its own attributes. */
 const STRUCTURED_EVENT = /^application\/cloudevents/i
 
 /** A record, or the placeholder that a test request sends. */
@@ -40,7 +40,7 @@ export function signedRequest(webhook: Webhook, event: WebhookEvent, nowMs: numb
     'ce-source': `/v1/topics/${webhook.topic}`,
     'ce-type': event.type,
   }
-  // Node ignores the case of these names, and the last value wins.
+  // Later entries override earlier ones, even if the names differ in case, because Node ignores the case.
   const headers = {
     'User-Agent': `synod/${VERSION}`,
     'Content-Type': 'application/octet-stream',
@@ -56,8 +56,8 @@ export function signedRequest(webhook: Webhook, event: WebhookEvent, nowMs: numb
 }
 
 /**
- * Takes the headers with which a raw read returns a record, and keeps those that a request can carry. The headers of traces and
- * CloudEvents come first. `Record-Omitted` names what did not fit.
+ * Converts the response headers with which the HTTP API returns a record's raw value into webhook request headers, within a size limit.
+ * Tracing and CloudEvents headers take priority over the record's key and other headers. `Record-Omitted` names what did not fit.
  */
 export function requestHeadersOf(ofRead: OutgoingHttpHeaders): OutgoingHttpHeaders {
   const { 'Content-Security-Policy': _policy, 'Record-Omitted': omittedByRead, ...all } = ofRead
@@ -67,7 +67,7 @@ export function requestHeadersOf(ofRead: OutgoingHttpHeaders): OutgoingHttpHeade
   const headers: OutgoingHttpHeaders = {}
   let room = RECORD_HEAD_BYTES_MAX
   for (const name of Object.keys(all).sort((a, b) => rankOf(a) - rankOf(b))) {
-    // An attribute of a CloudEvent has one value, and so has `traceparent`.
+    // Keep only the first value of a CloudEvents attribute or of `traceparent`, because they cannot have several.
     const values = [all[name]].flat().slice(0, /^(?:ce-|traceparent)/.test(name) ? 1 : undefined) as string[]
     const bytes = values.reduce((sum, value) => sum + `${name}: ${value}\r\n`.length, 0)
     if (bytes <= room && values.every((value) => FIELD_VALUE.test(value))) {

@@ -16,9 +16,9 @@ interface Waiter extends RoomUser {
 }
 
 /**
- * Limits the memory, and with it the sockets, of all webhook requests of a broker. A request may begin only if more is free than its owner
- * and its webhook hold. So an owner gets at most half of what the others have left, and one webhook a third. A `Pool` would evict instead,
- * and receivers that are merely slow would then get the same records for ever.
+ * Limits the memory, and so the sockets, of a broker's webhook requests. A request must fit into the free capacity minus what its owner and
+ * its webhook already use. So an owner gets at most half of what other owners leave, and one webhook a third. A `Pool` would cancel running
+ * requests instead, and receivers that are merely slow would then get the same records for ever.
  */
 export class RequestRoom {
   readonly capacity: number
@@ -40,7 +40,7 @@ export class RequestRoom {
     return [...this.#waiting.values()].reduce((sum, { size }) => sum + size, 0)
   }
 
-  /** The most that the user's next request may cost. */
+  /** The most bytes that the next request of this owner and webhook may reserve. */
   spareFor({ owner, webhook }: RoomUser): number {
     return this.capacity - this.#used - (this.#byOwner.get(owner) ?? 0) - (this.#byWebhook.get(webhook) ?? 0)
   }

@@ -19,11 +19,11 @@ const INTERIM_RESPONSES_MAX = 8
 const RETRY_AFTER_MS = { min: 1_000, max: 3_600_000 }
 /** The limit applies to HTTP and HTTPS separately. */
 const IDLE_SOCKETS_MAX = 32
-/** Shorter than the idle timeout of common servers, so that no request is sent on a connection that is being closed. */
+/** How long an idle connection is kept. It is below common servers' timeouts, so no request is sent on a closing connection. */
 const IDLE_MS = 1_500
-/** Node's default of 250 ms gives up on the addresses of a distant receiver too early. */
+/** Tries each of a receiver's addresses for 2 s. Node's default of 250 ms gives up on a distant receiver too early. */
 const CONNECT = { autoSelectFamily: true, autoSelectFamilyAttemptTimeout: 2_000 }
-/** The broker does not hide shorter matches, because ordinary words of the response would match too. */
+/** The shortest part of a credential that is redacted from a response. Shorter parts would also match ordinary words. */
 const CREDENTIAL_CHARS_MIN = 8
 
 const NETWORK_ERRORS: Readonly<Record<string, string>> = {
@@ -65,7 +65,7 @@ export class WebhookSender {
   ): Promise<WebhookOutcome> {
     try {
       const url = new URL(to.url)
-      // Node calls no `lookup` for a host that is an address.
+      // Check an IP address against the rules here, because Node calls the `lookup` hook only for host names.
       if (isIP(url.hostname.replaceAll(/[[\]]/g, '')) !== 0)
         await this.#destinations.addressesOf(url, to.owner.group)
       if (signal?.aborted === true) throw new Error('It was cancelled.')
@@ -102,7 +102,7 @@ export class WebhookSender {
         if (outgoing.socket !== null) allowIncoming(outgoing.socket, 0)
         timer.cancel()
         signal?.removeEventListener('abort', cancel)
-        // A receiver may respond without ever reading the request.
+        // Close the connection unless both directions are complete. A receiver may respond without ever reading the request.
         if (response?.complete !== true || !outgoing.writableFinished) outgoing.destroy()
         if (response !== undefined) resolve({ response, body: received.toString() })
         else reject(error ?? new Error(NETWORK_ERRORS['ECONNRESET']))
@@ -154,7 +154,7 @@ export class WebhookSender {
   }
 }
 
-/** Node limits idle sockets only per host, and callers choose the hosts. */
+/** Creates a keep-alive agent with a cap on all its idle sockets. Node caps them only per host, and callers choose the hosts. */
 function withFewIdle(Kind: typeof Agent): Agent {
   const agent = new Kind({ keepAlive: true, timeout: IDLE_MS, ...CONNECT })
   const hooks = agent as unknown as { keepSocketAlive: (socket: unknown) => boolean }

@@ -23,7 +23,7 @@ interface Given {
     readonly memory: { readonly webhookBytesMax: number }
   }
   readonly requireWritable: () => void
-  /** The HTTP headers of a raw read of this record. */
+  /** The response headers with which the HTTP API would return this record's raw value. */
   readonly valueHeaders: (partition: number, record: StoredRecord) => OutgoingHttpHeaders
 }
 
@@ -59,13 +59,13 @@ export function webhooksService(node: Node<Metadata>, { config, requireWritable,
         id: `${term ?? topic.id}-${partition}-${record.offset}`,
         type: 'synod.record',
         headers: { ...requestHeadersOf(valueHeaders(partition, record)), 'Record-Attempt': attempt },
-        // The value is a view, which would keep its whole batch in memory.
+        // Copy the value, because it is a view that would keep its whole batch in memory.
         body: Buffer.from(record.value),
       }),
       send: (to, event, ...limits) => sender.send(to, signedRequest(to, event, wallMs()), ...limits),
     }
     const workers = new WebhookWorkers(host, metadata, coordinators)
-    // Both kinds of events can come by the hundred in one turn of the event loop.
+    // Update the workers in one deferred pass, because hundreds of metadata and coordinator events can arrive at once.
     const reconciling = new Ticker(clock, Infinity, () => workers.reconcile())
     const reconcileSoon = () => void (workers.isNeeded && reconciling.start(0))
     metadataGroup.events.on('change', ({ kind }) => {

@@ -46,7 +46,7 @@ export interface WebhookHost {
   ) => Promise<WebhookOutcome>
 }
 
-/** A webhook sends only while its owner still has the rights to create it. */
+/** Why the webhook may not send, if so. It sends only while its owner still has the rights to create it. */
 export function whyWebhookStopped(
   owners: Owners,
   { topic, owner }: Pick<Webhook, 'topic' | 'owner'>,
@@ -66,11 +66,11 @@ export class WebhookWorker {
   #failureCount = 0
   #probeAtMs = 0
   #isHanging = false
-  /** The cost of a record that was released for lack of capacity, or 0. */
+  /** The bytes to reserve before the next fetch, because a record did not fit the memory for requests and was released. Else 0. */
   #missingBytes = 0
   readonly #fetching: Chore
   readonly #onEnded: () => void
-  /** The error that a request threw, kept until the next step reports it. The request's lease runs out. */
+  /** An exception from a request, kept until the next `#step` rethrows it. That request's lease is left to expire. */
   #fault: Error | undefined
 
   /** `onEnded` is called after `stop`, when all requests have ended. */
@@ -109,7 +109,7 @@ export class WebhookWorker {
 
   #wake(): void {
     if (!this.#stopped.aborted) return this.#fetching.wake()
-    // A fetch that is under way may still bring records, which it gives back.
+    // Let a running fetch finish first, because it may still lease records that it must then release.
     if (!this.#fetching.isRunning) this.#fetching.stop()
     if (!this.#fetching.isRunning && this.#leases.size === 0) this.#onEnded()
   }
@@ -138,7 +138,7 @@ export class WebhookWorker {
   async #fetch(): Promise<void> {
     const { groups, room, workerName } = this.#host
     const [user, signal] = [this.#user(), this.#stopped]
-    // An idle webhook must hold no capacity, so it waits for capacity only after it has seen a record that did not fit.
+    // Reserve request memory before a fetch only if an earlier record did not fit, because an idle webhook must reserve none.
     let reserved = this.#missingBytes > 0 ? await room.wait(user, this.#missingBytes, signal) : undefined
     const reservedBytes = this.#missingBytes
     const useReserved = (bytes: number) => {
@@ -148,7 +148,7 @@ export class WebhookWorker {
     }
     this.#missingBytes = 0
     try {
-      // Divide by 3: each request takes from the free capacity, and adds to what both its owner and its webhook hold.
+      // Divide by 3, as `spareFor` subtracts each request three times: as used in total, by its owner, and by its webhook.
       const spareBytes = Math.max(0, room.spareFor(user) / 3)
       const fetched = await groups.fetch(this.#group(), {
         mode: 'queue',
@@ -182,7 +182,7 @@ export class WebhookWorker {
     const isAllowed = whyWebhookStopped(this.#host.owners, this.webhook) === undefined
     for (const leased of records) {
       const id = { partition: leased.partition, offset: leased.record.offset }
-      // Cap the cost, so that even the largest record can be sent with the smallest capacity.
+      // Reserve at most half of the memory for requests, so that the largest record can be sent however low that limit is set.
       const bytes = Math.min(REQUEST_BYTES + leased.record.value.length, room.capacity / 2)
       const mayRun = isAllowed && this.#freeCount() > 0 && !this.#stopped.aborted
       const giveBack = mayRun ? take(bytes) : undefined
@@ -245,7 +245,7 @@ export class WebhookWorker {
     this.#probeAtMs = clock.nowMs() + Math.max(pauseMs, Math.min(retryAfterMs, askedMax))
   }
 
-  /** If this fails, the next 410 tries again. */
+  /** Pauses the webhook after a 410 Gone response. If pausing fails, the next 410 tries again. */
   async #pauseGroup(): Promise<void> {
     const { groups, logger } = this.#host
     const { topic, name: webhook } = this.webhook
@@ -266,7 +266,7 @@ export class WebhookWorker {
     }
   }
 
-  /** An owner's hanging webhooks have a share of their own, so that they cannot crowd out its healthy ones. */
+  /** The account charged for request memory. Hanging webhooks use a separate one, so they cannot starve the owner's healthy ones. */
   #user(): RoomUser {
     const { group } = this.webhook.owner
     return { owner: this.#isHanging ? `hanging ${group}` : group, webhook: webhookKey(this.webhook) }

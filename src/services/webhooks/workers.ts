@@ -61,7 +61,7 @@ export class WebhookWorkers {
     for (const worker of this.#all) worker.cancel()
   }
 
-  /** The metrics of groups report the lag and the attempts of each webhook. */
+  /** Registers the workers' metrics. Each webhook's lag and attempts are already in the metrics of its consumer group. */
   describeMetrics(metrics: Metrics): void {
     const { room } = this.#host
     const failing = () => [...this.#fetching.values()].filter(({ isProbing }) => isProbing).length

@@ -48,7 +48,7 @@ const GROUP_OPTIONS = [
 ] as const
 const WORK_OPTIONS = [...GROUP_OPTIONS, 'concurrency', 'onError'] as const
 const BATCH_OPTIONS = ['limit', 'waitMs'] as const
-/** The client adds these itself. */
+/** Options that the client adds to the application's own. The check for unknown options skips them. */
 const LINK_OPTIONS = new Set(['urls', 'topic', 'fetch', 'WebSocket', 'access'])
 const SINGLE: Intake = { limit: 1, waitMs: 0, isManual: false }
 
@@ -121,7 +121,7 @@ async function* loop<Input>(
       consumer.complete(job)
       consumer.finish(job)
     }
-    // Without a deadline, a loop that collects records would wait here for acks that it can no longer send.
+    // Wait for pending acks only if there is a deadline. A loop that collects records can no longer ack them, and would hang.
     if (options.stopTimeoutMs !== undefined) await consumer.ended
   } finally {
     // A record that makes its loop throw must count as an attempt, or it would never be parked.
@@ -145,7 +145,7 @@ async function pool<Input>(
   const onThrown = (job: Job, error: unknown): void => {
     const running = job.leases.filter(({ isRunning }) => isRunning)
     if (running.length === 0 && job.leases.some(({ isAborted }) => isAborted)) return
-    // An error does not tell which record of a batch it is about.
+    // Park only if a single record was in progress, because an error does not say which record of a batch caused it.
     const park = error instanceof PermanentFailure && running.length === 1
     const reason = reasonFor(error)
     consumer.settle(running, failed({ reason, park }))
@@ -196,7 +196,7 @@ function checkOptions<Options extends GroupOptions>(
   )
   if (typeof options.group !== 'string')
     throw new TypeError("The option 'group' must be a name, as in { group: 'mailer' }.")
-  // Called for its check of the keys.
+  // The result is unused: the call throws if the list of keys or prefixes is empty.
   selectionFields(options)
   checkRange('stopTimeoutMs', options.stopTimeoutMs ?? 0, 0, 86_400_000)
 }

@@ -16,34 +16,34 @@ import { QueueMode } from './queue.ts'
 import { Warnings } from './warnings.ts'
 
 const TICK_MS = 200
-/** How long the last acks may take. This covers a failover. */
+/** How long a stopping consumer waits for the broker to confirm its last acks. It is long enough for a failover. */
 const CLOSE_MS = 10_000
-/** A failover takes less, and stays quiet. */
+/** The consumer warns of an outage after this long without a response. A failover is shorter, so it causes no warning. */
 const OUTAGE_MS = 5_000
-/** Bounds the memory of a loop with manual acks. A broker has the same bound for a queue. */
+/** The most jobs in progress, which bounds the memory of a loop with manual acks. Brokers have the same limit for a queue. */
 const JOBS_MAX = 5_000
-/** With manual acks, no handler's end shows that the application has given up on a transaction. It has this long to repeat one. */
+/** With manual acks, how long the application has to retry a failed transaction. No handler returns to signal that it gave up. */
 const REPEAT_MS = 5_000
 
 /** What one handler works on: a record or a batch. */
 export interface Job {
   readonly leases: readonly Lease[]
   readonly records: readonly GroupRecord[]
-  /** The time limit counts from here. */
+  /** When the group's time limit (`timeoutMs`) started to run for this job. */
   readonly sinceMs: number
 }
 
 /** The application's side of a consumer. */
 export interface Handlers extends Intake {
-  /** How many more jobs they can take while this many run. */
+  /** How many more jobs the handlers can take while `runningCount` jobs are running. */
   idleCount(runningCount: number): number
-  /** Must not throw. Unless acks are manual, `Consumer.finish` must follow. */
+  /** Starts a handler for the job, and must not throw. Unless acks are manual, call `Consumer.finish` when the handler ends. */
   start(job: Job): void
-  /** No more jobs follow. */
+  /** Called when the consumer stops. No more jobs are started after that. */
   onStop?(): void
 }
 
-/** Hands the records of a group to handlers, and keeps the time: extensions, time limits and the end. */
+/** Hands a consumer group's records to handlers, and runs the timer for lease extensions, time limits and shutdown. */
 export class Consumer {
   readonly warnings: Warnings
   /** Resolves when the consumer has stopped and left the group, with the error that stopped it, if one did. */
@@ -52,10 +52,10 @@ export class Consumer {
   readonly #handlers: Handlers
   readonly #link: Link
   readonly #timer: ReturnType<typeof setInterval>
-  /** By their first lease. */
+  /** The running jobs, keyed by the lease of their first record. */
   readonly #running = new Map<Lease, Job>()
   #resolveEnded: (() => void) | undefined
-  /** Known once the broker has answered. */
+  /** The logic for ordered or queue mode. Undefined until the broker has reported the group's mode. */
   #mode: Mode | undefined
   /** When the event loop last ran a timer or read a frame. */
   #listenedAtMs = performance.now()
@@ -79,7 +79,7 @@ export class Consumer {
       onDisconnected: () => this.#mode?.onDisconnected(performance.now()),
       onFailed: (error) => this.#fail(error),
     })
-    // The same timer ends the wait for a batch.
+    // This timer also ends the wait for a batch to fill, so it ticks faster if `waitMs` is short.
     const tickMs = handlers.waitMs === 0 ? TICK_MS : Math.min(Math.max(handlers.waitMs / 2, 20), TICK_MS)
     this.#timer = setInterval(() => this.#onTimer(), tickMs)
     options.signal?.addEventListener('abort', this.#onAbort)
@@ -90,13 +90,13 @@ export class Consumer {
     return this.#stoppedAtMs !== undefined
   }
 
-  /** The automatic ack. A handler that was aborted may have returned early, so its return proves nothing. */
+  /** Acknowledges a job's records after its handler has returned. Skips aborted records, whose handler may have returned early. */
   complete(job: Job): void {
     for (const lease of job.leases) if (lease.isRunning) lease.checkOutputs()
     this.settle(job.leases, DONE)
   }
 
-  /** Gives this outcome to the leases that have none, unless their transaction demands another one. */
+  /** Reports `outcome` for the records still in progress. A record whose transaction has not committed may get another outcome. */
   settle(leases: readonly Lease[], outcome: Outcome): void {
     this.#pulse()
     const running = leases.filter(({ isRunning }) => isRunning)
@@ -115,7 +115,7 @@ export class Consumer {
 
   finish(job: Job): void {
     if (this.#running.delete(job.leases[0] as Lease)) this.#mode?.finish(job.leases)
-    // Jobs that end together then share one credit frame, and the next records come in one delivery.
+    // Deferred, so that jobs that end together share one credit frame, and the next records arrive in one delivery.
     this.#advanceSoon()
   }
 
@@ -134,9 +134,9 @@ export class Consumer {
     for (const job of this.#running.values()) this.#cut(job, outcome, why, 'stop')
   }
 
-  /** Starts jobs for idle handlers, or takes the next step towards the end. */
+  /** Starts jobs for idle handlers or, if the consumer is stopping, continues the shutdown. */
   readonly advance = (): void => {
-    // A handler that was started from here can call back at once.
+    // Guards against re-entry: a handler that is started below can call back synchronously.
     if (this.#isAdvancing) return
     this.#isAdvancing = true
     try {
@@ -166,7 +166,7 @@ export class Consumer {
     const idleCount = this.#handlers.idleCount(this.#running.size)
     if (mode === undefined || idleCount <= 0 || this.#running.size >= JOBS_MAX) return false
     const nowMs = this.#pulse()
-    // Handlers that never wait for I/O must let the broker's frames in.
+    // Start no job while frames may be waiting unread. Handlers that never wait for I/O would otherwise starve the socket.
     if (!this.#link.isCurrent || nowMs - this.#listenedAtMs > 2 * TICK_MS || this.isStopping) return false
     const leases = mode.take(nowMs - Math.min(this.#handlers.waitMs, this.#link.timeoutMs / 10))
     if (leases === undefined) {
@@ -175,7 +175,7 @@ export class Consumer {
     }
     const first = leases[0] as Lease
     const records = leases.map((lease) => lease.begin(this.#options.group, this.#link.topicId, this.#decide))
-    // The broker counts the time limit of a queue from its delivery.
+    // In queue mode, the time limit starts when the record arrived, because the broker counts it from the delivery.
     const job = { leases, records, sinceMs: first.delivery === undefined ? nowMs : first.receivedAtMs }
     this.#running.set(first, job)
     this.#handlers.start(job)
@@ -194,9 +194,9 @@ export class Consumer {
     this.#listenedAtMs = this.#pulse()
     this.#mode?.onFrame(frame, this.#listenedAtMs)
     if (isCurrentAgain) this.#mode?.onCurrent(this.#listenedAtMs)
-    // Browsers slow down the timers of hidden pages, but not their sockets.
+    // Heartbeats also trigger the deadline check, because browsers throttle the timers of hidden pages, but not their sockets.
     if (frame.type === 'heartbeat') this.#checkDeadlines(this.#listenedAtMs)
-    // A handler that blocks must not run before the other frames of this read, whose leases need extensions too.
+    // Start handlers only after the frames that arrived with this one, whose leases need extending even if a handler blocks.
     this.#advanceSoon()
   }
 
@@ -218,7 +218,7 @@ export class Consumer {
     this.advance()
   }
 
-  /** Called whenever a handler starts or ends, because many short blocks in a row keep the timer from running. */
+  /** Runs `#tick` if it is due, and returns the time. Called as handlers start and end, because they can starve the timer. */
   #pulse(): number {
     const nowMs = performance.now()
     if (nowMs - this.#tickedAtMs >= TICK_MS) this.#tick(nowMs)
@@ -238,7 +238,7 @@ export class Consumer {
       )
       this.#link.doubt()
     }
-    // The broker's replies may be waiting unread.
+    // Note that this process was blocked, so that replies that are waiting unread are not mistaken for a broker outage.
     if (stillMs >= 5 * TICK_MS) this.#stalledAtMs = nowMs
     if (this.#running.size > 0) this.#link.showLife(nowMs)
     this.#mode.tick(nowMs)

@@ -7,13 +7,13 @@ export class PermanentFailure extends Error {
 
 const DELAY_MS_MAX = 12 * 60 * 60 * 1_000
 const REASON_BYTES_MAX = 200
-/** An error with its causes, or with the first errors that it combines. */
+/** The most errors that a failure reason lists, counting the thrown error, its causes and its aggregated errors. */
 const PARTS_MAX = 4
 const SEPARATOR = ' <- '
 
 const FAIL_OPTIONS = new Set(['reason', 'delayMs', 'park'])
 
-/** Reads the argument of `fail`. A `catch` block can pass it anything, and all but its own options is the reason. */
+/** Parses the argument of `record.fail`. A `catch` block can pass anything, so a value other than `FailOptions` is the reason. */
 export function failureOf(given: unknown): Failure {
   if (given === undefined) return {}
   const isPlain = typeof given === 'object' && given?.constructor === Object
@@ -28,7 +28,7 @@ export function failureOf(given: unknown): Failure {
   }
 }
 
-/** An ack that the broker rejects would end the subscription. */
+/** Clamps the delay and the reason to the broker's limits, because a rejected ack would end the subscription. */
 export function failureWithinBounds({ delayMs, reason, park }: Failure): Failure {
   return {
     delayMs: park === true ? undefined : delayWithinBounds(delayMs),
@@ -45,7 +45,7 @@ export function delayWithinBounds(delayMs: number | undefined): number | undefin
 export function reasonFor(thrown: unknown): string {
   try {
     const parts = chainOf(thrown).map((each) => describe(each).replace(/\s+/g, ' ').trim())
-    // The innermost cause often says most, so a long outer message must not push it out.
+    // Share the length limit among the parts, so that a long outer message cannot push out the innermost cause, which says most.
     let leftBytes = REASON_BYTES_MAX - SEPARATOR.length * (parts.length - 1)
     const shortestFirst = [...parts.entries()].sort(([, left], [, right]) => left.length - right.length)
     for (const [rank, [index, part]] of shortestFirst.entries()) {
@@ -77,12 +77,12 @@ function describe(value: unknown): string {
   if (typeof message !== 'string' || typeof stack !== 'string') return fieldsOf(value)
   const type = name === 'Error' ? value.constructor.name || name : String(name)
   const hasCode = typeof code === 'string' && !message.includes(code)
-  // Without a message, only the place tells errors apart.
+  // An error with neither message nor code is identified by its top stack frame.
   const text = message || (hasCode ? '' : (/^\s*(at .*)/m.exec(stack)?.[1] ?? ''))
   return `${type}${hasCode ? ` ${code}` : ''}${text === '' ? '' : `: ${text}`}`
 }
 
-/** JSON that survives cycles and big integers. */
+/** Formats an object as JSON, tolerating cycles and bigints. */
 function fieldsOf(value: object): string {
   const seen = new Set<unknown>()
   const json = JSON.stringify(value, (_, each: unknown) => {

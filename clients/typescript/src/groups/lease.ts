@@ -6,9 +6,9 @@ import { failureWithinBounds, delayWithinBounds, failureOf } from './failure.ts'
 export interface GroupRecord extends SynodRecord {
   /** Changes if the topic is deleted and created again, and its offsets begin at 0 again. */
   readonly topicId: string
-  /** With the partition and the offset, it names this record and no other, also after a recovery or a restore. */
+  /** The id of a period of the topic's history. Term, partition and offset identify a record even across a recovery or a restore. */
   readonly term: string
-  /** Starts at 1. */
+  /** The number of this delivery attempt, from 1. */
   readonly attempt: number
   /** Identifies the group and the partition. A seek changes it. */
   readonly source: string
@@ -55,9 +55,9 @@ export type Outcome =
   | { readonly type: 'released'; readonly delayMs: number | undefined }
 
 export const DONE: Outcome = { type: 'done' }
-/** For records that the library gives back by itself. */
+/** The outcome of records that the library releases by itself. They can be delivered again at once. */
 export const GIVEN_BACK: Outcome = { type: 'released', delayMs: 0 }
-/** The same, after the broker's default delay. */
+/** Releases a record, to be delivered again after the broker's default delay. */
 export const RELEASED: Outcome = { type: 'released', delayMs: undefined }
 
 export function failed(failure: Failure): Outcome {
@@ -70,24 +70,24 @@ export interface Delivery {
   readonly unsettled: Set<Lease>
   leaseMs: number
   extendedAtMs: number
-  /** The records that are done, and wait to share an ack. */
+  /** Finished records that are waiting to be acknowledged together in one frame. */
   readonly done: Lease[]
-  /** An ack of such records has no reply yet. */
+  /** Whether an ack for finished records of this delivery is still awaiting the broker's reply. */
   isAcking: boolean
 }
 
 /** Receives the outcome that the application gives to one record. */
 export type Decide = (lease: Lease, outcome: Outcome) => void
 
-/** The latest transaction of a record, as long as none has committed. */
+/** The state of the latest transaction that tried to acknowledge a record, while it is running or after it has failed. */
 export interface Uncommitted {
-  /** What the record gets instead of an ack. */
+  /** The outcome (failed or released) that is reported for the record in place of an ack. */
   readonly outcome: Outcome
   /** Infinity while the transaction runs. */
   readonly endedAtMs: number
 }
 
-/** The part of a `GroupRecord` that is not data. A signal costs more than all the rest, so it is created on first use. */
+/** Links a `GroupRecord` to its lease. Its `signal` is created on first use, because an AbortSignal is expensive. */
 class RecordHandle {
   readonly #lease: Lease
 
@@ -105,9 +105,9 @@ class RecordHandle {
   }
 }
 
-/** One attempt at one record, from its arrival on. */
+/** The client's state for one delivery attempt of one record. */
 export class Lease {
-  /** Such as `0@17`. */
+  /** The record as `partition@offset`, such as `0@17`. */
   readonly id: string
   readonly partition: number
   readonly offset: number
@@ -115,7 +115,7 @@ export class Lease {
   readonly source: string
   readonly sizeBytes: number
   readonly receivedAtMs: number
-  /** The produces `from` this record, by topic. */
+  /** The `produce` calls that named this record in their `from` option, by target topic. */
   outputs:
     | Map<string, { readonly request: string; readonly state: 'running' | 'stored' | 'failed' }>
     | undefined
@@ -125,7 +125,7 @@ export class Lease {
   /** In ordered mode: the record before this one, until all earlier records of the partition are done. */
   previous: Lease | undefined
   delivery: Delivery | undefined
-  /** In ordered mode: the latest fence of the partition. A reconnect changes it. */
+  /** In ordered mode: the partition's latest fencing token. A reconnect changes it. */
   fence: number | undefined
   /** The name of the group, once the application has the record. */
   group = ''
@@ -176,7 +176,7 @@ export class Lease {
     return (this.#abort ??= new AbortController()).signal
   }
 
-  /** Creates what the application sees. */
+  /** Marks the work as started, and creates the `GroupRecord` that is handed to the application. */
   begin(group: string, topicId: string, decide: Decide): GroupRecord {
     const settle = (outcome: Outcome): void => decide(this, outcome)
     this.#hasBegun = true
@@ -194,7 +194,7 @@ export class Lease {
     } satisfies Partial<GroupRecord>)
   }
 
-  /** Returns whether the outcome counts. After an abort only `done` does, because the record is no longer ours to fail. */
+  /** Sets the outcome once, and returns whether it did. After an abort, this worker may still finish the record, but not fail it. */
   settle(outcome: Outcome): boolean {
     if (this.outcome !== undefined || (this.isAborted && outcome !== DONE)) return false
     if (outcome === DONE) this.checkOutputs()
@@ -203,15 +203,15 @@ export class Lease {
   }
 
   /**
-   * The outcome that must replace this one, if any. Only a commit acknowledges the input of a transaction. If the record is
-   * not the reason why the transaction failed, the handler's error costs it no attempt either.
+   * The outcome to report instead if the record's transaction has not committed, because only a commit may acknowledge it. A handler's
+   * failure becomes a release, which costs no attempt, if the record did not cause the transaction to fail.
    */
   replacementOf({ type }: Outcome): Outcome | undefined {
     const outcome = this.uncommitted?.outcome
     return type === 'done' || (type === 'failed' && outcome?.type === 'released') ? outcome : undefined
   }
 
-  /** A running output could still fail, or be overtaken by that of the next record. */
+  /** Throws if a `produce` with this record as `from` is still running. It could yet fail, or be overtaken by the next record's. */
   checkOutputs(): void {
     if (this.outputs !== undefined && [...this.outputs.values()].some(({ state }) => state === 'running'))
       throw new Error(

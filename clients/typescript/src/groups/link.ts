@@ -4,7 +4,7 @@ import type { Reachability } from '../reachability.ts'
 import { frameSelection, type Selection } from '../selection.ts'
 import { GREETING_MS, SID, type Channel, type SessionEnd } from '../socket.ts'
 
-/** A selection limits a new group to those records. If the group has another one: `group-config-differs`. */
+/** A new group gets only the selected records. Joining a group that has another selection fails with `group-config-differs`. */
 export interface GroupOptions extends Selection {
   /** The name of the group. It is created on first use. */
   readonly group: string
@@ -25,27 +25,27 @@ export interface GroupOptions extends Selection {
 export type LinkOptions = GroupOptions & ConnectorOptions
 
 export interface LinkListener {
-  /** `isCurrentAgain`: this frame has made the link current. */
+  /** `isCurrentAgain` is true if this frame shows that the link has caught up, after a reconnect or a blocked event loop. */
   onFrame(frame: ServerFrame, isCurrentAgain: boolean): void
   onDisconnected(): void
-  /** Reconnecting cannot help. */
+  /** Called after a permanent error, which reconnecting cannot fix. */
   onFailed(error: Error): void
 }
 
 const GRANT_BYTES = 1_024 * 1_024
-/** Joining may have to wait for an election. */
+/** The timeout for joining a group. It is long because joining may have to wait for an election. */
 const JOIN_MS = 15_000
-/** Heartbeats come at least every 15 s, however long the lease is. */
+/** The longest silence of the broker before a reconnect. Heartbeats come at least every 15 s, however long the lease is. */
 const SILENCE_MS_MAX = 40_000
 
 /** The subscription to a group, across as many sockets and brokers as it takes. */
 export class Link {
   isSubscribed = false
   leaseMs = 0
-  /** The time limit of the group. */
+  /** The group's limit on how long a handler may work on a record. */
   timeoutMs = Infinity
   topicId = ''
-  /** Without a subscription: when the last one was last heard. */
+  /** While disconnected: when the broker was last heard from. */
   silentSinceMs: number | undefined
   readonly #options: LinkOptions
   readonly #reachability: Reachability
@@ -53,17 +53,17 @@ export class Link {
   readonly #closed = new AbortController()
   readonly #connector: Connector
   #socket: Channel | undefined
-  /** With the id, a reconnect cannot create the group again. */
+  /** The group to join. After the first join it includes the group's id, so that a reconnect cannot recreate a deleted group. */
   #group: GroupRequest
   #isDraining = false
   #hasLeft = false
   #heardAtMs = 0
-  /** How much of the time since then this process did not listen. */
+  /** For how long this process was blocked, and could not read the socket, since the last frame arrived. */
   #deafMs = 0
   #pingedAtMs = 0
   /** The pings and pongs of this socket. The frames before pong number `doubtedUntil` may be out of date. */
   #pings = { sent: 0, answered: 0, doubtedUntil: 0 }
-  /** Granted on this socket and not used yet. */
+  /** The flow-control credit that the broker was granted on this socket and has not used yet. */
   #credit = { records: 0, bytes: 0 }
 
   constructor(options: LinkOptions, reachability: Reachability, listener: LinkListener) {
@@ -75,7 +75,7 @@ export class Link {
     this.#run().catch((error: Error) => listener.onFailed(error))
   }
 
-  /** Subscribed, and no frames from before a stall of this process wait in the socket. */
+  /** Whether the link is subscribed, and has read all frames that queued up while this process was blocked. */
   get isCurrent(): boolean {
     return this.isSubscribed && this.#pings.answered >= this.#pings.doubtedUntil
   }
@@ -99,18 +99,18 @@ export class Link {
     this.send({ type: 'credit', sid: SID, records, bytes })
   }
 
-  /** For a busy process. The socket answers the broker's pings by itself, but only while the event loop reads it. */
+  /** Pings the broker if a ping is due. A busy process needs this, because it answers the broker's pings only when it reads them. */
   showLife(nowMs: number): void {
     if (nowMs - this.#pingedAtMs >= this.leaseMs / 6) this.#ping()
   }
 
-  /** This process was blocked. The link is current again once the broker has answered a ping. */
+  /** Call this after the process was blocked. Frames may be stale, so `isCurrent` is false until the broker answers a new ping. */
   doubt(): void {
     this.#ping()
     this.#pings.doubtedUntil = this.#pings.sent
   }
 
-  /** Reconnects if the broker has been silent for too long. For the last `deafMs`, this process did not listen. */
+  /** Reconnects if the broker has been silent for too long. The last `deafMs`, in which this process was blocked, do not count. */
   dropIfSilent(nowMs: number, deafMs: number): void {
     const joinMs = this.#socket?.hasOpened === true ? JOIN_MS : GREETING_MS
     const limitMs = this.isSubscribed ? Math.min(this.leaseMs / 2, SILENCE_MS_MAX) : joinMs
@@ -129,7 +129,7 @@ export class Link {
     this.#isDraining = true
   }
 
-  /** The broker replies with `end` once all acks are durable. */
+  /** Leaves the group. The broker replies with `end` once all acks are durable. */
   leave(): void {
     this.send({ type: 'unsubscribe', id: 'end', sid: SID, rest: 'released' })
     this.#hasLeft = true

@@ -5,21 +5,21 @@ import type { Lease } from './lease.ts'
 export interface Mode {
   onFrame(frame: ServerFrame, nowMs: number): void
   onDisconnected(nowMs: number): void
-  /** The link is current again, after a reconnect or after this process was blocked. */
+  /** Called when the connection has caught up with the broker, after a reconnect or after this process was blocked. */
   onCurrent(nowMs: number): void
-  /** Sends the extensions that are due. */
+  /** Sends the lease extensions that are due. */
   tick(nowMs: number): void
-  /** The record credit that the broker should have while this many handlers are idle and `take` has nothing for them. */
+  /** How many records the broker should be allowed to send while `idleCount` handlers are idle and no record is ready for them. */
   creditFor(idleCount: number): number
   /** The records for one handler: a full batch, or a smaller one whose first record arrived by `dueMs`. */
   take(dueMs: number): readonly Lease[] | undefined
   /** Sends the outcome that these leases have just got: now, with the next ack, or after the reconnect. */
   report(leases: readonly Lease[], nowMs: number): void
-  /** The handler of these records from `take` has ended. */
+  /** Called when the handler that got these records from `take` has ended. */
   finish(leases: readonly Lease[]): void
-  /** Gives back the records that no handler has got, and sends the outcomes that wait. Called repeatedly while the consumer stops. */
+  /** Releases the records that no handler has started, and sends pending acks. Called repeatedly while the consumer stops. */
   releaseIdle(nowMs: number): void
-  /** False while an outcome cannot be sent yet. */
+  /** False while the outcome of some record (done, failed or released) cannot be sent to the broker yet. */
   readonly isFlushed: boolean
   /** When the oldest request without a reply was sent. */
   readonly waitingSinceMs: number | undefined

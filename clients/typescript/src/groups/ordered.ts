@@ -5,47 +5,47 @@ import type { Link } from './link.ts'
 import type { Intake, Mode } from './mode.ts'
 import type { Warnings } from './warnings.ts'
 
-/** Partitions take turns at the broker, so small grants spread the buffer over them. */
+/** How many records to request at a time. The broker serves partitions in rotation, so small requests fill the buffer evenly. */
 const GRANT_RECORDS = 50
 const BUFFER_MAX = { records: 2_000, bytes: 8 * 1_024 * 1_024 }
-/** A suspended partition that a working broker has not assigned again within this time has another owner. */
+/** After an outage, a partition that the broker has not assigned back within this time counts as lost to another worker. */
 const RETURN_MS = 5_000
 const MOVED = 'its partition went to another worker'
 
 interface Partition {
   readonly index: number
   /**
-   * `ending`: a failure or a release of a record or the partition is on its way, and will end the fence.
-   * `suspended`: the connection or the member's lease has ended, but the partition may come back.
+   * `ending`: the client has failed or released a record, or released the partition, so the broker will end this assignment.
+   * `suspended`: the connection or the member's lease has ended, but the partition may be assigned back.
    */
   state: 'owned' | 'revoking' | 'ending' | 'suspended' | 'gone'
   suspendedAtMs: number
   fence: number
   source: string
-  /** All records below this offset are done. It outlives the assignment, but not the source. */
+  /** All records below this offset are done. It is kept when the partition is assigned again, and reset by a seek. */
   nextOffset: number
   advancedAtMs: number
-  /** The records that the application has got, from `nextOffset` on. They outlive a suspension. */
+  /** The records handed to the application, from `nextOffset` on. They are kept across a reconnect or an expired lease. */
   readonly open: Lease[]
-  /** The records after those. */
+  /** The records that have arrived, but have not been handed to the application yet. */
   readonly buffer: Lease[]
-  /** Outlives the assignment too, so that two handlers never work on one partition. */
+  /** The number of running handlers. It is kept across assignments, so that two handlers never work on one partition. */
   handlerCount: number
 }
 
 /** Ordered mode. The broker renews the member's lease while the connection is alive. */
 export class OrderedMode implements Mode {
-  /** Commits get no replies. The broker reports an outage with `revoked`. */
+  /** Always undefined, because offset commits get no replies. The broker reports an outage with a `revoked` frame. */
   readonly waitingSinceMs = undefined
   readonly #link: Link
   readonly #warnings: Warnings
   readonly #intake: Intake
   readonly #partitions = new Map<number, Partition>()
-  /** The partitions with buffered records, in the order of their turns. */
+  /** The partitions with buffered records, in round-robin order. */
   readonly #turns = new Set<Partition>()
   readonly #paused = new Set<Partition>()
   readonly #buffered = { records: 0, bytes: 0 }
-  /** Infinity until `onCurrent` reports the end of an outage, because an overdue tick can run just before that call. */
+  /** When the last outage ended. Infinity until `onCurrent` reports that, because an overdue tick can run just before that call. */
   #currentAtMs = 0
   #extendedAtMs = 0
 
@@ -108,7 +108,7 @@ export class OrderedMode implements Mode {
 
   creditFor(): number {
     if (this.#isFull()) {
-      // All buffered records wait for busy handlers. They must not keep the records of other partitions out.
+      // The buffer is full of records for busy handlers. If another partition is idle, pause the buffered ones to let its records in.
       if (
         !this.#some(
           ({ state, buffer, handlerCount }) => state === 'owned' && buffer.length + handlerCount === 0,
@@ -128,7 +128,7 @@ export class OrderedMode implements Mode {
       const { buffer, open } = partition
       if (partition.state !== 'owned' || (partition.handlerCount > 0 && !isManual)) continue
       const first = buffer[0] as Lease
-      // The failure of a batch counts for its first record. Alone, that record cannot be parked for the fault of another.
+      // Retry a record alone. A failed batch counts against its first record, which must not be parked for another record's fault.
       const count = first.attempt > 1 ? 1 : limit
       if (buffer.length < count && first.receivedAtMs > dueMs && !this.#isFull()) continue
       const leases = this.#unbuffer(partition, count)
@@ -148,7 +148,7 @@ export class OrderedMode implements Mode {
     const partition = this.#partitions.get(first.partition) as Partition
     if (first.source !== partition.source) return
     const committedOffset = partition.nextOffset
-    // A record that was lost is no longer open, but its work is still worth an ack.
+    // Advance past a finished record even if its lease was lost and it has left `partition.open`, so that it is still acknowledged.
     const isNext = first.outcome === DONE && !first.isBehind
     if (isNext) partition.nextOffset = Math.max(partition.nextOffset, first.offset + 1)
     if (first.outcome === DONE) partition.advancedAtMs = nowMs
@@ -162,7 +162,7 @@ export class OrderedMode implements Mode {
     if (partition.state === 'revoking') this.#revoke(partition)
   }
 
-  /** After `drain`, the broker revokes all partitions. */
+  /** Nothing to do in ordered mode: a stopping consumer sends `drain`, and the broker then revokes all its partitions. */
   releaseIdle(): void {}
 
   #assign({ partition: index, fence, source, nextOffset, attempt }: Assignment): void {
@@ -180,7 +180,7 @@ export class OrderedMode implements Mode {
       return void this.#partitions.set(index, { ...fresh, state: 'owned', open: [], buffer: [] })
     }
     if (partition.fence === fence && partition.source === source && partition.state !== 'suspended') {
-      // This cancels `revoking`, unless a release or a failure has already ended the fence.
+      // A repeated assignment cancels a revocation, unless the client has already ended the assignment by a release or a failure.
       if (partition.state === 'revoking') partition.state = 'owned'
       return
     }
@@ -217,7 +217,7 @@ export class OrderedMode implements Mode {
     }
   }
 
-  /** Moves the position over the records that are done, and tells the broker what it does not know yet. */
+  /** Advances `nextOffset` past the finished records, and sends the new position, or the next record's failure or release. */
   #flush(partition: Partition, committedOffset: number): void {
     const { index, fence, open, buffer } = partition
     while (open[0] !== undefined && (open[0].outcome === DONE || open[0].offset < partition.nextOffset))
@@ -233,7 +233,7 @@ export class OrderedMode implements Mode {
         this.#link.send({ type: 'ack', sid: SID, positions: [{ partition: index, fence, nextOffset }] })
       return
     }
-    // The record stays open until `revoked` confirms its outcome, which is otherwise sent again.
+    // The record stays in `open` until a `revoked` frame confirms its outcome, so that the outcome can be sent again.
     if (outcome.type === 'failed')
       this.#link.send({ type: 'ack', sid: SID, failed: [{ record: first.id, fence, ...outcome.failure }] })
     else this.#link.send({ type: 'ack', sid: SID, released: [first.id], fence, delayMs: outcome.delayMs })
@@ -253,7 +253,7 @@ export class OrderedMode implements Mode {
       sid: SID,
       partitions: [{ partition: partition.index, fence: partition.fence }],
     })
-    // Until `revoked`, the last commit may not have arrived.
+    // The partition is not `gone` until the broker sends `revoked`, because the last offset commit may not have arrived.
     partition.state = 'ending'
     this.#unbuffer(partition, Infinity)
   }

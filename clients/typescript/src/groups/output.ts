@@ -5,7 +5,7 @@ import { Lease, type GroupRecord } from './lease.ts'
 export interface Output {
   readonly topic: string
   readonly recordCount: number
-  /** Equal for two calls only if they store the same records. */
+  /** Returns a fingerprint of the produce call. Two calls have the same one only if they store the same records. */
   describe(): string
   send(headers: Record<string, string>): Promise<readonly Receipt[]>
 }
@@ -22,12 +22,12 @@ export async function produceOnce(input: GroupRecord, output: Output): Promise<r
     throw new Error(
       `Record ${id} is already finished. Produce its output before it is done, failed or released.`,
     )
-  // The broker would drop the output of the earlier record, if that came later.
+  // Outputs must be produced in input order. The broker would drop an earlier record's output if it arrived after this one.
   if (lease.isBehind)
     throw new Error(
       `Record ${id} cannot have an output yet. Call \`done\` on the earlier records of its partition first.`,
     )
-  // The broker would take a second output for a repeat of the first, and drop it.
+  // Allow one produce call per input record and topic. The broker would drop a second one as a duplicate.
   const earlier = outputs.get(topic)
   if (earlier !== undefined && (earlier.state !== 'failed' || earlier.request !== request))
     throw new Error(
@@ -56,7 +56,7 @@ function headersOf({ source, fence, offset }: GroupRecord): Record<string, strin
   }
 }
 
-/** A reused key means that an earlier attempt stored a different output, for example with another timestamp. That one counts. */
+/** Turns `idempotency-key-reused` into duplicate receipts: an earlier attempt stored a different output, and that one is kept. */
 function asDuplicates(error: unknown, { topic, recordCount }: Output): readonly Receipt[] {
   if (!(error instanceof SynodProblem)) throw error
   const { problem } = error

@@ -6,12 +6,12 @@ import type { Intake, Mode } from './mode.ts'
 import type { Warnings } from './warnings.ts'
 
 const GONE = 'another worker has got it, its time limit has passed, or an operator has moved it'
-/** A record that has waited this much longer than its batch should is waiting for a busy handler. */
+/** How long past the batch wait a record may wait for a busy handler, at least, before it is released. */
 const OVERDUE_MS = 500
-/** After this time, the broker must confirm that the group is not paused before a waiting record starts. */
+/** If the group's pause state is older than this, the broker must confirm that it is not paused before a buffered record starts. */
 const FRESH_MS = 1_000
 
-/** An outcome, or without leases an extension. */
+/** An `ack` frame that awaits its reply. It reports the outcome of `leases` or, if there are none, extends the delivery's lease. */
 interface Request {
   readonly delivery: Delivery
   leases: readonly Lease[]
@@ -19,9 +19,9 @@ interface Request {
   readonly sentAtMs: number
 }
 
-/** Queue mode. Leases outlive a connection, because each ack names its delivery. Only a broker can tell that one is lost. */
+/** Queue mode. Leases survive a reconnect, because each ack names its delivery. Only a broker can declare a lease lost. */
 export class QueueMode implements Mode {
-  /** All outcomes are sent again as soon as there is a subscription. */
+  /** Always true, because all unconfirmed acks are sent again as soon as the client has resubscribed. */
   readonly isFlushed = true
   readonly #link: Link
   readonly #warnings: Warnings
@@ -35,7 +35,7 @@ export class QueueMode implements Mode {
   /** The requests that await their `acked`, by id. */
   readonly #unconfirmed = new Map<number, Request>()
   #lastId = 0
-  /** Nothing starts until the requests up to this id are confirmed. */
+  /** No handler starts until the broker has confirmed all requests up to this id. */
   #awaitedId = 0
   #tickedAtMs = 0
   /** When a delivery or an extension last showed whether the group is paused. */
@@ -67,17 +67,17 @@ export class QueueMode implements Mode {
 
   onCurrent(nowMs: number): void {
     for (const delivery of this.#deliveries.values()) this.#extend(delivery, nowMs)
-    // Records that have waited may have used up much of their time limit.
+    // Release the records that waited through the interruption, because they may have used up much of their time limit.
     this.releaseIdle(nowMs)
     this.#awaitedId = this.#lastId
   }
 
-  /** Does not wait for earlier replies, which a busy process may not have read yet. */
+  /** Sends the acks and lease extensions that are due. It does not wait for earlier replies, which a busy process may not have read. */
   tick(nowMs: number): void {
     this.#tickedAtMs = nowMs
     if (!this.#link.isSubscribed) return
     this.#ackAllDone(nowMs)
-    // The credit that a partial batch left over brings records while their handler is busy, and their time limit already runs.
+    // Release records that wait too long, as their time limit is running. Leftover credit can bring them while handlers are busy.
     const { timeoutMs } = this.#link
     const patienceMs = Math.min(this.#waitMs, timeoutMs / 10) + Math.max(OVERDUE_MS, timeoutMs / 10)
     if (nowMs >= (this.#ready[0]?.receivedAtMs ?? Infinity) + patienceMs) this.releaseIdle(nowMs)
@@ -85,7 +85,7 @@ export class QueueMode implements Mode {
       if (nowMs >= delivery.extendedAtMs + delivery.leaseMs / 3) this.#extend(delivery, nowMs)
   }
 
-  /** No prefetch: a waiting record would be kept from other workers, and a crash would cost it an attempt. */
+  /** Requests only what idle handlers can take. Other workers could not get a prefetched record, and a crash would cost an attempt. */
   creditFor(idleCount: number): number {
     return this.#isInDoubt() ? 0 : Math.max(0, idleCount * this.#limit - this.#ready.length)
   }
@@ -103,7 +103,7 @@ export class QueueMode implements Mode {
     return undefined
   }
 
-  /** While a delivery has an ack on its way and other records in progress, those that are done wait to share the next ack. */
+  /** Sends outcomes. While a delivery has an ack in flight and records in progress, its finished records wait for the next ack. */
   report(leases: readonly Lease[], nowMs: number): void {
     for (let from = 0, to = 1; from < leases.length; to++) {
       const first = leases[from] as Lease
@@ -142,7 +142,7 @@ export class QueueMode implements Mode {
     }
     for (const lease of Lease.allOf(frame, nowMs)) {
       const earlier = this.#held.get(lease.id)
-      // A lease that expired while this process was blocked can come back to it. The work must not run twice.
+      // A record whose lease expired while this process was blocked can arrive again. Reuse its `Lease`, so the work runs only once.
       if (earlier?.source === lease.source && earlier.outcome === undefined && !earlier.isAborted) {
         this.#detach(earlier, nowMs)
         this.#attach(earlier, delivery)
@@ -158,7 +158,7 @@ export class QueueMode implements Mode {
     }
   }
 
-  /** Returns whether an earlier attempt at this record is done, and its ack was on its way. That ack will be refused. */
+  /** Removes a redelivered record from a pending `done` ack, which the broker will refuse. Returns whether there was such an ack. */
   #withdrawDone({ id, source }: Lease, nowMs: number): boolean {
     this.#ackAllDone(nowMs)
     for (const request of this.#unconfirmed.values()) {
@@ -232,7 +232,7 @@ export class QueueMode implements Mode {
     delivery.unsettled.add(lease)
   }
 
-  /** The lease is no longer extended. */
+  /** Removes the lease from its delivery, so that it is no longer extended. */
   #detach(lease: Lease, nowMs: number): void {
     const delivery = lease.delivery as Delivery
     const { token, unsettled } = delivery

@@ -1,7 +1,7 @@
 import type { Lease } from './lease.ts'
 
 const NAMED_MAX = 5
-/** A loss that follows a stall within this time is probably its result. */
+/** If a lease is lost within this time after the process was blocked, the warning mentions the block as the probable cause. */
 const STALL_MEMORY_MS = 30_000
 
 /** Everything that a consumer tells the person who runs it. */

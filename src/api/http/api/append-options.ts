@@ -36,7 +36,7 @@ export const idempotencyHeaders = z.object({
 
 type IdempotencyHeaders = z.output<typeof idempotencyHeaders>
 
-/** Errors: 'invalid-parameter' for headers that contradict each other. */
+/** Reads the idempotency and Expected-Offset headers into append options. Errors: 'invalid-parameter' if they contradict each other. */
 export function appendOptionsOf(
   request: ApiRequest,
   headers: IdempotencyHeaders,
@@ -45,7 +45,7 @@ export function appendOptionsOf(
   return { acks, idempotency: idempotencyOf(request, headers), expectedOffset: headers['expected-offset'] }
 }
 
-/** The append options of a produce, which has no ETag. Ignoring a condition would overwrite data that the writer wants to protect. */
+/** Like `appendOptionsOf`, but rejects If-Match and If-None-Match: a produce cannot check them, and would overwrite protected data. */
 export function plainOptionsOf(
   request: ApiRequest,
   headers: IdempotencyHeaders,
@@ -82,8 +82,8 @@ function idempotencyOf(request: ApiRequest, headers: IdempotencyHeaders): Idempo
 }
 
 /**
- * Covers everything that determines the stored records, so reusing a key for a different request is detected. Fingerprints are
- * stored in the log: do not change how they are computed.
+ * Hashes everything that determines the stored records, to detect an idempotency key that is reused for a different request. Fingerprints
+ * are stored in the log: do not change how they are computed.
  */
 export function requestFingerprint({ incoming: { url = '', rawHeaders }, search, body }: ApiRequest): Buffer {
   const hash = createHash('sha256').update(`${url.split('?', 1)[0]}\n${withoutToolParameters(search)}\n`)
@@ -92,7 +92,7 @@ export function requestFingerprint({ incoming: { url = '', rawHeaders }, search,
     const name = (rawHeaders[index] ?? '').toLowerCase()
     if (name === 'content-type' || name.startsWith('record-')) headers.push([name, rawHeaders[index + 1]])
   }
-  // Browsers and proxies reorder headers of different names, so a retry may arrive in another order.
+  // Sort by name, so that a retry has the same hash even if a browser or proxy has reordered its headers.
   headers.sort(([one], [other]) => (one < other ? -1 : one > other ? 1 : 0))
   for (const [name, value] of headers) hash.update(`${name}:${value}\n`)
   return hash.update('\n').update(body).digest()

@@ -1,4 +1,4 @@
-/** The parts of the cluster that both the routes and the feeds describe. */
+/** Schemas for brokers, elections and operations, shared by the REST routes and the event feeds. */
 import { z } from '@hono/zod-openapi'
 
 import { mapStages, STAGES } from '../../../base/observability/stages.ts'

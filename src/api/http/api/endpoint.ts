@@ -16,7 +16,7 @@ export type Route = RouteConfig & {
   readonly tags: ['topics' | 'records' | 'groups' | 'cluster' | 'operations' | 'access' | 'management']
   /** The right that the caller needs. The first path parameter is taken as the topic, and the second as the group. */
   readonly access: AccessRule
-  /** The audit log records this operation, even though its `access` rule marks it as routine. */
+  /** Records this operation in the audit log, even though operations with its `access` rule normally are not. */
   readonly isAudited?: true
   readonly summary: string
   readonly description: string
@@ -26,7 +26,7 @@ export type Route = RouteConfig & {
 
 interface Definition {
   readonly route: Route
-  /** The limit on read bytes slows the response down instead of rejecting the request. */
+  /** Marks a streaming response. A caller over its read rate limit is slowed down instead of rejected. */
   readonly isStream?: true
   /** Unknown query parameters are not an error, and the handler gets none. */
   readonly ignoresQuery?: true
@@ -40,7 +40,7 @@ export interface DirectEndpoint extends Definition {
   readonly serve: (exchange: Exchange) => Promise<void>
 }
 
-/** A direct endpoint that needs nothing from Node's server either, so the fast path can call it too. */
+/** An endpoint that needs neither Hono nor Node's HTTP server, so the raw-socket fast path for produce requests can call it too. */
 export interface ProduceEndpoint extends DirectEndpoint {
   readonly body: BodyKind
   readonly respond: (request: ApiRequest) => Promise<TextResponse>
@@ -50,7 +50,7 @@ interface HonoEndpoint extends Definition {
   readonly handler: Handler
 }
 
-/** Routing, the check of the caller, validation and the OpenAPI document all derive from this one definition. */
+/** A route and its handler. Routing, authorization, validation and the OpenAPI document all derive from this definition. */
 export type Endpoint = HonoEndpoint | DirectEndpoint
 
 /**
@@ -70,7 +70,7 @@ export function endpoint<R extends Route>({
   return { body: hasJsonBody ? 'admin' : undefined, ...definition, handler: handle as Handler }
 }
 
-/** Like `endpoint`, for the requests that dispatch.ts lets bypass the app. The handler writes its own response. */
+/** Defines an endpoint that dispatch.ts can call without going through Hono. The handler writes its own response. */
 export function directEndpoint<R extends Route>({
   handle,
   ...definition
@@ -86,7 +86,7 @@ export function directEndpoint<R extends Route>({
   }
 }
 
-/** Like `directEndpoint`, but the handler returns its response. */
+/** Defines a produce endpoint. Its handler returns the response as a value, so it runs without Hono or Node's HTTP server. */
 export function produceEndpoint<R extends Route>({
   handle,
   ...definition
@@ -105,11 +105,11 @@ export function produceEndpoint<R extends Route>({
   }
 }
 
-/** Each route documents one of these types and accepts both. */
+/** The content types of JSON request bodies. A route documents only one of them, but accepts both. */
 export const JSON_TYPES = ['application/json', 'application/merge-patch+json']
 
 /**
- * A handler returns this after it has written to `c.env.outgoing`. Streams and bulk responses do that, because a web Response
- * costs tens of microseconds and a copy of its body.
+ * The return value of a handler that wrote its response directly to `c.env.outgoing`. Streams and bulk responses do that, because a web
+ * Response costs tens of microseconds and a copy of its body.
  */
 export const ALREADY_SENT = RESPONSE_ALREADY_SENT as never

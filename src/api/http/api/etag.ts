@@ -14,14 +14,14 @@ export function conditionalHeaders(resource: Resource, remark = '') {
   }
 }
 
-/** Includes the id, because revisions start again when a resource is deleted and created again. */
+/** A resource's ETag. It includes the id, because revisions restart when a resource is deleted and created again. */
 export function etagOf({ id, revision }: { readonly id: string; readonly revision: number }): string {
   return `"${id}-${revision}"`
 }
 
 /**
- * The text between the quotes of an If-Match header. It is undefined if the request has no condition, and empty, which
- * matches nothing, unless the header is one strong ETag.
+ * The text between the quotes of an If-Match header, or undefined if the request has no condition. If the header is not exactly one strong
+ * ETag, returns the empty string, which matches nothing.
  */
 export function requiredTag(header = '*'): string | undefined {
   return header === '*' ? undefined : (/^"([\w-]{1,64})"$/.exec(header)?.[1] ?? '')

@@ -12,7 +12,7 @@ import { bounded, count, partitionNumber } from './schemas.ts'
 
 // The consumer group schemas that HTTP and WebSocket share.
 
-/** Fifteen digits are always a safe integer. */
+/** Matches `partition@offset`. The offset has at most 15 digits, so it is always a safe integer. */
 const RECORD_ID = /^(\d{1,5})@(\d{1,15})$/
 
 /** The highest offset that `RECORD_ID` can name. */
@@ -100,7 +100,7 @@ export const fenceSchema = count('Grows whenever a partition of an ordered group
 export const FROM_DOC =
   'Where a new group starts: `earliest` (the default), `latest`, or any other start position of a read. An existing group ignores it.'
 
-/** `text` has passed `recordIdSchema`. */
+/** Parses `partition@offset`. The text must already have been validated with `recordIdSchema`. */
 export function parseRecordId(text: string): RecordId {
   const [, partition, offset] = RECORD_ID.exec(text)!
   return { partition: Number(partition), offset: Number(offset) }
@@ -114,7 +114,7 @@ export const GROUP_PATH = '/v1/topics/{topic}/groups/{group}'
 
 export const groupParams = topicParams.extend({ group: groupNameSchema })
 
-/** The errors of every call to a group. */
+/** The error codes that any request to a consumer group can return. */
 export const GROUP_CODES = [
   ...TOPIC_MISSING,
   'group-not-found',

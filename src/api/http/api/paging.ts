@@ -15,7 +15,7 @@ export const listQuery = z.object({
   ...pageQuery.shape,
 })
 
-/** The token for the items after the first `count`, if `found` has any. It is opaque, so that its format can change. */
+/** The token of the next page, or undefined if `found` has at most `count` items. It is opaque, so that its format can change. */
 export function pageTokenAfter<Item>(
   found: readonly Item[],
   count: number,

@@ -6,7 +6,7 @@ import { SELECTION_LIMITS, type Selection } from '../../../services/log/port/sel
 import type { FreshnessOf } from '../../service/read/start.ts'
 import { topicNameSchema } from './schemas.ts'
 
-/** The text of an integer from 0 to `max`. */
+/** A schema that parses a decimal string as an integer from 0 to `max`. */
 export function wholeNumberText(max: number, message: string) {
   return z
     .string()
@@ -62,7 +62,7 @@ export function integerParameter(
     })
 }
 
-/** `20s`, `500ms` or plain seconds, as milliseconds. */
+/** A schema for an optional duration parameter. It converts `20s`, `500ms` or plain seconds to milliseconds. */
 export function durationParameter(description: string, example: string, maxMs: number) {
   const expected = `expected a duration of at most ${maxMs / 1000}s, such as 20s or 500ms`
   return z
@@ -74,7 +74,7 @@ export function durationParameter(description: string, example: string, maxMs: n
     .openapi({ type: 'string', description, pattern: '^[0-9]+(ms|s)?$', example })
 }
 
-/** `true` or `false`, which the OpenAPI document calls a boolean. */
+/** A schema that parses an optional `true` or `false` parameter. The OpenAPI document shows it as a boolean. */
 export function flagParameter(description: string) {
   return z
     .enum(['true', 'false'])
@@ -176,7 +176,7 @@ export const readAfter = z.object({
     }),
 })
 
-/** The freshness that `consistency` and Read-After require in each partition. Partitions that are not read are ignored. */
+/** Turns `consistency` and the Read-After header into a function that says how up to date the read of a given partition must be. */
 export function freshnessOf(
   { consistency: level = 'local' }: { readonly consistency?: Freshness['consistency'] | undefined },
   { 'read-after': positions }: z.output<typeof readAfter>,

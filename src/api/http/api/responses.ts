@@ -59,7 +59,7 @@ export const redirectResponse = {
   headers: z.object({ Location: z.string().describe('The same URL on that broker.') }),
 }
 
-/** `example` is a whole body; test/system/examples/api-examples.test.ts sends it. */
+/** The OpenAPI `content` of a JSON body. `example` must be a complete body, because test/system/examples/api-examples.test.ts sends it. */
 export function json<Schema extends z.ZodType>(schema: Schema, example?: unknown) {
   return { 'application/json': example === undefined ? { schema } : { schema, example } }
 }
@@ -77,7 +77,7 @@ export function textResponse<Type extends string>(description: string, type: Typ
   return { description, content }
 }
 
-/** A record's value as the body, and the rest of the record as headers. */
+/** The OpenAPI `content` of a response whose body is one record's raw value. The record's other fields are sent as HTTP headers. */
 export const valueContent = {
   'application/octet-stream': { schema: z.string().openapi({ format: 'binary' }) },
 }

@@ -54,7 +54,7 @@ export const SCHEDULING_CODES = [
   'invalid-field',
 ] as const
 
-/** Builds a schedule's timing from values that have passed `dueShape`. Errors: `code` if both are given. */
+/** Converts a validated `delay` or `at` field to a schedule's due time. Throws an error with `code` if both are given. */
 export function timingOf(
   { delay, at }: { readonly delay?: string | undefined; readonly at?: string | undefined },
   code: 'invalid-parameter' | 'invalid-field',
@@ -65,7 +65,7 @@ export function timingOf(
   return { delayMs: parseDuration(delay, DURATION_SYNTAX.delay)! }
 }
 
-/** In a query, a '+' that was not percent-encoded arrives as a space. */
+/** Parses the `at` timestamp. Restores the '+' of its time zone, which arrives as a space if a query did not percent-encode it. */
 function dueMsOf(text: string): number | undefined {
   return parseTimestamp(text.replace(/ (?=\d\d:\d\d$)/, '+'))
 }

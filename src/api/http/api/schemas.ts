@@ -38,7 +38,7 @@ export const EXPECTED_TIME = 'expected a time from 1970 to 9999 in RFC 3339, suc
 export const givenTime = (description: string) =>
   time(description).refine((text) => parseTimestamp(text) !== undefined, EXPECTED_TIME)
 
-/** All ids in the API are strings. */
+/** The schema of a broker id. It is a string, like all ids in the API. */
 export const brokerIdSchema = (description: string) => z.string().openapi({ description, example: '1' })
 
 export const topicNameSchema = z
@@ -81,7 +81,7 @@ export const problemSchema = z
     description: 'An error (RFC 9457). Some codes add fields, such as `highWatermark`.',
   })
 
-/** One schema per setting. */
+/** Builds the fields of a zod object from a table of settings, with one schema per setting. */
 export function settingsShape<Config extends object>(settings: Settings<Config>) {
   return settings.map<{ [Name in keyof Config]: z.ZodType<Config[Name]> }>((setting) => {
     const schema = valueSchema(setting, settings.describe(setting))

@@ -11,7 +11,7 @@ import type { Query } from '../server/request.ts'
 /** Errors in the structure of a body are reported before errors in its values. */
 const PRIORITY = ['unknown-field', 'invalid-field', 'invalid-config'] as const
 
-/** Nested lists can have hundreds of faults. */
+/** The most field errors that one response lists. A body with nested lists can have hundreds. */
 const ERRORS_MAX = 100
 
 interface FieldError {
@@ -23,7 +23,7 @@ interface FieldError {
 type Output<R extends RouteConfig, Part extends string> =
   R['request'] extends Record<Part, infer Schema> ? z.output<Schema> : object
 
-/** The validated parts of a request, apart from its body. Requests share these objects. */
+/** A request's validated path parameters, query and headers. These objects may be reused for other requests. */
 export interface RouteInput<R extends RouteConfig> {
   readonly params: Output<R, 'params'>
   readonly query: Output<R, 'query'>
@@ -50,8 +50,8 @@ function shapeOf(schema: unknown): Readonly<Record<string, z.ZodType>> {
 }
 
 /**
- * Returns the function that applies a route's schemas. Parsing whole objects would take 6% of a small produce, so it checks only
- * the parameters that are present or required, and reuses its result for the same path as before. Errors: 'invalid-parameter'.
+ * Returns a function that validates a route's parameters and headers. Parsing whole objects would take 6% of a small produce, so it checks
+ * only present or required fields, and caches the result for the latest path. Errors: 'invalid-parameter'.
  */
 export function inputReader<R extends RouteConfig>(
   route: R,
@@ -100,10 +100,10 @@ function areEqual(a: readonly string[], b: readonly string[]): boolean {
   return true
 }
 
-/** The parameters whose value is a name. */
+/** The parameters that error messages call a name, as in "not a valid topic name". */
 const NAMES = ['topic', 'group', 'member']
 
-/** Replaces zod's own messages, which speak of patterns and types. */
+/** Parse options that suppress zod's default error messages, which talk about regex patterns and types. */
 const NO_MESSAGE = { error: () => '' }
 
 /**
@@ -126,7 +126,7 @@ function validateParameter(name: string, schema: z.ZodType, text: string | undef
   throw new SynodError('invalid-parameter', detail, { hint })
 }
 
-/** Parses and validates a JSON body. The most important error sets the code, and the fact `errors` lists them. */
+/** Parses and validates a JSON body. A thrown error has the code of the most important failure, and lists the failures in `errors`. */
 export function validateBody<Schema extends z.ZodObject>(
   schema: Schema,
   body: Buffer,

@@ -6,13 +6,13 @@ import { CLIENT_FRAMES, frameSchemaName, SERVER_FRAMES } from '../ws/session/ses
 import { openapiDocument } from './document.ts'
 
 const REFERENCE = '#/components/schemas/'
-/** The payload has no union of these, because client generators cannot handle one. */
+/** References to all event schemas, for `x-event-schemas`. A union in the frame's payload would break client generators. */
 const EVENT_REFERENCES = Object.keys(EVENT_SCHEMAS).map((name) => ({ $ref: REFERENCE + name }))
 
 const CLIENT_MESSAGES = [...Object.keys(CLIENT_FRAMES), 'binaryProduce']
 const SERVER_MESSAGES = [...Object.keys(SERVER_FRAMES), 'binaryRecords']
 
-/** A session, frame by frame; test/system/examples/api-examples.test.ts sends them. */
+/** An example of each client frame, in the order of a session. test/system/examples/api-examples.test.ts sends them. */
 const CLIENT_EXAMPLES: Readonly<Record<keyof typeof CLIENT_FRAMES, object>> = {
   subscribe: {
     type: 'subscribe',

@@ -1,10 +1,10 @@
-/** Reads the archive that console/bundle.mjs has built. A broker that serves no page never loads it. */
+/** Reads the archive of console and documentation files that console/bundle.mjs builds. It is loaded on first use. */
 import { existsSync, readFileSync } from 'node:fs'
 import { brotliDecompressSync, gunzipSync } from 'node:zlib'
 
 /** The archive as stored on disk, with all binary data in base64. */
 interface StoredArchive {
-  /** Gzipped one by one, because browsers get them that way. */
+  /** The static files by name. Each is gzipped separately, because that is how it is sent to browsers. */
   readonly files: Readonly<Record<string, string>>
   /** The pages of the manual resemble each other, so many are joined and compressed together. */
   readonly blocks: readonly {
@@ -24,14 +24,14 @@ interface Archive {
   readonly pages: ReadonlyMap<string, Page>
 }
 
-/** The bundle has this file next to it. A broker that runs from compiled modules uses the bundle's. */
+/** Where to look for the archive: next to the bundled broker, or in the bundle's folder if the broker runs from compiled modules. */
 const PLACES = ['console.json', '../../../../synod/console.json'].map(
   (path) => new URL(path, import.meta.url),
 )
 
 /** The archive is read as a whole, so that an upgrade on disk cannot mix two versions. */
 let archive: Archive | undefined
-/** Anyone may ask for a file or a page, so each is decompressed once, and all responses share that copy. */
+/** Caches decompressed files and pages. Anyone may request them, so each is decompressed once and shared by all responses. */
 const contents = new WeakMap<Buffer | Page, Buffer>()
 
 /** The gzipped content of a script, a style, the console's page or the search index. */

@@ -42,7 +42,7 @@ const INFO = {
     contact: { name: 'Synod' },
   },
   servers: [{ url: '/', description: 'The broker that serves this document' }],
-  // A cluster may be open, or give grants to anonymous callers.
+  // Credentials are optional, because a cluster may require none, or give grants to anonymous callers.
   security: OPTIONAL_CREDENTIALS,
   tags: TAGS,
 }
@@ -74,14 +74,14 @@ export function openapiDocument(endpoints: readonly Endpoint[]): object {
   app.openAPIRegistry.registerComponent('responses', 'Problem', PROBLEM_RESPONSE)
   for (const { route } of endpoints)
     if (route.hide !== true) app.openAPIRegistry.registerPath(operationOf(route))
-  // No operation references the frames, but generated clients need their types.
+  // Register the WebSocket frame schemas too. No operation references them, but generated clients need their types.
   for (const [name, frame] of Object.entries({ ...CLIENT_FRAMES, ...SERVER_FRAMES, ...BINARY_FRAMES }))
     app.openAPIRegistry.register(frameSchemaName(name), frame)
   for (const [name, event] of Object.entries(EVENT_SCHEMAS)) app.openAPIRegistry.register(name, event)
   return withSharedParts(app.getOpenAPI31Document(INFO) as unknown as Document)
 }
 
-/** Turns `problems` into the default response, and `access` into a sentence or a security requirement. */
+/** Converts a route to an OpenAPI operation: `problems` becomes `x-problems`, and `access` a sentence or a security requirement. */
 function operationOf({ access, isAudited: _isAudited, problems = [], ...route }: Route): RouteConfig {
   const codes = [...new Set(problems)].filter((code) => !COMMON_CODES.includes(code))
   const operation = {
@@ -125,7 +125,7 @@ function withSharedParts(document: Document): Document {
   return document
 }
 
-/** Replaces the most frequent definition of each name by references, if it is repeated. Returns these definitions. */
+/** For each parameter or header name, replaces its most common definition with a `$ref` if it repeats. Returns the shared definitions. */
 function share(section: string, uses: readonly Use[]): Record<string, unknown> {
   const alike = new Map<string, Use[]>()
   for (const use of uses) {

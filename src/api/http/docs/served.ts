@@ -1,13 +1,13 @@
 /** Definitions shared by the build of the console and documentation, the broker that serves them, and the scripts. */
 import type { ProviderLogin } from '../../../services/access/issuers.ts'
 
-/** The facts that a broker writes into its pages. A page needs them before any request, and without a login. */
+/** Cluster information that a broker embeds in the web pages it serves, which need it before any API request or login. */
 export interface Served {
   readonly cluster: string
   readonly clusterName: string
   readonly broker: string
   readonly mode: 'on' | 'read-only' | 'off'
-  /** All members, by ascending id. The page continues with one of them if its own broker fails. Empty in the mode 'off'. */
+  /** All brokers, by ascending id. The page fails over to one of them if its own broker fails. Empty if the console is 'off'. */
   readonly brokers: readonly { readonly id: string; readonly url: string }[]
   /** The issuers at which the console can log in. Empty in the mode 'off'. */
   readonly providers: readonly Provider[]
@@ -22,10 +22,10 @@ export interface Provider extends ProviderLogin {
 /** The placeholder for the broker's address in documentation pages. It may also appear with `ws` instead of `http`. */
 export const BASE_URL = 'http://{broker}'
 
-/** The first one is the default for clients that accept anything, such as curl. */
+/** The content types of a documentation page. The first is the default for clients that accept anything, such as curl. */
 export const PAGE_TYPES = ['text/markdown', 'text/html', 'application/json'] as const
 
-/** A page may have another text for a cluster that asks for keys, or for one that creates no topic on first use. */
+/** Alternative versions of a documentation page: for clusters that require API keys, and for those that do not auto-create topics. */
 export type Variant = 'keys' | 'explicit-topics'
 
 /** The name of a page in the built archive. */

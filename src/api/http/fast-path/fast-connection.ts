@@ -15,33 +15,33 @@ export interface FastHost {
   readonly dispatcher: Pick<Dispatcher, 'produceTargetOf' | 'dispatchWhole'>
   readonly closing: AbortSignal
   textOf(response: TextResponse): string
-  /** The connection waits for its first request, or for the rest of one. */
+  /** Reports whether the connection is waiting for its first request, or for the rest of an incomplete request. */
   setWaiting(connection: FastConnection, isWaiting: boolean): void
-  /** The connection has closed, or has been handed over to Node's server. */
+  /** Stops tracking a connection that has closed, or has been handed over to Node's HTTP server. */
   forget(connection: FastConnection): void
 }
 
 /**
- * One connection that has carried only simple produce requests, one at a time. At the first sign of anything else, it passes
- * the socket and all unused bytes to Node's HTTP server, permanently. It is also the request that is being served.
+ * Serves simple produce requests directly on one socket, one at a time. On any other input, it permanently hands the socket and all unused
+ * bytes to Node's HTTP server. The object also represents the current request to the dispatcher.
  */
 export class FastConnection implements WholeRequest {
   readonly account: ConnectionAccount
-  /** The head and target of the latest request. */
+  /** The parsed HTTP head of the latest request, and the endpoint that it addresses. */
   head!: SimpleHead
   target!: ProduceTarget
   /** A request has been dispatched, and has no response yet. */
   isBusy = false
-  /** Sweeps since the latest response. */
+  /** How many periodic idle checks have run since the latest response. */
   idleCount = 0
   readonly #host: FastHost
   readonly #socket: Socket
   /** Passes input to the socket's stream. */
   #push!: ReceiveInput
   readonly #serveHttp: () => void
-  /** The bytes that no handler has taken yet. */
+  /** The memory pool reservation for received bytes that no handler has taken yet. */
   readonly #claim: Claim
-  /** The request, with room for the part of its body that has not arrived. */
+  /** The buffer for the current request, sized to include the part of its body that has not arrived yet. */
   #bytes: Buffer | undefined
   #filled = 0
   #hasEarlyBytes = false
@@ -55,7 +55,7 @@ export class FastConnection implements WholeRequest {
     this.account = account
     this.#serveHttp = serveHttp
     this.#claim = account.claim('pipelines')
-    // On eviction, hand the connection over to Node's server, which is safe unless a request is running.
+    // If the memory pool evicts this connection, hand it to Node's server. That is unsafe while a request runs, so then disconnect.
     this.#claim.unpin(() => (this.isBusy ? disconnect(socket) : this.handOver()))
     socket.on('error', ignore).once('close', this.#release)
   }
@@ -63,7 +63,7 @@ export class FastConnection implements WholeRequest {
   /** Intercepts input before the socket's stream sees it, so that unused bytes and EOF can still be pushed to the stream later. */
   start(): void {
     const socket = this.#socket
-    // The TLS front has looked at the first bytes of a plain connection.
+    // The stream may already hold the first bytes, because the listener read them to tell TLS from plain HTTP.
     const first = socket.read() as Buffer | null
     this.#push = divertInput(socket, (chunk) => this.#receive(chunk))
     if (first !== null) this.#receive(first)
@@ -97,7 +97,7 @@ export class FastConnection implements WholeRequest {
     this.#socket.destroySoon()
   }
 
-  /** Must not be called while the connection is busy. */
+  /** Passes the socket and its unused bytes to Node's HTTP server. Must not be called while a request is running. */
   handOver(): void {
     const socket = this.#socket
     if (this.#isHandedOver || socket.destroyed) return
@@ -117,7 +117,7 @@ export class FastConnection implements WholeRequest {
     this.#host.forget(this)
   }
 
-  /** Returns false to stop the socket from reading. */
+  /** Handles bytes from the socket, or null for EOF. Returns false to pause reading. */
   #receive(chunk: Buffer | null): boolean {
     if (chunk === null) this.#hasEnded = true
     if (this.isBusy) return chunk !== null && this.#holdEarly(chunk)
@@ -132,11 +132,11 @@ export class FastConnection implements WholeRequest {
     return true
   }
 
-  /** Returns false unless the chunk is the beginning of one simple produce request, or all of it. */
+  /** Starts a new request. Returns false unless the chunk is exactly one simple produce request, or the beginning of one. */
   #begin(chunk: Buffer): boolean {
     this.#bytes = chunk
     this.#filled = chunk.length
-    // Node's server knows what to do with a client that does not read, and tells clients of a shutdown.
+    // Leave a client that does not read its responses, or a request during shutdown, to Node's server, which handles both.
     if (this.#socket.writableNeedDrain || this.#host.closing.aborted || !this.#readHead(chunk)) return false
     const length = this.head.text.length + this.head.bodyLength
     if (chunk.length > length) return false
@@ -148,7 +148,7 @@ export class FastConnection implements WholeRequest {
     return true
   }
 
-  /** Most producers repeat their head, so the latest one is tried first. */
+  /** Parses the HTTP head, unless it equals the previous one, as it usually does. False if the fast path cannot serve it. */
   #readHead(chunk: Buffer): boolean {
     const latest = this.head as SimpleHead | undefined
     if (latest !== undefined && chunk.toString('latin1', 0, latest.text.length) === latest.text) return true
@@ -161,7 +161,7 @@ export class FastConnection implements WholeRequest {
     return true
   }
 
-  /** Returns false if the chunk goes on beyond the request. */
+  /** Appends a chunk to the current request. Returns false if the chunk extends past the request's end. */
   #continue(chunk: Buffer): boolean {
     const bytes = this.#bytes!
     const fits = this.#filled + chunk.length <= bytes.length
@@ -171,7 +171,7 @@ export class FastConnection implements WholeRequest {
     return fits
   }
 
-  /** The client pipelines. Its bytes wait in the stream, and Node's server gets them after the response. */
+  /** Buffers pipelined bytes that arrive while a request is running. Node's server gets them after the response. */
   #holdEarly(chunk: Buffer): false {
     this.#hasEarlyBytes = true
     this.account.grow(this.#claim, chunk.length + CHUNK_OVERHEAD_BYTES)
@@ -180,5 +180,5 @@ export class FastConnection implements WholeRequest {
   }
 }
 
-/** A socket destroys itself after an error. */
+/** An empty error listener. Nothing needs doing, because a socket destroys itself after an error. */
 function ignore(): void {}

@@ -7,7 +7,7 @@ import { responseHead } from '../server/http-connection.ts'
 import type { TextResponse } from '../server/response.ts'
 import { FastConnection, type FastHost } from './fast-connection.ts'
 
-/** A request that is incomplete at two checks in a row goes to Node's server, where the time limits apply. */
+/** How often to look for incomplete requests. One that is seen twice in a row is handed to Node's server, which enforces timeouts. */
 const WAITING_CHECK_MS = 100
 
 /** Serves simple produce requests without Node's HTTP server. See DESIGN.md. */
@@ -16,10 +16,10 @@ export class FastPath implements FastHost {
   readonly closing: AbortSignal
   readonly #options: GatewayOptions
   readonly #connections = new Set<FastConnection>()
-  /** The waiting connections. The value is true if the connection was already waiting at the latest check. */
+  /** Connections that wait for request bytes. The value is true if the previous periodic check already saw the connection waiting. */
   readonly #waiting = new Map<FastConnection, boolean>()
   #timer: NodeJS.Timeout | undefined
-  /** The last lines of each response's head, and the second in their Date header. */
+  /** The cached Date and keep-alive headers that end every response head, and the Unix second for which they are valid. */
   #headEnd = { second: 0, text: '' }
 
   constructor(dispatcher: Dispatcher, closing: AbortSignal, options: GatewayOptions) {
@@ -42,7 +42,7 @@ export class FastPath implements FastHost {
     connection.start()
   }
 
-  /** The bytes that Node's server would send. No header value can contain a line break, because no simple request does. */
+  /** Serializes a response as Node's server would. Header values need no check: fast-path requests cannot bring in a line break. */
   textOf({ status, headers, body }: TextResponse): string {
     const second = Math.floor(Date.now() / 1_000)
     if (second !== this.#headEnd.second) {
@@ -76,7 +76,7 @@ export class FastPath implements FastHost {
     }
   }
 
-  /** For a shutdown. Requests that have not been dispatched yet go to Node's server. */
+  /** Closes idle connections at shutdown. Those with an incomplete request are handed to Node's server. */
   closeIdleConnections(): void {
     for (const connection of this.#waiting.keys()) connection.handOver()
     for (const connection of this.#connections) if (!connection.isBusy) connection.close()

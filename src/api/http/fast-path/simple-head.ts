@@ -3,18 +3,15 @@ import type { Socket } from 'node:net'
 
 import type { RequestHead } from '../server/request.ts'
 
-/** Small, because an idle connection keeps its latest request head in memory. */
+/** The largest HTTP head that the fast path accepts. It is small, because an idle connection keeps its latest head in memory. */
 const HEAD_BYTES_MAX = 4 * 1024
 const BODY_BYTES_MAX = 256 * 1024
 
-/**
- * The small part of HTTP/1.1 that every parser reads alike: printable ASCII, one space after each colon, no space around a value,
- * and no folded line.
- */
+/** Matches the subset of HTTP/1.1 that all parsers read alike: printable ASCII, one space after each colon, no padding or folding. */
 const SIMPLE_HEAD =
   /^POST (\/[\w.~%!$&'()*+,;=:@/?-]*) HTTP\/1\.1\r\n((?:[A-Za-z\d-]+: [!-~](?:[ -~]*[!-~])?\r\n){1,32})\r\n$/
 const LENGTH = /^(?:0|[1-9]\d{0,5})$/
-/** These request headers change the framing, the connection or the headers of the response, or Node stores them as a list. */
+/** Headers that rule out the fast path. They affect framing, the connection or the response headers, or Node stores them as a list. */
 const NOT_SIMPLE = new Set([
   'transfer-encoding',
   'expect',
@@ -26,13 +23,13 @@ const NOT_SIMPLE = new Set([
 
 /** The head of a POST with a short body of known length, on a connection that stays open. */
 export interface SimpleHead extends RequestHead {
-  /** The bytes as Latin-1, with the empty line. */
+  /** The raw head as Latin-1 text, including the empty line that ends it. */
   readonly text: string
   readonly url: string
   readonly bodyLength: number
 }
 
-/** Parses the head at the start of `bytes`. Undefined if it is incomplete or not simple, whether it is valid or not. */
+/** Parses the HTTP head at the start of `bytes`. Undefined if it is incomplete, or outside the subset that the fast path handles. */
 export function parseSimpleHead(bytes: Buffer, socket: Socket): SimpleHead | undefined {
   const length = bytes.indexOf('\r\n\r\n') + 4
   if (length < 4 || length > HEAD_BYTES_MAX) return undefined
@@ -47,7 +44,7 @@ export function parseSimpleHead(bytes: Buffer, socket: Socket): SimpleHead | und
     const end = lines.indexOf('\r', colon)
     const rawName = lines.slice(start, colon)
     const name = rawName.toLowerCase()
-    // Node joins some repeated headers and drops others.
+    // Leave requests with a repeated header to Node's parser, which joins some repeated headers and drops others.
     if (name in headers || NOT_SIMPLE.has(name)) return undefined
     rawHeaders.push(rawName, (headers[name] = lines.slice(colon + 2, end)))
     start = end + 2

@@ -17,9 +17,9 @@ import { brokerIdSchema, count, partitionNumber, time, topicNameSchema } from '.
 import { timeText } from '../records/timestamp.ts'
 import type { FeedDefinition } from './feed.ts'
 
-/** A long history is converted and written in pieces of this size, so a client that does not read holds only one piece. */
+/** The most events per batch. A long history is split, so that a client that does not read holds only one batch in memory. */
 const PIECE_EVENTS_MAX = 250
-/** A feed takes as much memory as this many readers of a partition. */
+/** How many partition readers one feed counts as in the `readers` pool, based on its memory use. */
 const READER_PLACES = 3
 
 function eventSchema<Type extends string, Shape extends z.ZodRawShape>(type: Type, shape: Shape) {
@@ -121,7 +121,7 @@ export const CLUSTER_FEED: FeedDefinition = {
     const feed = ports.cluster.watch({
       after,
       signal,
-      // The meter always has the caller's current rights.
+      // Read the grants from `meter` on each call, because it always has the caller's current rights.
       seesTopic: (topic) => permits(meter.principal.grants, 'see-topic', { topic }),
       seesOperations: () => permits(meter.principal.grants, 'observe'),
     })
@@ -130,7 +130,7 @@ export const CLUSTER_FEED: FeedDefinition = {
       for await (const { events, cursor } of feed) {
         for (let start = 0; start < events.length; start += PIECE_EVENTS_MAX) {
           const end = start + PIECE_EVENTS_MAX
-          // Only the last piece has a cursor, so a client that resumes never misses an event.
+          // Only the last batch of a split event list carries the cursor, so a client that resumes never misses an event.
           yield {
             events: events.slice(start, end).map(eventJson),
             cursor: end < events.length ? undefined : cursor,

@@ -4,7 +4,7 @@ import type { Feed } from '../../../services/insight/port/feed.ts'
 import type { AccessRule, Caller } from '../../service/caller.ts'
 import { READER_SCHEDULER } from '../../service/read/scheduler.ts'
 
-/** A rough size of an event, for the scheduler. */
+/** The estimated size of one event, which the scheduler of readers uses as its cost. */
 const EVENT_BYTES = 200
 
 export interface EventJson {
@@ -12,7 +12,7 @@ export interface EventJson {
   readonly time: string
 }
 
-/** From a `watch` frame, or from the path and query of a request. */
+/** The parameters of an event feed, from a WebSocket `watch` frame or from the path and query of an HTTP request. */
 export interface FeedRequest {
   readonly topic?: string | undefined
   readonly partition?: number | undefined
@@ -31,7 +31,7 @@ export interface FeedDefinition {
   open(caller: Caller, request: FeedRequest, signal: AbortSignal): Feed<EventJson>
 }
 
-/** A connection to a client. */
+/** The client connection to which a feed's events are written. */
 export interface FeedSink {
   /** Undefined if more can be written now. Otherwise a promise that resolves when it is worth asking again. */
   room(): Promise<void> | undefined
@@ -44,7 +44,7 @@ export async function pumpFeed(feed: Feed<EventJson>, sink: FeedSink, signal: Ab
     await READER_SCHEDULER.enter(events.length * EVENT_BYTES, 'feeds')
     if (signal.aborted) return
     sink.write(events, cursor)
-    // The next batch is made after the wait, so it is current and follows the caller's current rights.
+    // Wait for the client to read before pulling the next batch, so that the batch reflects the current state and the caller's rights.
     for (let room = sink.room(); room !== undefined; room = sink.room()) {
       if (!signal.aborted) await untilAborted(room, signal)
       if (signal.aborted) return

@@ -23,7 +23,7 @@ const topicsEvent = z
   )
 
 export const TOPICS_FEED: FeedDefinition = {
-  // The feed names only topics that the caller may read.
+  // No right is required, because the feed lists only topics that the caller may read.
   rule: 'anyone',
   schemas: { TopicsEvent: topicsEvent },
   async *open(caller, { pattern }, signal) {

@@ -5,12 +5,12 @@ import type { Claim } from '../../../base/pools/pool.ts'
 import type { Timers } from '../../../base/time/clock.ts'
 import type { Exchange, RequestContext } from '../server/context.ts'
 
-/** An ingest that makes no progress for this long can be evicted from a full pool. */
+/** An ingest (streaming upload) that makes no progress for this long may be ended to free space in a full memory pool. */
 const STALLED_MS = 1_000
 
 /**
- * Reads the body of an ingest with backpressure. Reading pauses while the caller's share of the pool is used up, the
- * client does not read its receipts, or the caller has used up its limit.
+ * Reads the body of an ingest (a streaming NDJSON upload) with backpressure. Reading pauses while the caller's share of the memory pool is
+ * used up, the client does not read its receipts, or the caller is over its rate limit.
  */
 export class Inflow {
   readonly #request: IncomingMessage
@@ -19,7 +19,7 @@ export class Inflow {
   readonly #timers: Timers
   /** A chunk that was read from the socket, and waits for capacity in the pool. */
   #chunk: Buffer | undefined
-  /** The claim is pinned until the ingest stalls, because lines release their memory once they are stored. */
+  /** The memory reserved for unstored lines. It can be evicted only if the upload stalls, since storing the lines frees it anyway. */
   readonly #claim: Claim
   #evicted: SynodError | undefined
   /** When the wait for the current line or chunk began. */
@@ -53,7 +53,7 @@ export class Inflow {
     if (this.#evicted !== undefined) throw this.#evicted
     this.#claim.pin()
     if (state.isFull || this.#response.writableNeedDrain || this.#isSlowed()) {
-      // Time spent under backpressure does not count against a line.
+      // Reset the current line's timeout, because time spent under backpressure is not the client's delay.
       this.#stuckSinceMs = undefined
       return 'none'
     }
@@ -77,14 +77,14 @@ export class Inflow {
     return chunk
   }
 
-  /** Releases lines that were acknowledged or blank. */
+  /** Returns the memory of acknowledged or blank lines to the pool. */
   give(byteCount: number): void {
     this.#claim.give(byteCount)
   }
 
   /** Resolves after any event that may let the ingest continue. */
   async change(): Promise<void> {
-    // A stuck ingest wakes up periodically, to time out, to become evictable, or to evict one that has stalled meanwhile.
+    // While stuck, wake up periodically: to time out, to become evictable from the memory pool, or to evict another stalled upload.
     const pauseMs = Math.min(STALLED_MS, this.#context.options.bodyTimeoutMs)
     const timer = this.#stuckSinceMs === undefined ? undefined : this.#timers.later(this.#wake, pauseMs)
     await new Promise<void>((resolve) => (this.#resolve = resolve))
@@ -106,7 +106,7 @@ export class Inflow {
     for (const name of ['drain', 'close']) this.#response.off(name, this.#wake)
   }
 
-  /** Whether the caller has used up its limit on produced bytes. The end of the body need not wait for that. */
+  /** Whether reading must pause for the caller's produce rate limit. Always false once the whole body has been read. */
   #isSlowed(): boolean {
     if (this.#request.complete && this.#request.readableLength === 0) return false
     this.#pause ??= this.#context.meter.pause('produceBytesPerSecond')?.then(() => {

@@ -17,8 +17,8 @@ import { IngestResponse } from './ingest-response.ts'
 import { LineSplitter, type SourceLine } from './line-splitter.ts'
 
 /**
- * A stream of record lines in, and a stream of receipt lines out, in the same order. Rejects with a SynodError only before the
- * body is read. `IngestResponse` reports later failures.
+ * Serves an ingest: reads a stream of NDJSON records, and responds with a stream of receipts in the same order. Rejects with a SynodError
+ * only before the body is read. `IngestResponse` reports later failures.
  */
 export async function serveIngest(
   exchange: Exchange,
@@ -29,7 +29,7 @@ export async function serveIngest(
   checkType(exchange.incoming.headers['content-type'])
   const topic = await findIngestTopic(exchange, topicName, options)
   const { idempotency } = options
-  // With an Idempotency-Key, each line is still partitioned by its own key.
+  // A Producer-Id pins all lines to one partition. An Idempotency-Key does not: each line is partitioned by its record key.
   const isPinned = idempotency?.kind === 'producer'
   const partitions = isPinned ? [partitionOfKey(topic, idempotency.id)] : topic.partitions.keys()
   if (redirectedUnread(exchange, query, topic, partitions)) return
@@ -37,7 +37,7 @@ export async function serveIngest(
   await new IngestRequest(exchange, topic, options, query.receipts !== 'false').run()
 }
 
-/** Errors: 'unsupported-media-type'. */
+/** Throws 'unsupported-media-type' if the request names a content type other than NDJSON. */
 function checkType(contentType: string | undefined): void {
   const named = namedContentType(contentType)
   if (named === undefined || isNdjsonType(named)) return
@@ -46,7 +46,7 @@ function checkType(contentType: string | undefined): void {
   })
 }
 
-/** One ingest over HTTP, from its first line to its last receipt. */
+/** One streaming NDJSON upload, from reading its first record to sending its last receipt. */
 class IngestRequest {
   readonly #exchange: Exchange
   readonly #isIdempotent: boolean
@@ -54,7 +54,7 @@ class IngestRequest {
   readonly #inflow: Inflow
   readonly #response: IngestResponse
   readonly #lines: LineSplitter
-  /** Lines inherit only `traceparent`, whose size is fixed. The window counts the bytes of lines, so it would not bound larger copies. */
+  /** The only request header that records inherit: the fixed-size `traceparent`. Larger ones would escape the upload's memory limit. */
   readonly #trace: ContextHeaders | undefined
 
   constructor(exchange: Exchange, topic: Topic, appendOptions: AppendOptions, wantsReceipts: boolean) {
@@ -98,7 +98,7 @@ class IngestRequest {
     this.#response.fail(problem, this.#isIdempotent)
   }
 
-  /** Reads until the body ends or the ingest stops. Errors: 'request-timeout', 'overloaded', and those of a line. */
+  /** Reads until the body ends or the ingest stops. Throws 'request-timeout', 'overloaded', or the error of an invalid line. */
   async #read(): Promise<void> {
     const ingest = this.#ingest
     for (;;) {
@@ -128,8 +128,8 @@ class IngestRequest {
   }
 
   /**
-   * The line's partition may just have been added, or an earlier attempt may have stored a line that the topic now refuses. Later
-   * lines wait, because the ingest ends here if neither is so.
+   * Retries a rejected line in two cases: its partition may just have been added, or the topic's settings reject it but an earlier
+   * idempotent attempt may have stored it. Later lines wait, because the ingest ends here if the retry fails.
    */
   async #takeAgain(line: SourceLine, error: unknown): Promise<void> {
     if (hasCode(error, 'partition-not-found')) {
@@ -156,7 +156,7 @@ class IngestRequest {
       this.#ingest.stop(new SynodError('request-timeout', 'The client disconnected before its body ended.'))
   }
 
-  /** Throws if the line is invalid. The error names the line's number. */
+  /** Parses a line and queues its record for appending. If the line is invalid, throws an error with its line number. */
   #take(line: SourceLine, refusal?: SynodError): void {
     if (skipBlank(line.source, 0) === line.source.length) return this.#inflow.give(line.byteCount)
     this.#response.holdHead()
@@ -190,8 +190,8 @@ class IngestRequest {
   }
 
   /**
-   * The problem counts the receipts (`accepted`) and names the first line without one. If later lines are stored, or may be, it is
-   * 'partial-append' and lists the result of each.
+   * Builds the problem document of a failed ingest, with the number of receipts (`accepted`) and the first line that has none. If later
+   * lines may have been stored, the code is 'partial-append', and the document lists each line's result.
    */
   #problem(ending: unknown): Problem {
     const { requestId, path } = this.#exchange

@@ -12,15 +12,13 @@ import { abortWithProblem, sendProblem, streamHeaders } from '../server/response
 interface ResponseParts extends Pick<RequestContext, 'options' | 'account'> {
   readonly pools: Pools
   readonly timers: Timers
-  /** False for clients and proxies that cannot read while they send: nothing is written before the end. */
+  /** Whether to stream receipts. If false, nothing is sent until the upload ends, for clients and proxies that are not full duplex. */
   readonly wantsReceipts: boolean
 }
 
 /**
- * The response to an ingest. Its status waits for the first receipt or problem, because many clients look at nothing
- * else.
- *
- * It does not add `Connection: close` to a 200: Node's `fetch` would take an aborted response for a complete one.
+ * The response to a streaming upload. The status is delayed until the first receipt or error, because many clients check nothing else. A
+ * 200 never has `Connection: close`, or Node's `fetch` would take an aborted response for a complete one.
  */
 export class IngestResponse {
   readonly #response: ServerResponse
@@ -37,17 +35,16 @@ export class IngestResponse {
   }
 
   /**
-   * Requests the body. Some streaming clients send nothing until they have the response headers, so these are sent
-   * after a short silence. They must not follow `100 Continue` immediately: HAProxy would treat the pair as a response
-   * without a body.
+   * Prompts the client for the body. Some streaming clients wait for the response headers first, so these are sent after a short silence.
+   * They must not follow `100 Continue` immediately: HAProxy would treat the pair as a response without a body.
    */
   requestBody(awaitsContinue: boolean): void {
     const { req: request } = this.#response
     if (awaitsContinue) this.#response.writeContinue()
     if (!this.#parts.wantsReceipts || this.#held !== undefined) return
-    // A client that knows the length already has its whole body. It is slow, not waiting.
+    // Send no early headers if there is a Content-Length: such a client has its whole body, and is not waiting for them.
     if (request.headers['content-length'] !== undefined) return
-    // After `100 Continue` the body needs another round trip.
+    // Wait twice as long after `100 Continue`, because the body needs another round trip.
     const silenceMs = this.#parts.options.ingestSilenceMs * (awaitsContinue ? 2 : 1)
     this.#earlyHeadTimer = this.#parts.timers.later(() => {
       this.#sendHead()
@@ -55,7 +52,7 @@ export class IngestResponse {
     }, silenceMs)
   }
 
-  /** A record has arrived. Its outcome decides the status, however long that takes. */
+  /** Cancels the early sending of the response headers. Once a record has arrived, its outcome must decide the status. */
   holdHead(): void {
     this.#earlyHeadTimer?.cancel()
     this.#earlyHeadTimer = undefined
@@ -64,14 +61,14 @@ export class IngestResponse {
   sendReceipts(lines: string): void {
     if (lines === '' || !this.#parts.wantsReceipts || this.#response.destroyed) return
     const { complete, headers } = this.#response.req
-    // With a declared length, a proxy that drops lines at least makes the request fail.
+    // Send buffered receipts once the upload ends, or if the buffer is full and Content-Length would expose a proxy that drops lines.
     const mayBegin = complete || (this.#held?.isFull === true && headers['content-length'] !== undefined)
     if (this.#held !== undefined && !mayBegin) return this.#held.add(lines)
     this.#sendHead()
     this.#response.write(lines)
   }
 
-  /** Errors: 'batch-too-large' if further receipts could be neither sent nor held. */
+  /** Throws 'batch-too-large' if the receipt buffer is full, and a half-duplex proxy makes it unsafe to start the response. */
   checkRoom(): void {
     const { complete, headers } = this.#response.req
     if (this.#held?.isFull === true && !complete && headers['content-length'] === undefined)
@@ -84,13 +81,13 @@ export class IngestResponse {
     this.#response.end(jsonLine({ end: true, accepted }))
   }
 
-  /** `isIdempotent` is true if the log deduplicates retried lines. */
+  /** Ends the response with an error. `isIdempotent` is true if the log deduplicates retried lines. */
   fail(problem: Problem, isIdempotent: boolean): void {
     this.holdHead()
     this.#held?.release()
     const response = this.#response
     if (response.headersSent) return abortWithProblem(response, problem, this.#parts.options)
-    // With an error status, the problem describes the whole request, including the lines that were stored.
+    // If some lines were stored, the error must report side effects, and a retry is safe only if the request is idempotent.
     const partly = { sideEffects: 'possible', retryable: problem.retryable && isIdempotent } as const
     sendProblem(
       response.req,
@@ -109,9 +106,9 @@ export class IngestResponse {
 }
 
 /**
- * Whether a proxy may lose lines if the response begins before the upload ends. Go's HTTP/1 server, and so Traefik and
- * Caddy, then discards part of the upload and passes the rest on as if it were whole, unless the client sent `Expect`.
- * Both add X-Forwarded-Host. A proxy that is configured to avoid this says so.
+ * Whether a proxy may lose lines if the response begins before the upload ends. Go's HTTP/1 server (Traefik, Caddy) then silently discards
+ * part of the upload, unless the client sent `Expect`. Both proxies add X-Forwarded-Host. A proxy that is configured for full duplex sends
+ * `Synod-Full-Duplex: true`.
  */
 function isBehindHalfDuplexProxy({ headers }: IncomingMessage): boolean {
   return (
@@ -121,7 +118,7 @@ function isBehindHalfDuplexProxy({ headers }: IncomingMessage): boolean {
   )
 }
 
-/** Receipts that wait for the end of the upload. They may fill at most half of the pool. */
+/** Buffers receipts until the upload ends. They may fill at most half of the memory pool for streaming uploads. */
 class HeldReceipts {
   readonly #pool: Pool
   readonly #claim: Claim
@@ -133,7 +130,7 @@ class HeldReceipts {
     this.#claim = claim
   }
 
-  /** If true, stop reading lines. Receipts of lines in flight are still accepted. */
+  /** Whether the receipt buffer is full, so that no more lines should be read. It still accepts the receipts of lines in flight. */
   get isFull(): boolean {
     return this.#isFull
   }

@@ -7,10 +7,10 @@ const JOINED_BYTES_MAX = 1_024
 
 /** One line of a body, without its line break and without a byte order mark (`cat a b` can put one on any line). */
 export interface SourceLine {
-  /** From 1; blank lines count. */
+  /** The line number, starting at 1. Blank lines are counted. */
   readonly number: number
   readonly source: Buffer
-  /** Its size in the body, including the line break. */
+  /** The line's size in the body, including the line break. */
   readonly byteCount: number
 }
 
@@ -31,8 +31,8 @@ export class LineSplitter {
   }
 
   /**
-   * Yields the lines that end in this chunk. A run of blank lines is one empty line, because blank lines never fill the
-   * window that slows an ingest. Errors: 'record-too-large', after yielding the preceding lines.
+   * Yields the lines that end in this chunk. Consecutive blank lines are merged into one, because they cause no backpressure that would
+   * slow a flood of them. Errors: 'record-too-large', after yielding the preceding lines.
    */
   *push(chunk: Buffer): Generator<SourceLine> {
     let from = 0
@@ -72,7 +72,7 @@ export class LineSplitter {
   #hold(piece: Buffer): void {
     if (piece.byteLength === 0) return
     this.#pieces.push(piece)
-    // A piece costs a hundred bytes besides its content, so a line that arrives byte by byte is joined as it grows.
+    // Merge small buffers. Each has about 100 bytes of overhead, which adds up if a line arrives byte by byte.
     while (
       this.#pieces.length > 1 &&
       this.#pieces.at(-2)!.byteLength + this.#pieces.at(-1)!.byteLength <= JOINED_BYTES_MAX

@@ -18,20 +18,20 @@ import { KEY_BYTES_MAX, LONE_SURROGATE } from '../../service/produce/record-limi
 /** A JSON pointer (RFC 6901) to something inside a value. */
 export const KEY_POINTER = /^(?:\/(?:[^/~]|~[01])*)+$/
 const INDEX = /^(?:0|[1-9]\d*)$/
-/** Any other letter after a backslash stands for itself. */
+/** Maps the letters of the JSON escapes \b, \t, \n, \f and \r to their character codes. Other short escapes stand for themselves. */
 const SHORT_ESCAPES: Readonly<Record<number, number>> = { 0x62: 8, 0x74: 9, 0x6e: 10, 0x66: 12, 0x72: 13 }
 
-/** One character of a name, which JSON may encode either as UTF-8 or as one escape per UTF-16 code unit. */
+/** One character of a JSON field name in both possible encodings: UTF-8 bytes, and UTF-16 code units for escapes. */
 interface Character {
   readonly bytes: readonly number[]
   readonly units: readonly number[]
 }
 
-/** Finds the key of each line in one pass, without building the line's value. */
+/** Extracts the record key from a JSON line at a JSON pointer, in one pass and without parsing the line into objects. */
 export class KeyPointer {
   readonly #steps: readonly { readonly name: readonly Character[]; readonly index: number }[]
 
-  /** `text` matches `KEY_POINTER`. */
+  /** `text` must be a valid JSON pointer, as checked by `KEY_POINTER`. */
   constructor(text: string) {
     this.#steps = text
       .split('/')
@@ -41,8 +41,8 @@ export class KeyPointer {
   }
 
   /**
-   * Returns the key: a string's text, or the source of a number or a boolean. Undefined for anything else, and for what cannot be
-   * a key. If a name is repeated, its first value is used. The line needs to be valid only up to the key.
+   * Returns the value at the pointer as a record key: a string's text, or the source of a number or boolean. Undefined for other values and
+   * invalid keys. Of duplicate fields, the first is used. The line must be valid JSON only up to the key.
    */
   keyOf(line: Buffer): string | undefined {
     try {
@@ -61,7 +61,7 @@ export class KeyPointer {
   }
 }
 
-/** The position of the member's value. */
+/** The byte position of the value of field `name` in the JSON object that starts at `open`, if it has that field. */
 function memberAt(line: Buffer, open: number, name: readonly Character[]): number | undefined {
   for (let at: number | undefined = skipBlank(line, open + 1); at !== undefined && line[at] === QUOTE;) {
     const end = endOfValue(line, at, 0)
@@ -89,7 +89,7 @@ function characterOf(text: string): Character {
   return { bytes: [...Buffer.from(text)], units: text.split('').map((unit) => unit.charCodeAt(0)) }
 }
 
-/** Whether the valid string from `start` to `end`, with its quotes, is the name. To decode each string would take seven times as long. */
+/** Whether the valid, quoted JSON string from `start` to `end` equals `name`. Comparing in place is seven times faster than decoding. */
 function spells(line: Buffer, start: number, end: number, name: readonly Character[]): boolean {
   let at = start + 1
   for (const { bytes, units } of name)

@@ -14,7 +14,7 @@ import { splitBody, type LinesFormat } from './split-body.ts'
 export const LINE_BATCH_BYTES = 1024 * 1024
 const PIECE_HEADER = 'synod-piece'
 const PIECE_HEADER_BYTES = `${PIECE_HEADER}99999/99999`.length
-/** A line is not split if a record has fewer than this many bytes left for its value. */
+/** The least space for a value that a record must have for an oversized line to be split across several records. */
 const PIECE_BYTES_MIN = 256
 
 /** How the lines of one request become records. */
@@ -30,13 +30,13 @@ export interface LineBatch {
   readonly drafts: RecordDraft[]
   /** The size of the records, excluding inherited headers. */
   byteCount: number
-  /** The lines that were split, and begin in this batch. */
+  /** The number of oversized lines that were split into several records, the first of which is in this batch. */
   splitCount: number
 }
 
 /**
- * Cuts a body into batches. Their boundaries depend on nothing that a retry may change, so the log recognizes each one again.
- * Errors: 'record-too-large', 'key-required', both with `line`.
+ * Cuts a body into batches. A retry gets the same batch boundaries, so the log can deduplicate each batch. Errors: 'record-too-large' and
+ * 'key-required', both with the line number.
  */
 export function* lineBatches(body: Buffer, rules: LineRules): Generator<LineBatch> {
   const { context, recordBytesMax } = rules
@@ -46,7 +46,7 @@ export function* lineBatches(body: Buffer, rules: LineRules): Generator<LineBatc
   for (const line of splitBody(body, rules.format)) {
     const drafts = draftsOf(line, ++number, rules)
     for (const [index, draft] of drafts.entries()) {
-      // The pieces of a line share a batch if they can, so that no other producer gets between them.
+      // Keep the records of a split line in one batch if possible, so that no other producer's records land between them.
       const isFull =
         index === 0
           ? batch.byteCount >= LINE_BATCH_BYTES || batch.drafts.length + drafts.length > BATCH_RECORDS_MAX
@@ -68,7 +68,7 @@ function emptyBatch(): LineBatch {
   return { drafts: [], byteCount: 0, splitCount: 0 }
 }
 
-/** One record, or the pieces of a line that is too long for one. */
+/** Converts a line to one record, or to several if it exceeds the record size limit. */
 function draftsOf(
   line: Buffer,
   number: number,
@@ -86,14 +86,14 @@ function draftsOf(
     )
   const room = recordBytesMax - Buffer.byteLength(key ?? '')
   if (line.length <= room) return [draftOf(line, key, holdsJson(line, format))]
-  // If a line were split, its last piece would become the latest value of the key.
+  // Compacted and key-indexed topics reject oversized lines. If one were split, its last part would become the key's latest value.
   const isTable = isCompacted(topic.config) || topic.config.keyIndex
   if (isTable || recordBytesMax < PIECE_BYTES_MIN + PIECE_HEADER_BYTES)
     throw new SynodError('record-too-large', `Line ${number} has ${line.length} bytes.`, {
       hint: `A record of this topic has at most ${recordBytesMax} bytes, and this topic takes no pieces of lines. Shorten the line, or raise recordBytesMax with PATCH.`,
       facts: { line: number, recordBytesMax },
     })
-  // Each piece repeats the key, so a long key would multiply the bytes that the caller has paid for.
+  // Drop a long key. Every part of the split line repeats it, which would store far more bytes than the rate limit has counted.
   const fitsKey = room >= Math.max(PIECE_BYTES_MIN + PIECE_HEADER_BYTES, recordBytesMax / 2)
   const pieces = piecesOf(line, (fitsKey ? room : recordBytesMax) - PIECE_HEADER_BYTES)
   return pieces.map((piece, index) => ({
@@ -102,7 +102,7 @@ function draftsOf(
   }))
 }
 
-/** Without a content type, `12` and `true` are text, as in a request for a single record. */
+/** Whether to store the line as JSON. Without a content type, only objects and arrays count; `12` and `true` are text. */
 function holdsJson(line: Buffer, format: LinesFormat): boolean {
   return format === 'unnamed' ? isJsonContainer(line) : format !== 'text' && isJson(line)
 }

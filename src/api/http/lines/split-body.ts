@@ -15,10 +15,10 @@ import { isJsonType, isNdjsonType, namedContentType } from '../records/record-dr
 const NEWLINE = 0x0a
 const CARRIAGE_RETURN = 0x0d
 
-/** `unnamed`: the request has no content type, or curl's default. */
+/** The format of a body of lines, from its content type. `unnamed`: the request has no content type, or curl's default. */
 export type LinesFormat = 'json' | 'ndjson' | 'text' | 'unnamed'
 
-/** Errors: 'unsupported-media-type'. */
+/** Maps a Content-Type to the format of the body's lines. Errors: 'unsupported-media-type'. */
 export function linesFormatOf(contentType: string | undefined): LinesFormat {
   const named = namedContentType(contentType)
   if (named === undefined) return 'unnamed'
@@ -30,13 +30,13 @@ export function linesFormatOf(contentType: string | undefined): LinesFormat {
   })
 }
 
-/** The lines of a body, or its JSON values, as views. No body is invalid: JSON is split into lines from its first fault on. */
+/** Splits a body into lines or JSON values, without copying. It never fails: after a JSON syntax error, the rest is split into lines. */
 export function* splitBody(bytes: Buffer, format: LinesFormat): Generator<Buffer> {
   const body = withoutBom(bytes)
   yield* textLines(body, format === 'json' ? yield* jsonValues(body) : 0)
 }
 
-/** Omits line breaks and blank lines. */
+/** Yields the non-blank lines from byte `from` on, without their line breaks. */
 function* textLines(body: Buffer, from: number): Generator<Buffer> {
   for (let first = skipBlank(body, from); first < body.length; first = skipBlank(body, from)) {
     const start = Math.max(from, body.lastIndexOf(NEWLINE, first) + 1)
@@ -47,8 +47,8 @@ function* textLines(body: Buffer, from: number): Generator<Buffer> {
 }
 
 /**
- * Yields each value, but for an array its elements. Returns the position of the first one that is invalid, or the end. Each step
- * yields something, so that the caller can take turns. That is why `[]` counts as a value unless it is the whole body.
+ * Yields each top-level JSON value, or an array's elements. Returns the position of the first invalid value, or the end. Every step must
+ * yield, so that the caller can let other work run; `[]` therefore counts as a value unless it is the whole body.
  */
 function* jsonValues(body: Buffer): Generator<Buffer, number> {
   let at = skipBlank(body, 0)
@@ -58,7 +58,7 @@ function* jsonValues(body: Buffer): Generator<Buffer, number> {
     const opens: boolean = !isInArray && body[at] === OPEN_BRACKET && !isEmptyArray(body, at)
     const start = opens ? skipBlank(body, at + 1) : at
     const end = wholeValueEnd(body, start, opens || isInArray)
-    // Text such as `[info] started` keeps its bracket.
+    // Return `at`, not `start`, so that non-JSON text such as `[info] started` keeps its opening bracket.
     if (end === undefined) return at
     yield body.subarray(start, end)
     at = skipBlank(body, end)

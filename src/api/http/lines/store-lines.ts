@@ -22,9 +22,9 @@ import { linesFormatOf } from './split-body.ts'
 export const LINES_MAX = 250_000
 /** The limit on the total size of the headers that a request's records inherit. A `traceparent` alone always fits. */
 const INHERITED_BYTES_MAX = 16 * 1024 * 1024
-/** The most work that a byte of the body can cause, compared with a byte of a long line. */
+/** The worst-case parsing cost per byte of a body with very short lines, relative to a body with long lines. */
 const SHORT_LINE_WEIGHT = 256
-/** An operator can resolve these errors, so a shipper should keep its lines. */
+/** Errors that are sent as 503, so that a log shipper keeps its lines and retries until an operator has fixed the cause. */
 const WORTH_WAITING: readonly ErrorCode[] = ['topic-closed', 'topic-read-only', 'upgrade-unfinished']
 
 export interface LinesTarget {
@@ -35,16 +35,16 @@ export interface LinesTarget {
 }
 
 export interface LinesOutcome {
-  /** Records, including those that an earlier attempt stored. */
+  /** The number of records stored, including those that an earlier attempt of this request stored. */
   stored: number
   splitLines: number
-  /** Records that no earlier attempt had stored. */
+  /** The number of stored records that were not duplicates from an earlier attempt. */
   newCount: number
 }
 
 /**
- * Checks all lines, and then stores them one batch after the other. Errors: 'batch-too-large', ClientGone, and those of
- * `lineBatches`, `planAppend` and `Log.append`, with the fact `stored`. Transient errors have status 503.
+ * Validates all lines, then stores them one batch at a time. Throws ClientGone, 'batch-too-large', or any error from validating or
+ * appending a batch, with the count of records stored so far in `stored`. Transient errors have status 503.
  */
 export async function storeLines(exchange: Exchange, target: LinesTarget): Promise<LinesOutcome> {
   const outcome = { stored: 0, splitLines: 0, newCount: 0 }
@@ -84,7 +84,7 @@ export async function storeLines(exchange: Exchange, target: LinesTarget): Promi
 
 type PlannedBatches = ReturnType<ReturnType<typeof planner>>
 
-/** Each call of the returned function parses the body again. That is cheaper than holding all records, at 300 bytes each. */
+/** Returns a generator of the batches to append. Each call parses the body again, which is cheaper than keeping 300 bytes per record. */
 function planner(exchange: Exchange, { partition, options }: LinesTarget, rules: LineRules) {
   const { service, account, body, outgoing } = exchange
   const { topic } = rules
@@ -103,14 +103,14 @@ function planner(exchange: Exchange, { partition, options }: LinesTarget, rules:
         draft,
         partition: draft.key === undefined ? free : partition,
       }))
-      // A partition remembers one batch for each key. Clients cannot choose these keys, because they contain spaces.
+      // Each batch needs an idempotency key of its own. The spaces prevent collisions with clients' keys, which cannot have any.
       const idempotency = key && { ...key, key: `lines ${hash('sha256', key.key, 'base64url')} ${index}` }
       yield { ...batch, plan: planAppend(exchange, topic, records, { ...options, idempotency }) }
     }
   }
 }
 
-/** Finds the request's own faults before anything is stored, and charges each batch like a request. */
+/** Validates all batches before any is stored, and charges each to the caller's rate limits as one request. */
 async function checkAll(
   { meter }: Exchange,
   batches: PlannedBatches,
@@ -153,7 +153,7 @@ function mayHaveStored(error: unknown): boolean {
   )
 }
 
-/** Every shipper retries after 503. Some drop their lines after 507 or 504, and most after 409. */
+/** Gives transient errors status 503, which every log shipper retries. Some drop their lines after 507 or 504, and most after 409. */
 function forShippers(error: SynodError, stored: number): SynodError {
   const status = HTTP_STATUS[error.code]
   const mayPass = status >= 500 || WORTH_WAITING.includes(error.code)

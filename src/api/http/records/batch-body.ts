@@ -76,7 +76,7 @@ export function parseBatch(bytes: Buffer): PlacedDraft[] {
   return placedDrafts(checkedList(body['records']), sourceOf)
 }
 
-/** Like `parseBatch`, for records that name their topics. The caller validates `settle`. */
+/** Parses the body of a transaction: a batch whose records each name a topic. Its `settle` field is returned unvalidated. */
 export function parseTransaction(bytes: Buffer): { records: TopicDraft[]; settle: unknown } {
   const { envelope: body, sourceOf } = parseEnvelope(withoutBom(bytes), BATCH)
   const hint = 'Send {"records":[{"topic":"greetings","text":"hello"}]}.'
@@ -110,7 +110,7 @@ export function parseRecordList(
   return { list: checkedList(envelope), sourceOf }
 }
 
-/** Validates records. One without a value becomes a tombstone. */
+/** Validates parsed JSON records and converts them for appending. A record without a value becomes a tombstone. */
 export function placedDrafts(records: readonly unknown[], sourceOf: Sliced['sourceOf']): PlacedDraft[] {
   return records.map((record, index) => placedDraft(record, `/records/${index}`, sourceOf))
 }
@@ -130,7 +130,7 @@ function checkedList(records: unknown): readonly unknown[] {
   return records
 }
 
-/** Parses one line of an ingest. */
+/** Parses one line of a streaming NDJSON upload as a record. */
 export function parseRecord(source: Buffer): PlacedDraft {
   const { envelope: record, sourceOf } = parseEnvelope(source, LINE)
   if (Array.isArray(record)) throw lineIsArray()
@@ -144,8 +144,8 @@ export function parseRecord(source: Buffer): PlacedDraft {
 }
 
 /**
- * Parses a body that is one record without a condition, and has the fields `names` besides. The caller validates those, which are
- * in `others` unless they are null.
+ * Parses a body that holds one record's fields (except conditions on its key) plus the extra fields in `names`. Extra fields that are not
+ * null are returned in `others`, for the caller to validate.
  */
 export function parseRecordWith(bytes: Buffer, names: readonly string[]) {
   const { envelope: body, sourceOf } = parseEnvelope(withoutBom(bytes), {
@@ -219,7 +219,7 @@ function expectedOf(record: JsonObject, key: RecordDraft['key'], pointer: string
   )
 }
 
-/** The content type becomes a header when the value is read on its own. */
+/** Validates a record's `contentType`. It must be a legal HTTP header value, because a read of the raw value sends it as one. */
 function contentTypeOf(record: JsonObject, pointer: string): string | undefined {
   const text = optionalText(record, 'contentType', pointer)
   if (text === undefined || text === '') return undefined
@@ -233,7 +233,7 @@ function contentTypeOf(record: JsonObject, pointer: string): string | undefined 
   return text
 }
 
-/** A value with a JSON content type is JSON, as in a request for a single record. Errors: 'invalid-field'. */
+/** Marks a text or binary value as JSON if its content type is JSON. Errors: 'invalid-field' if the value is not valid JSON. */
 export function inFormOfType(draft: RecordDraft, pointer: string): RecordDraft {
   if (!isJsonType(draft.contentType) || draft.form === 'json' || draft.form === 'tombstone') return draft
   const value = withoutBom(asBuffer(draft.value))
@@ -341,7 +341,7 @@ function checkFields(value: JsonObject, known: readonly string[], pointer: strin
   }
 }
 
-/** A name that resembles no known field usually means that the data came without the record around it. */
+/** The hint for an unknown field. If the name resembles no known field, the client probably forgot to wrap its data in a record. */
 function unknownFieldHint(name: string, known: readonly string[]): string {
   const fields = unknownNameHint(name, known)
   if (suggestName(name, known) !== undefined) return fields

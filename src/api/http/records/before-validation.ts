@@ -1,15 +1,14 @@
 import { z } from '@hono/zod-openapi'
 
-/** Validation reports every fault of this many items of a list, and this many unknown fields of an object. */
+/** Limits error reports: all errors are reported for a list's first this many items, and at most this many unknown fields per object. */
 const REPORTED_MAX = 10
 
 type Entry = readonly [name: string, value: unknown]
 
 /**
- * Prepares a client's JSON for its schema, without making a faulty value valid.
- * - It removes each `null` that stands for an optional field that is not set, as many serializers write it. It keeps `null`
- *   where the schema takes it as a value, and in unknown or required fields, which validation then reports.
- * - It drops what follows the first faults. zod describes every fault, which costs far more than accepting a value.
+ * Prepares a client's JSON for validation, without making an invalid value valid. It removes `null` from optional, non-nullable fields,
+ * because many serializers write it for "not set"; validation still reports `null` in unknown or required fields. It also drops the items
+ * after the first few errors, because zod describes every error, which costs far more than accepting a value.
  */
 export function beforeValidation(schema: unknown, value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value

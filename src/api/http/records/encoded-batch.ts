@@ -7,15 +7,15 @@ import { ENCODING_BUDGET } from '../../service/read/encoding-budget.ts'
 /** Encodings of a batch: NDJSON, array elements with or without values, WebSocket frames of records or of values. */
 export type BatchForm = 'lines' | 'elements' | 'heads' | 'recordFrames' | 'valueFrames'
 
-/** Record `index` of the batch begins at byte `starts[index]`. */
+/** A batch's records, encoded for clients in one buffer. Record `index` begins at byte `starts[index]`. */
 export interface EncodedBatch {
   readonly bytes: Buffer
   readonly starts: Uint32Array
 }
 
 /**
- * An encoding lives no longer than its batch. Readers at the tail hold the same batch object, so 100 subscribers cost
- * one encoding, and their sockets share its bytes.
+ * Caches each batch's encodings for as long as the batch object lives. Readers at the end of the log hold the same batch object, so 100
+ * subscribers cost one encoding, and their sockets share its bytes.
  */
 const encodings = new WeakMap<CommittedBatch, Map<BatchForm, EncodedBatch>>()
 
@@ -56,7 +56,7 @@ export function encodedPart(
   return bytes.subarray(starts[begin] ?? bytes.length, starts[end] ?? bytes.length)
 }
 
-/** The records that a batch contributes to the chunk, as NDJSON. */
+/** The records of `batch` that lie in the offset range of `chunk`, as NDJSON. */
 export function ndjsonOf(topicName: string, chunk: Chunk, batch: CommittedBatch): Buffer {
   const encoded = encodedOnce(batch, 'lines', () =>
     encodeLines(batchLines(topicName, chunk.partition, batch)),
@@ -64,7 +64,7 @@ export function ndjsonOf(topicName: string, chunk: Chunk, batch: CommittedBatch)
   return encodedPart(batch, encoded, chunk)
 }
 
-/** Ends each line with `terminator`. */
+/** Joins the lines into one buffer, each followed by `terminator`, and notes where each starts. */
 export function encodeLines(lines: readonly string[], terminator: '\n' | ',' = '\n'): EncodedBatch {
   const starts = new Uint32Array(lines.length)
   let length = 0
@@ -77,7 +77,7 @@ export function encodeLines(lines: readonly string[], terminator: '\n' | ',' = '
   return { bytes, starts }
 }
 
-/** Encodings of a whole chunk: arrays of records, records within a size limit, and frames of binary sessions. */
+/** Encodings of a `Chunk` (records read from one partition): JSON arrays, size-limited records, or binary WebSocket frames. */
 export type ChunkForm = 'arrays' | 'boundedRecords' | 'binaryFrame'
 
 interface Latest {
@@ -108,7 +108,7 @@ export function cachedEncoding(
   const [first] = chunk.batches
   if (first === undefined) return encode()
   let key = `${chunk.fromOffset} ${chunk.nextOffset} ${variant}`
-  // Readers with different selections can share their first batch and their offsets, and yet get different records.
+  // Put all batches in the cache key: readers with different selections can share the first batch and offsets, yet get different records.
   for (let index = 1; index < chunk.batches.length; index++) key += ` ${idOf(chunk.batches[index]!)}`
   let forms = latestEncodings.get(first)
   const known = forms?.get(form)

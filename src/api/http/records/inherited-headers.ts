@@ -10,13 +10,13 @@ import { fromWire } from './record-draft.ts'
 /** The trace and the CloudEvents attributes of a request, which its records inherit as headers. Names are in lower case. */
 export type ContextHeaders = readonly (readonly [name: string, value: string])[]
 
-/** Only a version after 00 may have further fields. */
+/** Matches a valid W3C `traceparent` header. Only versions after 00 may have extra fields at the end. */
 const TRACEPARENT =
   /^(?!ff|00.{54})[\da-f]{2}(-(?!0{32})[\da-f]{32}-(?!0{16})[\da-f]{16}-[\da-f]{2})(?:-[^,]*)?$/
 const TRACESTATE_MEMBER = /^[a-z\d][a-z\d_*/@-]{0,255}=[ -<>-~]{1,256}$/
 const TRACESTATE_MEMBERS_MAX = 32
 
-/** The headers that a request's records inherit, usually none. The check is cheap: it looks only for a few required headers. */
+/** The trace and CloudEvents headers that a request's records inherit. Usually there are none, which takes only a few lookups to see. */
 export function contextOf({ headers }: Pick<RequestHead, 'headers'>): ContextHeaders | undefined {
   const isEvent =
     (headers['ce-specversion'] ?? headers['ce-id'] ?? headers['ce-type'] ?? headers['ce-source']) !==
@@ -29,9 +29,9 @@ export function contextOf({ headers }: Pick<RequestHead, 'headers'>): ContextHea
   return context.length === 0 ? undefined : context
 }
 
-/** W3C Trace Context ignores an invalid `traceparent` together with its `tracestate`, and an invalid `tracestate` alone. */
+/** The valid trace headers. As W3C Trace Context requires, an invalid `traceparent` drops both, and an invalid `tracestate` only itself. */
 function traceOf({ traceparent, tracestate }: RequestHead['headers']): [string, string][] {
-  // OpenTelemetry's instrumentation of Node's fetch adds its headers to those that the caller has set.
+  // Use the first value. There can be two, because OpenTelemetry's fetch instrumentation appends its header to the caller's.
   const fields = TRACEPARENT.exec(String(traceparent).split(',', 1)[0]!)?.[1]
   if (fields === undefined) return []
   const trace: [string, string][] = [['traceparent', `00${fields}`]]
@@ -46,11 +46,11 @@ function traceOf({ traceparent, tracestate }: RequestHead['headers']): [string, 
   return trace
 }
 
-/** Adds the headers that the record lacks. Errors: 'invalid-parameter' if they exceed the limits of a record's headers. */
+/** Adds the request's trace and CloudEvents headers that the record lacks. Errors: 'invalid-parameter' if header limits are exceeded. */
 export function withContext(draft: RecordDraft, context: ContextHeaders | undefined): RecordDraft {
   if (context === undefined) return draft
   const own = new Set(draft.headers.map(([name]) => name.toLowerCase()))
-  // The request's `tracestate` belongs to the request's `traceparent`, not to the record's own.
+  // A record with its own `traceparent` must not inherit the request's `tracestate`, which belongs to the request's trace.
   if (own.has('traceparent')) own.add('tracestate')
   const inherited = context.filter(([name]) => !own.has(name))
   if (inherited.length === 0) return draft
@@ -60,8 +60,8 @@ export function withContext(draft: RecordDraft, context: ContextHeaders | undefi
 }
 
 /**
- * Like `withContext`, for the records of a batch. A small request can make a thousand copies, so they are charged first.
- * Errors: also 'overloaded'.
+ * Adds the request's trace and CloudEvents headers to each record of a batch. Memory for the copies is reserved first, because a small
+ * request can make a thousand of them. Errors: 'invalid-parameter', 'overloaded'.
  */
 export function allWithContext<Placed extends PlacedDraft>(
   records: Placed[],

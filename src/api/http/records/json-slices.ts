@@ -19,30 +19,30 @@ import {
   startsWith,
 } from '../../../base/codec/json-syntax.ts'
 
-/** Up to this size, JSON.parse reports syntax errors. Its message is better, but it builds all that precedes the error. */
+/** Invalid JSON up to this size is rerun through JSON.parse. Its error message is better, but it builds all that precedes the error. */
 const EXPLAINED_BYTES_MAX = 64 * 1024
-/** A shorter string is skipped faster by a loop than by a call of `indexOf`. */
+/** The first this many bytes of a JSON string are scanned with a loop, which is faster than `indexOf` for short strings. */
 const SHORT_STRING_BYTES = 24
 
 /** Describes a JSON document whose large members stay unparsed bytes. The rest of the document is its envelope. */
 export interface Envelope {
   readonly kind: JsonSource
-  /** The name of the members that are sliced instead of parsed. */
+  /** The name of the JSON fields whose values are kept as raw bytes instead of being parsed. */
   readonly sliced: string
-  /** The depth of the objects that contain the sliced members. The outermost one has depth 1. */
+  /** The nesting depth of the objects that contain the unparsed fields. The outermost object has depth 1. */
   readonly depth: number
-  /** Only arrays are sliced, and their syntax is checked later. */
+  /** If set, only array values are kept as raw bytes, and their syntax is not checked yet. */
   readonly isDeferred?: true
-  /** The maximum number of members and elements in the envelope. */
+  /** The most object fields and array elements that the parsed part of the document may have. */
   readonly itemsMax: number
   readonly bytesMax?: number
-  /** The error for an envelope that exceeds `itemsMax` or `bytesMax`. */
+  /** Creates the error for a document whose parsed part exceeds `itemsMax` or `bytesMax`. */
   readonly tooLarge: (source: Buffer) => SynodError
 }
 
 export interface Sliced {
   readonly envelope: unknown
-  /** The source of a sliced member, given its value in the envelope. That value is `null` if the source is. */
+  /** Returns the raw JSON of an unparsed field, given its placeholder in the parsed document. A JSON `null` is its own placeholder. */
   readonly sourceOf: (member: unknown) => Buffer
 }
 
@@ -52,7 +52,7 @@ export function parseJson(source: Buffer): unknown {
   return JSON.parse(source.toString('utf8'))
 }
 
-/** Errors: 'malformed-json', also for invalid UTF-8 and for nesting beyond JSON_DEPTH_MAX + `levelsAround`. */
+/** Throws 'malformed-json' for invalid JSON, invalid UTF-8, or nesting deeper than JSON_DEPTH_MAX + `levelsAround`. */
 export function checkJson(source: Buffer, kind: JsonSource, levelsAround = 0): void {
   if (!isUtf8(source)) throw malformed('is not valid UTF-8', source, kind)
   try {
@@ -64,7 +64,7 @@ export function checkJson(source: Buffer, kind: JsonSource, levelsAround = 0): v
   }
 }
 
-/** Whether `checkJson` accepts the source. */
+/** Whether the source is valid JSON in UTF-8, within the nesting limit. */
 export function isJson(source: Buffer): boolean {
   return hasJsonSyntax(source) && isUtf8(source)
 }
@@ -81,7 +81,7 @@ export function withoutBom(source: Buffer): Buffer {
   return source[0] === 0xef && source[1] === 0xbb && source[2] === 0xbf ? source.subarray(3) : source
 }
 
-/** Parses only the envelope, and only after it has been measured. So no input builds more objects than the largest valid one. */
+/** Parses JSON, leaving the `shape.sliced` fields as raw bytes. Limits are checked first, to bound the objects that any input builds. */
 export function parseEnvelope(source: Buffer, shape: Envelope): Sliced {
   if (!isUtf8(source)) throw malformed('is not valid UTF-8', source, shape.kind)
   try {
@@ -98,13 +98,13 @@ export function parseEnvelope(source: Buffer, shape: Envelope): Sliced {
     }
     return { envelope: JSON.parse(text), sourceOf }
   } catch (error) {
-    // The error must give a position in the source, not in the envelope.
+    // Check the original bytes again, so that the error gives a position in them and not in the text with placeholders.
     if (error instanceof JsonFault || error instanceof SyntaxError) checkJson(source, shape.kind, shape.depth)
     throw error
   }
 }
 
-/** The start and the end of each sliced member's value. The envelope may still be malformed. */
+/** The start and end positions of each value that is to stay unparsed. The JSON around these values may still be malformed. */
 function findSlices(source: Buffer, shape: Envelope): number[] {
   const bounds: number[] = []
   const depthMax = JSON_DEPTH_MAX + shape.depth
@@ -121,7 +121,7 @@ function findSlices(source: Buffer, shape: Envelope): number[] {
         throw shape.tooLarge(source)
       continue
     }
-    // An item has at most two strings: a name and a value.
+    // Too many strings mean invalid JSON, because each field or element has at most two: a name and a value.
     if (++stringCount > 2 * itemCount + 1) throw new JsonFault(position)
     const nameStart = position
     position = skipString(source, position)
@@ -146,7 +146,7 @@ function isName(source: Buffer, start: number, end: number, name: string): boole
   return false
 }
 
-/** `from` is the position of the opening quote. Returns the position after the closing quote, and checks nothing. */
+/** Returns the position after the JSON string whose opening quote is at `from`. It does not validate the string. */
 function skipString(source: Buffer, from: number): number {
   let position = from + 1
   for (;;) {

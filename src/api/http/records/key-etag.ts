@@ -1,4 +1,4 @@
-// The ETag of a key's value is "TERM-OFFSET". The key decides the partition, so it names one record for all time.
+// The ETag of a key's value is "TERM-OFFSET". The key determines the partition, so the ETag never refers to a different record.
 import { termAt, type History } from '../../../base/terms.ts'
 import type { KeyCondition } from '../../../services/log/port/log.ts'
 
@@ -10,7 +10,7 @@ export function keyEtag(topic: History, partition: number, offset: number): stri
 export function keyConditionOf(etag: string): Omit<KeyCondition, 'key'> | undefined {
   if (etag === '*') return { expected: 'any' }
   if (!/^"[\w-]{1,64}"$/.test(etag)) return undefined
-  // No topic has the term '', so an ETag of another form matches no record.
+  // A malformed ETag gets the empty term, which no topic has, so it matches no record.
   const [, term = '', offset = 0] = /^"(.+)-(\d{1,15})"$/.exec(etag) ?? []
   return { expected: Number(offset), term }
 }

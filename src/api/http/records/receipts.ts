@@ -18,8 +18,8 @@ export function receiptJson(
 }
 
 /**
- * The receipts of all records, in the order of the request. If a part has failed, it throws: that part's error if it is the only
- * one, and otherwise an error whose `results` hold a receipt or a problem for each record.
+ * The JSON receipts of all records, in request order. Throws if the append to any partition failed: that error itself if there was only one
+ * partition, and otherwise an error whose `results` hold a receipt or a problem document for each record.
  */
 export function resultsJson(
   context: RequestContext,

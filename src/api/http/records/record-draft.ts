@@ -14,7 +14,7 @@ import type { RequestHead } from '../server/request.ts'
 
 const HEADER_PREFIX = 'record-header-'
 const ASCII = /^[\t\u0020-\u007e]*$/
-/** The default of `curl -d`. It says nothing about the value. */
+/** The Content-Type that `curl -d` sends by default. It says nothing about the body, so it is treated as missing. */
 const CURL_DEFAULT_TYPE = 'application/x-www-form-urlencoded'
 const NDJSON_TYPES = ['application/x-ndjson', 'application/ndjson', 'application/jsonl']
 
@@ -61,7 +61,7 @@ export function draftFromRequest(
   const contentType = namedContentType(headers['content-type'])
   if ((headers['record-key'] ?? headers['record-key-base64']) !== undefined)
     throw invalid('The key belongs in the query, not in a Record-Key header.', 'Use …/records?key=ada.')
-  // A '+' that was not percent-encoded arrives as a space.
+  // Restore '+' in a base64 key: one that was not percent-encoded arrives as a space.
   const key = parseKey(query.key, query.keyBase64?.replaceAll(' ', '+'), invalid)
   const { form, value } = valueOfBody(body, contentType)
   return {
@@ -85,7 +85,7 @@ function recordHeaders({ headers, rawHeaders }: RequestHead): readonly RecordHea
     else if (name === 'record-headers-base64') fields.push({ name, pairs: parseHeaderList(value) })
   }
   if (fields.length === 0) return []
-  // Proxies reorder fields of different names, and the log recognizes a retry only if its records are equal.
+  // Sort the headers of an idempotent request. Proxies may reorder them, and the log recognizes a retry only if its records are equal.
   if ((headers['idempotency-key'] ?? headers['producer-id']) !== undefined)
     fields.sort((one, other) => (one.name < other.name ? -1 : one.name > other.name ? 1 : 0))
   const pairs = fields.flatMap((field) => field.pairs)
@@ -95,7 +95,7 @@ function recordHeaders({ headers, rawHeaders }: RequestHead): readonly RecordHea
 
 /** Parses `name=base64, name=base64`. Unlike Record-Header-*, this form passes through proxies unchanged. */
 function parseHeaderList(list: string): RecordHeader[] {
-  // One more than allowed is enough for the error.
+  // Parse at most one header beyond the limit, which is enough for the later check to reject the record.
   return (list.match(/[^,\s]+/g) ?? []).slice(0, RECORD_HEADERS_MAX + 1).map((item) => {
     const at = item.indexOf('=')
     if (at === -1)
@@ -107,7 +107,7 @@ function parseHeaderList(list: string): RecordHeader[] {
   })
 }
 
-/** Node decodes header bytes as Latin-1, but most clients send UTF-8. */
+/** Re-decodes a header value as UTF-8 if that is valid. Node decodes header bytes as Latin-1, but most clients send UTF-8. */
 export function fromWire(text: string): string {
   if (ASCII.test(text)) return text
   const bytes = Buffer.from(text, 'latin1')
@@ -119,7 +119,7 @@ export function toWire(text: string): string {
   return Buffer.from(text, 'utf8').toString('latin1')
 }
 
-/** Strict, because Node silently skips invalid characters. */
+/** Decodes base64, and throws if it is invalid. Node's own decoder silently skips invalid characters. */
 export function parseBase64(text: string, makeError: MakeError): Buffer {
   const bytes = Buffer.from(text, 'base64')
   if (bytes.toString('base64') === text) return bytes

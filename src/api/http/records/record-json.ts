@@ -30,13 +30,13 @@ export function recordReferenceJson(
   return JSON.stringify({ topic, partition, offset, timestamp, omitted: true, size: value.byteLength, href })
 }
 
-/** One line per record, in offset order. */
+/** Encodes each record of a batch as one line of JSON, in offset order. */
 export function batchLines(topicName: string, partition: number, batch: CommittedBatch): readonly string[] {
   const prefix = linePrefix(topicName, partition)
   return batch.records.map((record) => lineOf(prefix, record))
 }
 
-/** Like `batchLines`, with each value's form and size instead of the value. Binary frames send values separately. */
+/** Encodes each record as JSON with its value's form and size instead of the value, which binary WebSocket frames send separately. */
 export function batchHeads(topicName: string, partition: number, batch: CommittedBatch): readonly string[] {
   const prefix = linePrefix(topicName, partition)
   return batch.records.map((record, index) => {
@@ -49,7 +49,7 @@ export function appendedAtMember({ timestampMs }: StoredRecord, atMs = timestamp
   return atMs === timestampMs ? '' : `,"appendedAt":"${timeText(atMs)}"`
 }
 
-/** A line of `batchHeads` for a record of a group, without `appendedAt` and `headerList`. */
+/** Encodes a consumer group's record for a binary WebSocket frame: JSON without the value, `appendedAt` or `headerList`. */
 export function recordHeadJson(
   topicName: string,
   partition: number,
@@ -72,7 +72,7 @@ function lineOf(prefix: string, record: StoredRecord, value = valueMember(record
   )
 }
 
-/** Encodes a record that has no offset yet. Its fields follow `members`, which must not be empty. */
+/** Encodes a record that has no offset yet as JSON. The fields of `members`, which must not be empty, come first. */
 export function draftJson(members: object, record: Content & Pick<RecordDraft, 'timestampMs'>): string {
   const timestamp = record.timestampMs === undefined ? undefined : timeText(record.timestampMs)
   return finishLine(JSON.stringify({ ...members, timestamp }).slice(0, -1), record, valueMember(record), '')
@@ -106,7 +106,7 @@ function sizeMembers({ form, value }: StoredRecord): string {
   return form === 'tombstone' ? '' : `,"form":"${form}","size":${value.byteLength}`
 }
 
-/** The member `headerList`. It is present only if a header name is repeated, because `headers` joins such values. */
+/** The JSON field `headerList`, which lists headers separately. Only sent if a name repeats, because `headers` joins such values. */
 function headerListMember({ headers }: StoredRecord): string {
   if (headers.length < 2 || new Set(headers.map(([name]) => name)).size === headers.length) return ''
   const list = headers.map(([name, value]) => ({ name, base64: value === null ? null : base64Of(value) }))
@@ -117,7 +117,7 @@ export function base64Of(field: TextOrBytes): string {
   return Buffer.from(field).toString('base64')
 }
 
-/** Each name appears once, in `headers` or in `headersBase64`. Repeated values are joined with commas, as in HTTP. A name is null if all its values are. */
+/** Encodes `headers` and `headersBase64`. A repeated name's values are joined with commas, as in HTTP, or give null if all are null. */
 function headerMembers(headers: StoredRecord['headers']): string {
   const named = new Map<string, TextOrBytes[]>()
   for (const [name, value] of headers) {
@@ -145,12 +145,12 @@ function objectMember(name: string, members: readonly string[]): string {
   return members.length === 0 ? '' : `,"${name}":{${members.join(',')}}`
 }
 
-/** Adds members to a JSON object without parsing it, which would change a record's value. Neither may be empty. */
+/** Appends fields to a serialized JSON object without parsing it, which could alter a record's value. Neither object may be empty. */
 export function withMembers(json: string, members: object): string {
   return `${json.slice(0, -1)},${JSON.stringify(members).slice(1)}`
 }
 
-/** The member `term` of a record that a group delivers. */
+/** The JSON field `term`, with its leading comma, for a record that a consumer group delivers. Empty if there is no term. */
 export function termMember(term: string | undefined): string {
   return term === undefined ? '' : `,"term":"${term}"`
 }

@@ -1,8 +1,6 @@
 const RFC_3339 = /^(\d{4})-(\d{2})-(\d{2})T\d{2}:\d{2}:\d{2}(?:\.\d{1,9})?(?:Z|[+-]\d{2}:\d{2})$/
 
-/**
- * The latest time that RFC 3339 can express. A zone offset can exceed it, and clients cannot parse five-digit years.
- */
+/** The end of the year 9999 in UTC. A time with a zone offset can lie beyond it, but clients cannot parse five-digit years. */
 const TIMESTAMP_MS_MAX = Date.UTC(9999, 11, 31, 23, 59, 59, 999)
 
 /** Parses an RFC 3339 time from 1970 to 9999 (UTC) to whole epoch milliseconds. Returns undefined if it is invalid. */
@@ -16,7 +14,7 @@ export function parseTimestamp(text: string): number | undefined {
   return timeMs >= 0 && timeMs <= TIMESTAMP_MS_MAX ? timeMs : undefined
 }
 
-/** Cached, because consecutive records often have the same timestamp. */
+/** The most recently formatted timestamp. It is cached, because consecutive records often have the same one. */
 let newest = { ms: 0, text: '1970-01-01T00:00:00.000Z' }
 
 /** Formats a time as RFC 3339. Clamps it, because an out-of-range time would break the stream here or in the client. */

@@ -20,7 +20,7 @@ const TYPE_OF_FORM: Readonly<Record<RecordForm, string>> = {
   tombstone: 'application/octet-stream',
 }
 
-/** Enough for an HTTP producer's headers plus those of a dead letter. Clients reject a response with a much larger head. */
+/** The most record headers sent as HTTP headers: an HTTP producer's limit plus dead-letter headers. Clients reject much more. */
 const SHOWN_MAX = { headers: RECORD_HEADERS_MAX + 3, bytes: RECORD_HEADERS_BYTES_MAX + 2_048 }
 
 /** The headers of a response whose body is the value of this record. */
@@ -51,7 +51,7 @@ function isShown(pairs: StoredRecord['headers']): boolean {
   return pairs.length <= SHOWN_MAX.headers && byteCount <= SHOWN_MAX.bytes
 }
 
-/** Tracing and CloudEvents libraries look for their headers under the standard names. */
+/** The HTTP name of a record header. Trace and CloudEvents headers get no prefix, because libraries look for their standard names. */
 function httpNameOf(name: string): string {
   return isContextHeader(name) ? name.toLowerCase() : `Record-Header-${name}`
 }
@@ -63,7 +63,7 @@ function addRecordHeaders(headers: OutgoingHttpHeaders, pairs: StoredRecord['hea
   const binary: string[] = []
   for (const [name, value] of pairs) {
     const values = named.get(name.toLowerCase())
-    // A Kafka producer can give a header any name, and no value.
+    // A Kafka producer can store a null value, or a name that HTTP forbids. Such headers go into Record-Headers-Base64.
     if (value === null || !HEADER_NAME.test(name))
       binary.push(encodeURIComponent(name) + (value === null ? '' : `=${base64Of(value)}`))
     else if (typeof value !== 'string' || !isHeaderText(value) || /^[ \t]|[ \t]$/.test(value))

@@ -223,12 +223,12 @@ export const BROKER_ENDPOINTS: readonly Endpoint[] = [
 async function describeBrokers(context: RequestContext) {
   const { direct } = context
   const [stats, brokers] = await Promise.all([direct.statistics.brokers(), direct.cluster.describe()])
-  // Rate and latency reveal the traffic of all topics.
+  // Hide rate and latency from callers without the right to see them, because they reveal the traffic of all topics.
   const hidden = seesBrokerDetails(context) ? {} : { recordsPerSecond: undefined, latency: undefined }
   return brokers.map((broker) => ({ ...brokerJson(broker, stats.get(broker.id)), ...hidden }))
 }
 
-/** Error: 'not-found'. */
+/** Finds the broker with this id. Errors: 'not-found'. */
 function namedMember<Broker extends { readonly id: string | number }>(
   brokers: readonly Broker[],
   id: string,

@@ -9,7 +9,7 @@ import { clusterName, type Exchange, type RequestContext } from '../server/conte
 import { sendResponse } from '../server/response.ts'
 
 export const CONSOLE_PATH = '/console/'
-/** No screen's path looks like this, because topics and groups are one level deeper. */
+/** Tells static files from the console's own routes. Topic and group names may contain dots too, but are one path segment deeper. */
 const FILE_NAME = /^[\w-]+\.\w+$/
 
 const TYPES: Readonly<Record<string, string>> = {
@@ -19,9 +19,9 @@ const TYPES: Readonly<Record<string, string>> = {
   svg: 'image/svg+xml',
   json: 'application/json',
 }
-/** No page lies deeper, and a long path must not make a large response. */
+/** The most `../` segments in a relative link. No real page is deeper, and a very long path must not inflate the response. */
 const DEPTH_MAX = 16
-/** A Content-Security-Policy cannot name an IPv6 address, and other characters could end its directive. */
+/** Matches origins that are safe in a Content-Security-Policy: no IPv6 addresses, and no characters that could end a directive. */
 const POLICY_ORIGIN = /^https?:\/\/[\w.-]+(?::\d+)?(?=\/|$)/
 
 /** The route of a page for people. It is hidden from the OpenAPI document, and holds no data that needs a grant. */
@@ -43,12 +43,12 @@ export const CONSOLE_ENDPOINTS: readonly Endpoint[] = [
   endpoint({ route: pageRoute('/console'), handle: (c) => c.redirect(`.${CONSOLE_PATH}`, 308) }),
   endpoint({
     route: pageRoute(`${CONSOLE_PATH}*`),
-    // An issuer sends the browser back with parameters of its own choice, which only the page reads.
+    // Allow any query: after a login, the identity provider redirects here with parameters of its own, which only the page reads.
     ignoresQuery: true,
     handle: ({ env }) => {
       const rest = env.path.slice(CONSOLE_PATH.length)
       const name = FILE_NAME.test(rest) ? rest : 'index.html'
-      // The manual uses the console's styles and scripts, so only the page can be turned off.
+      // Turning the console off blocks only its HTML page, because the manual shares its styles and scripts.
       if (name === 'index.html' && env.options.console === 'off')
         throw new SynodError('not-found', 'This broker does not serve the console.', {
           hint: 'Start it with --console on.',
@@ -65,7 +65,7 @@ export const CONSOLE_ENDPOINTS: readonly Endpoint[] = [
 export function servedOf(context: RequestContext): Served {
   const { options } = context
   const { cluster, access } = context.direct
-  // Pages need no credentials, and only the console needs the members.
+  // Omit the broker list if the console is off. Only the console needs it, and anyone can load these pages.
   const brokers = options.console === 'off' ? [] : cluster.brokers().toSorted((a, b) => a.id - b.id)
   const issuers = options.console === 'off' ? [] : access.issuers().filter((issuer) => issuer.kind === 'jwt')
   return {
@@ -88,12 +88,12 @@ function rootFrom(path: string): string {
   return '../'.repeat(Math.min(DEPTH_MAX, path.split('/').length - 2)) || './'
 }
 
-/** Text has its quotes escaped, so only attributes match. */
+/** Makes a page's root-relative `href` and `src` links relative to `path`. Page text cannot match, because its quotes are escaped. */
 export function withRelativeLinks(page: string, path: string): string {
   return page.replaceAll(/(?<=\s(?:href|src)=")\/(?!\/)/g, rootFrom(path))
 }
 
-/** A page may load only this broker's files, and may connect only to the cluster's members and the token endpoints of its issuers. */
+/** The console's Content-Security-Policy: load only this broker's files, and connect only to brokers and issuers' token endpoints. */
 function policyOf({ brokers, providers }: Served): string {
   const origins = brokers.flatMap(({ url }) => POLICY_ORIGIN.exec(url) ?? [])
   const issuers = providers.flatMap(({ tokenUrl }) => POLICY_ORIGIN.exec(tokenUrl) ?? [])
@@ -116,8 +116,8 @@ export function pagePolicy(connectSources: readonly string[]): string {
 }
 
 /**
- * Sends a built file. If its name contains its hash, browsers may keep it. Pages and the worker carry the list of
- * members, so browsers must revalidate those. It bypasses Hono's responses and `etag`, which copy the body.
+ * Sends a static file. Browsers may cache files with a hash in their name, but must revalidate HTML pages and the web worker, whose
+ * responses list the brokers. It bypasses Hono's responses and `etag` middleware, which copy the body.
  */
 export function sendBuiltFile(context: Exchange, name: string, gzipped: Buffer) {
   const { incoming: request, outgoing: response } = context

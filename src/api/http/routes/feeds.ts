@@ -32,8 +32,8 @@ const STREAM_TEXT =
   'failure ends the stream with a `problem` event. Sessions get the same events with a `watch` frame.'
 
 /**
- * Serves a feed as server-sent events. The path parameters, if any, are the topic and the partition.
- * A route with a query of its own cannot be resumed.
+ * Serves an event feed as server-sent events. The path parameters, if any, are the topic and the partition. The parameters for resuming
+ * (`after`, Last-Event-ID) are added only if the route declares no query of its own.
  */
 export function feedEndpoint(feed: FeedDefinition, route: FeedRoute): Endpoint {
   const request = { ...(route.request?.query === undefined && RESUMING), ...route.request }

@@ -38,7 +38,7 @@ import { TRANSACTION_ENDPOINT } from './transactions.ts'
 import { WEBHOOK_ENDPOINTS } from './groups/webhooks.ts'
 import { WORKER_ENDPOINTS } from './groups/workers.ts'
 
-// Each document is built on first use.
+// The cached OpenAPI and AsyncAPI documents. Each is built on first use.
 let openapi: Record<string, unknown> | undefined
 let asyncapi: Record<string, unknown> | undefined
 let yaml: string | undefined
@@ -118,7 +118,7 @@ export const ENDPOINTS: readonly Endpoint[] = [
   ...PAGE_ENDPOINTS,
 ]
 
-/** Generating the YAML blocks the broker for a quarter of a second, so the bundle has a copy of the checked-in file. */
+/** The OpenAPI document as YAML. The bundled copy is used if there is one, because generating it blocks the broker for 250 ms. */
 function openapiYaml(): string {
   const copy = new URL('openapi.yaml', import.meta.url)
   return existsSync(copy) ? readFileSync(copy, 'utf8') : toYaml(openapiDocument(ENDPOINTS))

@@ -169,7 +169,7 @@ export const LATEST_VALUE_ENDPOINTS: readonly Endpoint[] = [
       )
       const ETag = keyEtag(topic, partition, record.offset)
       if (sentNotModified(exchange, headers['if-none-match'], { ETag })) {
-        // Charge for the value anyway, because the broker has loaded it.
+        // Charge the value to the read rate limit even for a 304, because the broker has loaded it.
         exchange.meter.pay('readBytesPerSecond', record.value.length)
         return ALREADY_SENT
       }
@@ -250,7 +250,7 @@ interface WriteInput {
   readonly headers: z.output<typeof writeHeaders>
 }
 
-/** `parse` returns the record without its key. It runs only once the write is admitted. */
+/** Appends a value or tombstone for the key in the path. `parse` builds the record, and runs only after the write is admitted. */
 async function writeKey(
   request: ApiRequest,
   { params, query, headers }: WriteInput,
@@ -266,7 +266,7 @@ async function writeKey(
     if (elsewhere !== undefined) return elsewhere
     const outcomes = await write.append(plan)
     const outcome = outcomes[0]!
-    // The write may have waited for its leader during a recovery.
+    // Use the topic's latest terms for the ETag, because a recovery may have opened a new one while the write waited for a leader.
     const etagAt = (offset: number) =>
       keyEtag(withLatestTerms(request, topic), plan.parts[0]!.partition, offset)
     if (outcome.receipt === undefined) throw withEtag(outcome.error, etagAt)

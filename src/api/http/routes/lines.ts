@@ -12,7 +12,7 @@ import { sendJson } from '../server/response.ts'
 import { acks, APPEND_CODES, replayedHeaders, targetPartition } from './produce.ts'
 
 const POINTER_LENGTH_MAX = 256
-/** These headers are rejected, because ignoring them would make a retry look safe. */
+/** The idempotency headers that this endpoint does not support. They are rejected, because ignoring them would make a retry look safe. */
 const UNSUPPORTED_HEADERS = Object.keys(idempotencyHeaders.shape).filter((name) => name !== 'idempotency-key')
 
 const linesReceiptSchema = z

@@ -348,7 +348,7 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
   }),
 ]
 
-/** The errors do not quote a key, because clients log them. */
+/** Decodes the record keys to erase. Its errors never quote a key, because clients log errors. */
 function keysOf({ keys = [], keysBase64 = [] }: z.infer<typeof erasureSchema>): (string | Buffer)[] {
   const count = keys.length + keysBase64.length
   if (count > ERASED_KEYS_MAX)
@@ -367,7 +367,7 @@ export function locationOf({ id }: Operation) {
   return { Location: `/v1/operations/${id}` }
 }
 
-/** Throws `code` if the number is not a valid broker id. */
+/** Parses a broker id. Throws an error with `code` if the number is out of range. */
 export function namedBroker(text: string, code?: ErrorCode): BrokerId {
   const id = Number(text)
   if (id >= 1 && id <= BROKER_ID_MAX) return brokerId(id)

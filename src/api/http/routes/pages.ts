@@ -24,22 +24,22 @@ type PageType = (typeof PAGE_TYPES)[number]
 /** Unlike the console, these pages may connect to any host, so that their examples work in a browser's developer tools. */
 const POLICY = pagePolicy(['http:', 'https:', 'ws:', 'wss:'])
 const PLACEHOLDERS = /\{served\}|\{clusterName\}|(?:http|ws):\/\/\{broker\}/g
-/** The values of placeholders may contain quotes and angle brackets. */
+/** How to escape a placeholder's value in each page format, because values may contain quotes and angle brackets. */
 const ESCAPES: Readonly<Record<PageType, (text: string) => string>> = {
   'text/markdown': (text) => text,
   'text/html': escapeHtml,
   'application/json': (text) => JSON.stringify(text).slice(1, -1),
 }
-/** A browser's Accept header has fewer than 200 characters. The rest of a longer one is not worth parsing. */
+/** Only this many characters of an Accept header are parsed. A browser's has fewer than 200. */
 const ACCEPT_LENGTH_MAX = 1_024
-/** The noun for the subject of the pages below each path. */
+/** The noun that a 404 message uses for a page below each path, as in "There is no error code 'x'". */
 const NOUNS: ReadonlyMap<string, string> = new Map([
   ['/docs', 'page'],
   ['/docs/api', 'operation'],
   ['/problems', 'error code'],
 ])
 
-/** The pages for people. They are hidden from the OpenAPI document, because generated clients do not need them. */
+/** The documentation pages. They are hidden from the OpenAPI document, because generated clients do not need them. */
 export const PAGE_ENDPOINTS: readonly Endpoint[] = [
   endpoint({
     route: pageRoute(SEARCH_FILE),
@@ -70,7 +70,7 @@ function page(route: string): Endpoint {
   })
 }
 
-/** Suggests a similar name if there is one. */
+/** The 404 error for a documentation page. Its hint suggests a page with a similar name, if there is one. */
 function missingPage(path: string): SynodError {
   const parent = path.slice(0, path.lastIndexOf('/'))
   const name = path.slice(parent.length + 1)
@@ -87,7 +87,7 @@ function missingPage(path: string): SynodError {
   })
 }
 
-/** Picks the variant for this cluster, and fills in what the build cannot know. */
+/** The text of a documentation page: the version that suits this cluster's settings, with placeholders such as the broker URL filled in. */
 function textOf(type: PageType, path: string, context: RequestContext): string {
   const text =
     (context.principal.isOpen === true ? undefined : builtPage(pageFile(type, path, 'keys'))) ??
@@ -131,13 +131,13 @@ export function preferredType<Type extends string>(
   })
 }
 
-/** The weight of the most specific matching range, or 0. */
+/** The `q` weight that an Accept header gives this type, taken from the most specific matching media range. 0 if none matches. */
 function weightOf(type: string, ranges: readonly Accept[]): number {
   const group = `${type.split('/', 1)[0]}/*`
   for (const wanted of [type, group, '*/*']) {
     const range = ranges.find((each) => each.type === wanted)
     if (range === undefined) continue
-    // Hono's own `q` counts an invalid weight as 1.
+    // Parse `q` here, because Hono would treat an invalid weight as 1.
     const weight = Number(range.params['q'] ?? 1)
     return weight <= 1 ? weight : 0
   }

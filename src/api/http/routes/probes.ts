@@ -88,7 +88,7 @@ export const PROBE_ENDPOINTS: readonly Endpoint[] = [
     handle: async (c) => {
       const machine = machineBehind(c.env.options, c.env.incoming)
       if (machine === undefined) return c.text(await c.env.options.metrics(), 200)
-      // Each scrape would reach a different process, so its counters would jump.
+      // Refuse metrics on the shared port: each scrape could reach a different broker process, so the counters would jump.
       throw new SynodError('not-found', 'Several processes share this port, and each has its own metrics.', {
         hint: `Collect /metrics from the port of each process: ${machine.sharedPort + 1} and up.`,
       })
@@ -116,7 +116,7 @@ function probe(route: Probe): Endpoint {
       },
     },
     handle: (c) => {
-      // The texts name other brokers. A starting broker knows no keys, so it also shows them to its own machine.
+      // Reasons name other brokers, so show them only to authorized callers, and to local ones, as a starting broker cannot check keys yet.
       const isShown =
         new RequestCredentials(c.env.incoming, c.env.address).isLocal || seesBrokerDetails(c.env)
       const { status, body } = probeResponse(route.path, c.env.direct.cluster.health(), {
@@ -129,14 +129,14 @@ function probe(route: Probe): Endpoint {
   })
 }
 
-/** Set if the request came through the port that the processes of a machine share. */
+/** Returns the machine if the request arrived on the port that its broker processes share, and otherwise undefined. */
 function machineBehind({ machine }: GatewayOptions, { socket }: IncomingMessage): SharedMachine | undefined {
   return machine !== undefined && socket.localPort === machine.sharedPort ? machine : undefined
 }
 
 interface ProbeCircumstances {
   readonly isClosing: boolean
-  /** The caller may see the reasons. */
+  /** Whether the response may include the reason for a failed probe, and clock warnings. */
   readonly isShown: boolean
   /** Set if `/readyz` answers for all processes of this machine. */
   readonly machine: SharedMachine | undefined

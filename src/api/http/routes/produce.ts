@@ -279,7 +279,7 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
   }),
 ]
 
-/** A request whose partition the broker chooses is redirected only if one broker leads the whole topic. */
+/** The 307 for a produce with `redirect=true`. If the broker chose the partition, it redirects only if one broker leads the whole topic. */
 export function redirectionOf(
   request: ApiRequest,
   query: RedirectQuery,
@@ -291,8 +291,8 @@ export function redirectionOf(
 }
 
 /**
- * The response when all parts are stored. It has Synod-Leader if one broker leads them all, Record-Slot if one slot holds all
- * records, and Idempotency-Replayed if nothing was new.
+ * The response to a successful produce. It has Synod-Leader if one broker leads all its partitions, Record-Slot if one slot holds all
+ * records, and Idempotency-Replayed if an earlier attempt had stored everything.
  */
 export function receipts(
   request: ApiRequest,

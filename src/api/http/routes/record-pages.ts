@@ -51,7 +51,7 @@ import { mayRunAsCode } from '../server/cors.ts'
 import { disconnectSignal } from '../server/http-connection.ts'
 import { redirected, reserveUntilSent, sendJson, sendResponse } from '../server/response.ts'
 
-/** A cache may go on serving records for this long after they were trimmed or erased. */
+/** The `max-age` of cacheable reads, in seconds. A cache may serve records for this long after they were trimmed or erased. */
 const CACHED_S = 3_600
 /** Increment this when the representation of records changes, to invalidate cached responses. */
 const FORMAT_VERSION = 2
@@ -158,7 +158,7 @@ export const RECORD_PAGE_ENDPOINTS: readonly Endpoint[] = [
           )
         : {}
       if (sentNotModified(exchange, headers['if-none-match'], caching)) return
-      // A strong ETag promises identical bytes, so such a page omits what changes.
+      // A page with an ETag omits the high watermark and log start: they change, and a strong ETag promises identical bytes.
       const end = highWatermark === undefined ? '' : `"highWatermark":${highWatermark},`
       const live = isImmutable ? '' : `${end}"logStart":${page.logStart},`
       sendPage(exchange, page, `"nextOffset":${page.nextOffset},${live}`, caching)
@@ -271,14 +271,14 @@ export const RECORD_PAGE_ENDPOINTS: readonly Endpoint[] = [
       const sent = valueHeaders(partition, record)
       if (mayRunAsCode(exchange.incoming, record.contentType))
         sent['Content-Type'] = 'text/plain; charset=utf-8'
-      // Compaction copies a record out of the slot that first held it, and the copy has no ballot.
+      // Omit the slot and ballot of a record that compaction has copied out of its original slot: the copy has no ballot.
       if (batch.ballot !== undefined)
         Object.assign(sent, { 'Record-Slot': String(batch.slot), 'Record-Ballot': batch.ballot })
       const range = { partition, fromOffset: offset, nextOffset: offset + 1, count: 1 }
       const status = record.form === 'tombstone' ? 204 : 200
       if (status === 200) Object.assign(sent, cachingOf(exchange, target.topic, range, false))
       if (sentNotModified(exchange, headers['if-none-match'], sent)) return ALREADY_SENT
-      // The value is a view of its batch, and keeps the whole batch in memory.
+      // Reserve the size of the whole batch, because the value is a view that keeps all of it in memory.
       reserveUntilSent(exchange, batch.byteLength)
       sendResponse(exchange.outgoing, { status, headers: sent, body: record.value })
       return ALREADY_SENT
@@ -304,7 +304,7 @@ function pageRequest(
   }
 }
 
-/** `members` are further JSON members, each followed by a comma. */
+/** Sends a page of records as JSON. `members` holds extra serialized fields, each followed by a comma. */
 function sendPage(
   exchange: Exchange,
   page: TopicPage<string>,
@@ -318,8 +318,8 @@ function sendPage(
 }
 
 /**
- * Allows caching a range of committed records: without revalidation if the URL has a cursor, which names a term, because
- * a name alone can be reused by a new topic.
+ * The caching headers for a range of committed records. Caches may skip revalidation only if the URL has a cursor, which identifies the
+ * topic's term. A topic name alone is not enough, because a new topic can reuse it.
  */
 function cachingOf(
   { principal }: Exchange,
@@ -333,14 +333,14 @@ function cachingOf(
   namesTerm: boolean,
 ): OutgoingHttpHeaders {
   const freshness = namesTerm ? `max-age=${CACHED_S}, immutable` : 'no-cache'
-  // A range can only lose records, so their number tells its versions apart.
+  // If the range has gaps, add its record count to the ETag. Records can only be removed, so the count identifies the version.
   const gaps = count === nextOffset - fromOffset ? '' : `-${count}`
   return {
-    // The term of the last record also identifies the history of all earlier records.
+    // The ETag needs only the last record's term, because that also determines the history of all earlier records.
     ETag: `"${FORMAT_VERSION}-${termAt(topic, partition, nextOffset - 1)}-${partition}-${fromOffset}-${nextOffset}${gaps}"`,
-    // Records that need credentials are not stored, because a browser would keep them on its disk after a logout.
+    // Only anonymous reads may be cached. A browser would otherwise keep protected records on its disk after a logout.
     'Cache-Control': principal.id === ANONYMOUS ? freshness : 'no-store',
-    // Cross-origin responses have additional headers.
+    // Caches must distinguish origins, because cross-origin responses have additional CORS headers.
     Vary: 'Origin',
   }
 }

@@ -135,7 +135,7 @@ export const STREAM_ENDPOINTS: readonly Endpoint[] = [
     isStream: true,
     handle: async ({ env: exchange, req }) => {
       const [query, headers] = [req.valid('query'), req.valid('header')]
-      // The newest position wins: `from` is as old as the page, and a browser that reconnects updates only the header.
+      // Prefer the Last-Event-ID header to the query: a reconnecting browser updates only the header, and repeats the original URL.
       const lastId = headers['last-event-id'] || query.lastEventId
       const from = lastId ? fromCursor(lastId) : query.from
       const wanted = targetRequest(req.valid('param').topic, { ...query, from }, 'latest')
@@ -156,13 +156,13 @@ function targetRequest(
   return { topicName, partitions, from: query.from, fallback, selection: selectionIn(query) }
 }
 
-/** How a stream writes its records. */
+/** The wire format of a record stream: NDJSON or server-sent events. */
 interface StreamFormat {
   readonly type: Parameters<typeof streamHeaders>[0]
   readonly chunkBytesMax: number
   /** Written after every `HEARTBEAT_MS` without data. */
   readonly heartbeat: string
-  /** The text at the start and after a trim. A format without it cannot report a trim, which then ends the stream. */
+  /** The text to send when the stream starts, and after it skips trimmed records. If a format has none, a trim ends the stream. */
   readonly opening?: (subscription: TopicSubscription, reset: ReadReset | undefined) => string
   /** Encodes a chunk lazily: the next piece is requested only when the buffer has room. */
   readonly pieces: (subscription: TopicSubscription, chunk: Chunk) => Iterable<Buffer | string>
@@ -200,7 +200,7 @@ const EVENTS: StreamFormat = {
       yield `id: ${subscription.cursor}\ndata: ${recordJson(subscription.topic.name, partition, record)}\n\n`
     }
     if (records.length > 0) return
-    // An EventSource remembers an id without data, and reports no event.
+    // With no records to send, advance the client's cursor with a bare id. An EventSource stores it without firing an event.
     subscription.advance(partition, position, chunk.nextOffset)
     yield `id: ${subscription.cursor}\n\n`
   },
@@ -233,16 +233,16 @@ async function streamRecords(
   const { incoming, outgoing, options } = exchange
   const ended = exchange.openStream(readNeed(start.topic.name, start.selection))
   ended.throwIfAborted()
-  // `onRevoked` has nothing to do, because `ended` reports a lost right first.
+  // `onRevoked` can be empty: if the caller loses its read right, the `ended` signal fires first and stops the stream.
   const wanted = { bytesMax: format.chunkBytesMax, ends, givesUp: false, onRevoked: () => {} }
   const subscription = new TopicSubscription(exchange, start, wanted)
-  // A stream that ends by itself goes on after the client has closed its side of the connection.
+  // Only an endless stream stops when the client half-closes the connection. One with end offsets runs to completion.
   const left = ends === undefined ? disconnectSignal(outgoing) : undefined
   const isOver = (): boolean => outgoing.destroyed || ended.aborted || left?.aborted === true
   const stop = (): void => subscription.stop()
   outgoing.once('close', stop).on('error', () => outgoing.destroy())
   for (const signal of [ended, left]) signal?.addEventListener('abort', stop)
-  // Clients and proxies time out idle streams, and only a write detects a dead client.
+  // Send heartbeats, because clients and proxies time out idle streams, and only a write detects a dead client.
   const heartbeat = new Ticker(options.timers, HEARTBEAT_MS, () => {
     if (!outgoing.destroyed && !outgoing.writableNeedDrain) outgoing.write(format.heartbeat)
   })
@@ -275,7 +275,7 @@ async function streamRecords(
   }
 }
 
-/** Waits for the caller's limit, for its turn, and whenever the buffer is full. */
+/** Writes encoded records, after waiting for the caller's read rate limit and the reader scheduler. Pauses while the buffer is full. */
 async function writeChunk(
   { outgoing, meter, account, options }: Exchange,
   { byteLength }: Chunk,

@@ -348,7 +348,7 @@ function parseSchedule({ body, incoming }: ApiRequest) {
       "The schedule has both 'encoded' and fields of a record.",
       'Give one of the two.',
     )
-  // Someone who only wants to change the time would otherwise lose the record.
+  // Reject a PUT without a record. A client that only meant to change the due time would otherwise overwrite the scheduled record.
   if (encoded === undefined && !hasRecord)
     throw fieldError(
       'invalid-field',

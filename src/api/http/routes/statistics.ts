@@ -53,7 +53,7 @@ function timeParameter(description: string, example: string) {
     z
       .string()
       .max(40)
-      // A '+' that was not percent-encoded arrives as a space.
+      // Restore the '+' of a time zone offset, which arrives as a space if it was not percent-encoded.
       .transform((text) => parseTimestamp(text.replace(' ', '+')))
       .refine((timeMs) => timeMs !== undefined, EXPECTED_TIME)
       .optional()
@@ -130,7 +130,7 @@ export const STATISTICS_ENDPOINTS: readonly Endpoint[] = [
       const { cluster } = c.env.direct
       const topics = await countedTopics(c.env, names, by)
       const rates = await readRates(c.env, topics, { by, minutes })
-      // A broker that was just removed still appears in the history.
+      // List the current brokers, plus recently removed ones that still appear in the rate history.
       const brokers = () =>
         new Set([...cluster.brokers().map(({ id }) => String(id)), ...rates.series.keys()])
       const series =

@@ -31,7 +31,7 @@ const ORDERS = {
 }
 type Order = keyof typeof ORDERS
 
-/** A position in a sorted list. Its page token is `value name`, or only the name in the order by name. */
+/** A topic's position in a sorted list. Its page token is the sort value and the name, or only the name when sorting by name. */
 interface Position {
   readonly value: number
   readonly name: string
@@ -120,7 +120,7 @@ export const LIST_TOPICS_ENDPOINT = endpoint({
     const query = c.req.valid('query')
     const { prefix = '', search = '', sort = 'name', limit = LIST_LIMIT.default, pageToken } = query
     const after = pageToken === undefined ? undefined : decodePosition(pageToken, sort)
-    // The lookup of any name brings all of this broker's metadata up to date.
+    // Bring this broker's metadata up to date. A linearizable lookup of any topic name, even an empty one, does that.
     if (query.linearizable === 'true') await c.env.direct.topics.find('', { linearizable: true })
     if (query.stats !== 'true' && sort === 'name') {
       const range = { prefix, after: after?.name ?? '', limit: search === '' ? limit + 1 : Infinity }

@@ -45,7 +45,7 @@ const settlementSchema = z
       'records of one partition.',
   })
 
-/** Each record of a worker's batch can have a delivery of its own. */
+/** The consumer group acks of a transaction. They have the same limit as records, since each record may come from a separate delivery. */
 const settleShape = { settle: bounded(z.array(settlementSchema).max(BATCH_RECORDS_MAX)).optional() }
 const settleSchema = z.object(settleShape)
 

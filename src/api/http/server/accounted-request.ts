@@ -3,25 +3,25 @@ import { IncomingMessage } from 'node:http'
 import type { Claim } from '../../../base/pools/pool.ts'
 import type { ConnectionAccount } from '../../service/resources/connection-account.ts'
 
-/** The memory of a request that Node has parsed, with its response, but without the text of its headers. */
+/** The estimated memory of Node's request and response objects, excluding the text of the headers. */
 const REQUEST_BYTES = 4 * 1024
 /** The memory of a buffered chunk besides its content. */
 export const CHUNK_OVERHEAD_BYTES = 512
-/** A connection's pool slot covers this much of its first request, so a small request never fails while its caller is checked. */
+/** This much of a connection's first request is not charged to a memory pool, so a small one never fails while it awaits authorization. */
 export const FREE_BYTES = 16 * 1024
 
 /**
- * A request whose memory is charged to the pool `pipelines` while it waits. Node buffers each chunk of a body that no handler
- * reads yet, and counts only its content: 16 KiB in chunks of one byte take 6 MiB.
+ * A request that charges its memory to the `pipelines` pool while it waits for a handler. Node buffers each unread chunk of a body, but
+ * counts only its content: 16 KiB in chunks of one byte really take 6 MiB.
  */
 export class AccountedRequest extends IncomingMessage {
   #account: ConnectionAccount | undefined
   #claim: Claim | undefined
-  /** Negative while the request has free bytes. */
+  /** The memory charged for the request's head. Unless the request is pipelined, it is negative, as an allowance for body bytes. */
   #headBytes = -FREE_BYTES
   #unreadBytes = 0
 
-  /** `isPipelined`: the request waits behind another one. Call `release` when its response has closed. */
+  /** Starts charging memory to the connection; call `release` when the response closes. `isPipelined`: it waits behind another request. */
   chargeTo(account: ConnectionAccount, isPipelined: boolean): void {
     this.#account = account
     if (!isPipelined) return
@@ -41,7 +41,7 @@ export class AccountedRequest extends IncomingMessage {
     if (chunk !== null && this.readableFlowing !== true) {
       this.#unreadBytes += chunk.byteLength + CHUNK_OVERHEAD_BYTES
       this.#charge()
-      // The parser continues to the end of its socket read, even if the pool has ended the connection.
+      // Drop the chunk if a full memory pool has closed the connection. Node's parser still delivers the rest of its current read.
       if (this.socket.destroyed) return false
     }
     return super.push(chunk, encoding)

@@ -8,12 +8,12 @@ import { ClientGone } from '../../service/caller.ts'
 import type { GatewayOptions } from '../options.ts'
 import { hasBody } from './request.ts'
 
-/** Makes the dispatcher buffer the request body, and selects its size limit. Without it, the body stays unread. */
+/** The kind of an endpoint's request body, which selects its size limit. The body is buffered only if the endpoint declares a kind. */
 export type BodyKind = 'record' | 'batch' | 'lines' | 'copy' | 'admin'
 
 export interface Body {
   readonly bytes: Buffer
-  /** Release this claim when the body is no longer referenced. */
+  /** The body's reservation in the memory pool. Release it when the body is no longer referenced. */
   readonly claim: Claim
 }
 
@@ -46,7 +46,7 @@ export class BodyReader {
   readonly #options: GatewayOptions
   readonly #pool: Pool
   readonly #bytesMax: Readonly<Record<BodyKind, number>>
-  /** Bounded by the connection limit. */
+  /** The bodies that are being read. The connection limit bounds their number. */
   readonly #readings = new Map<IncomingMessage, Reading>()
 
   constructor(options: GatewayOptions, pool: Pool) {
@@ -61,7 +61,7 @@ export class BodyReader {
     }
   }
 
-  /** Errors: 'record-too-large', 'batch-too-large', 'request-timeout', 'overloaded', ClientGone, and those of `recheck`. */
+  /** Buffers a body. Rejects if it is too large or too slow, memory is short, the client disconnects, or the caller loses its right. */
   read(
     request: IncomingMessage,
     response: ServerResponse,
@@ -80,7 +80,7 @@ export class BodyReader {
       }
       const claim = this.#pool.claim(meter.holder, fail)
       const reading: Reading = { startedAtMs: performance.now(), byteCount: 0, recheck, fail }
-      /** Returns false after failing. */
+      /** Grows the body's memory reservation to `byteCount`. If that is not allowed, fails the read and returns false. */
       const reserve = (byteCount: number): boolean => {
         const error = this.#charge(claim, kind, meter, byteCount)
         if (error !== undefined) fail(error)
@@ -102,7 +102,7 @@ export class BodyReader {
       }
       const end = (): void => {
         settle()
-        // `Admission` bounds the writes that are being stored. Other requests can wait long, and end with their connection.
+        // Admin and `lines` requests can wait long, so a full pool may disconnect them. Admission control bounds all other writes.
         if (kind === 'admin' || kind === 'lines') claim.unpin(() => response.destroy())
         else claim.pin()
         const { byteCount } = reading
@@ -119,7 +119,7 @@ export class BodyReader {
     })
   }
 
-  /** Like `read`, for a body that has arrived. The claim is pinned. Errors: 'record-too-large', 'batch-too-large', 'overloaded'. */
+  /** Reserves non-evictable memory for a body that has already arrived. Errors: 'record-too-large', 'batch-too-large', 'overloaded'. */
   accept(kind: BodyKind, meter: Meter, byteCount: number): Claim {
     const claim = this.#pool.claim(meter.holder)
     const error = this.#charge(claim, kind, meter, byteCount)
@@ -127,7 +127,7 @@ export class BodyReader {
     return claim
   }
 
-  /** Ends bodies that are too slow, or whose key was revoked. Call it about once per second. */
+  /** Fails uploads that are too slow, or whose caller's key was revoked. Call it about once per second. */
   sweep(): void {
     const nowMs = performance.now()
     for (const reading of this.#readings.values()) {
@@ -144,7 +144,7 @@ export class BodyReader {
     return this.#readings.has(request)
   }
 
-  /** Raises the claim to `byteCount`, or returns why the body may not be that large. */
+  /** Grows the body's memory reservation to `byteCount`. Returns an error if that exceeds the size limit or the pool's capacity. */
   #charge(claim: Claim, kind: BodyKind, meter: Meter, byteCount: number): SynodError | undefined {
     const more = byteCount - claim.amount
     if (more <= 0) return undefined

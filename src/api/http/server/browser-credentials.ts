@@ -8,16 +8,16 @@ import type { RequestHead } from './request.ts'
 /** Browsers accept a cookie with this prefix only from this very host, and only over HTTPS. */
 const SECURE_PREFIX = '__Host-'
 
-/** A cookie applies to all paths and ports of its host, where other clusters may have logins of their own. */
+/** The login cookie's name includes the cluster id, because cookies are shared by all ports of a host, which may run other clusters. */
 const cookieName = (clusterId: string): string => `synod-${clusterId.slice(0, 8)}`
 
-/** The parameter `ticket`. On a route that does not declare it, the request fails later as with any unknown parameter. */
+/** Reads the query parameter `ticket`. If the route does not declare it, the request is rejected later for an unknown parameter. */
 export function ticketOf(request: RequestHead): PresentedCredentials['ticket'] {
   const { url = '', headers } = request
   if (!url.includes('ticket=')) return undefined
   const text = new URLSearchParams(/\?(.*)/s.exec(url)?.[1]).get('ticket')
   if (text === null) return undefined
-  // A browser sends no Origin when a page reads from its own origin.
+  // Whether the request comes from the ticket's origin. A missing Origin can match too: browsers omit it for same-origin reads.
   const isFrom = (origin: string | undefined): boolean =>
     headers.origin === undefined
       ? origin === undefined || isOwnOrigin(origin, request) || isOwnPage(request)
@@ -25,13 +25,13 @@ export function ticketOf(request: RequestHead): PresentedCredentials['ticket'] {
   return { text, isFrom }
 }
 
-/** The login cookie. A browser also sends it for pages on other ports and sister domains, where it must not be accepted. */
+/** Reads the login cookie, but only for the broker's own pages. Browsers also send it for pages on other ports and sibling domains. */
 export function loginOf(request: RequestHead, clusterId: string): string | undefined {
   const { cookie } = request.headers
   if (cookie === undefined || !isOwnPage(request)) return undefined
   const valueOf = (name: string) => parseCookies(cookie, name)[name]
   const secure = valueOf(SECURE_PREFIX + cookieName(clusterId))
-  // An attacker on the network can forge a plain HTTP page of this host, so such a page gets no secure login.
+  // Ignore the HTTPS login cookie for a plain HTTP page, except on localhost: an attacker on the network could have forged that page.
   if (secure !== undefined && (request.headers.origin?.startsWith('http:') !== true || isPlainLocal(request)))
     return secure
   return isPlainLocal(request) ? valueOf(cookieName(clusterId)) : undefined
@@ -61,14 +61,14 @@ export function loginCookie(
   })
 }
 
-/** Browsers set both headers themselves, and a page cannot change them. */
+/** Whether the request comes from a page that this broker served, judged by Origin and Sec-Fetch-Site, which a page cannot forge. */
 function isOwnPage(request: RequestHead): boolean {
   const { origin, 'sec-fetch-site': site } = request.headers
   if (origin === undefined) return site === 'same-origin'
   return isOwnOrigin(origin, request) && (site === undefined || site === 'same-origin')
 }
 
-/** A proxy may have removed the encryption, but none adds it. */
+/** Whether `origin` is this host. HTTPS always matches, because a proxy may terminate TLS; HTTP matches only on an unencrypted socket. */
 function isOwnOrigin(origin: string, { headers: { host }, socket }: RequestHead): boolean {
   return origin === `https://${host}` || (origin === `http://${host}` && !('encrypted' in socket))
 }

@@ -3,7 +3,7 @@ import { BlockList, isIP } from 'node:net'
 import { plainAddress } from '../../../base/pools/holder.ts'
 import type { RequestHead } from './request.ts'
 
-/** `BlockList.check` takes about a microsecond, so its results are cached. */
+/** The size of the cache of which addresses are trusted proxies. Each uncached `BlockList.check` takes about a microsecond. */
 const VERDICTS_MAX = 10_000
 
 /** Finds the address of a request's client, for the audit log and the limits of anonymous callers. It grants no rights. */
@@ -23,8 +23,8 @@ export class ClientAddresses {
   }
 
   /**
-   * Each proxy appends the address of its own client to X-Forwarded-For. So the list is reliable from its end up to the first
-   * address that is not a trusted proxy, and the client may have made up the rest.
+   * The client's address: the last entry of X-Forwarded-For that is not a trusted proxy, or the peer itself if that is not trusted. Each
+   * proxy appends its own client's address, so earlier entries may be forged.
    */
   of({ socket, headers }: RequestHead): string {
     let address = plainAddress(socket.remoteAddress ?? '')

@@ -22,7 +22,7 @@ export interface GatewayContext {
   readonly addresses: ClientAddresses
 }
 
-/** The caller of an HTTP request or of a WebSocket. It does not refer to the request, which a socket outlives. */
+/** The caller of an HTTP request or WebSocket. It holds no reference to the request, because a WebSocket outlives its handshake. */
 export class RequestContext extends Caller {
   /** The raw query string, without the question mark. */
   readonly search: string
@@ -55,16 +55,16 @@ export class RequestContext extends Caller {
   }
 }
 
-/** One request, which its steps fill in. */
+/** The state of one HTTP request. Routing, authorization and body parsing fill in its fields before the handler runs. */
 export class ApiRequest extends RequestContext {
   readonly incoming: RequestHead
-  /** The route's `access`, with the names in the path. */
+  /** The right that this request requires: the route's `access` rule, applied to the topic and group in the path. */
   need = PUBLIC
   /** The decoded path parameters, in order. */
   params = NO_PARAMS
-  /** The text of the parameters that the route declares. */
+  /** The query parameters as unvalidated text. Only those that the route declares are present. */
   query = NO_QUERY
-  /** Empty unless the endpoint has `body`. */
+  /** The buffered request body. Empty if the endpoint does not declare a `body`. */
   body = NO_BODY
 
   constructor(gateway: GatewayContext, incoming: RequestHead, account: ConnectionAccount) {
@@ -93,11 +93,11 @@ export class Exchange extends ApiRequest {
 
   /** Counts against the caller's limit `streams` until the response closes. Errors: 'rate-limited'. */
   countStream(): void {
-    // No 'close' event will follow, so the count would leak.
+    // Do not count a response that is already destroyed: no 'close' event would follow to release it.
     if (!this.outgoing.destroyed) this.outgoing.once('close', this.meter.openStream())
   }
 
-  /** Like `countStream`, and returns the signal of `interrupt` for the rest of the response. */
+  /** Counts the response against the caller's `streams` limit. The signal aborts if the caller loses its right or the broker shuts down. */
   openStream(need = this.need): AbortSignal {
     this.countStream()
     const { signal, release } = this.interrupt(need)
@@ -107,7 +107,7 @@ export class Exchange extends ApiRequest {
   }
 }
 
-/** A cluster without a name is named after its id, so that two of them still differ. */
+/** The cluster's display name. An unnamed cluster gets one made from its id, so that two such clusters can be distinguished. */
 export function clusterName({
   ports: { cluster },
   options,

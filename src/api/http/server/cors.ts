@@ -38,18 +38,18 @@ const EXPOSED = [
   'Record-Headers-Base64',
   'Record-Omitted',
   'Record-Tombstone',
-  // Producers choose the names of record headers.
+  // The wildcard exposes `Record-Header-*`, which cannot be listed because producers choose the names.
   '*',
 ].join(', ')
 const PREFLIGHT_SECONDS = 600
 const HEADER_LIST = /^[\w!#$%&'*+.^`|~, -]{1,2048}$/
 /** The paths that `anyOriginTopics` allows: producing and reading, but no administration. */
 const RECORDS_PATH = /^\/v1\/topics\/([^/?]+)\/(?:records|events|subscribe)(?:\?(.*)|$)/s
-/** These requests change nothing in the cluster. */
+/** Paths that a read-only console may still POST to, because they change nothing in the cluster. */
 const CREDENTIALS_PATH = /^\/v1\/(?:login|logout|tokens|tickets)$/
 /** The values of Sec-Fetch-Dest for which a page may load from the API. None of them runs or frames the response. */
 const PASSIVE_DESTINATIONS = ['empty', 'document', 'websocket', 'image', 'audio', 'video', 'track']
-/** A client can invent any number of origins, so only this many are logged per hour. */
+/** The most distinct rejected origins that are logged per hour, because a client can invent any number of them. */
 const WARNINGS_MAX = 100
 const HOUR_MS = 3_600_000
 
@@ -87,10 +87,10 @@ export class OriginGuard {
     })
   }
 
-  /** Errors: 'origin-not-allowed'. */
+  /** Throws 'origin-not-allowed' if the request has an Origin header that may not use this URL. */
   checkOrigin({ headers, socket, url = '' }: RequestHead): void {
     if (headers.origin === undefined) return
-    // Anyone on the network can forge a plain HTTP page of this host, so an HTTPS broker does not take it for its own.
+    // A broker with TLS never treats an `http:` origin as its own, because anyone on the network can forge a plain HTTP page.
     const ownHost = 'encrypted' in socket && headers.origin.startsWith('http:') ? undefined : headers.host
     if (isOriginAllowed(headers.origin, ownHost, this.#rules())) return
     if (this.#allowsAnyOrigin(url)) return
@@ -104,7 +104,7 @@ export class OriginGuard {
     this.#reject({ origin }, `The origin '${origin}' is not allowed.`, hint)
   }
 
-  /** A group subscription is more than a read: it creates groups, and takes records away from their workers. */
+  /** Whether `anyOriginTopics` opens this URL to all origins. Never with `group`, which creates groups and takes records from workers. */
   #allowsAnyOrigin(url: string): boolean {
     const [, topic, search] = RECORDS_PATH.exec(url) ?? []
     if (topic === undefined || !this.#gateway.options.anyOriginTopics.includes(topic)) return false
@@ -156,8 +156,8 @@ export class OriginGuard {
 }
 
 /**
- * The console's policy trusts the scripts and styles of its own origin, and a producer chooses the type of a record.
- * Errors: 'origin-not-allowed'.
+ * Throws 'origin-not-allowed' if a browser loads an API response as a script, style or frame. Producers choose a record's content type, and
+ * the console's Content-Security-Policy trusts all scripts and styles from the broker's origin.
  */
 function rejectEmbedding({ headers, url = '' }: RequestHead): void {
   const destination = headers['sec-fetch-dest']
@@ -168,7 +168,7 @@ function rejectEmbedding({ headers, url = '' }: RequestHead): void {
   })
 }
 
-/** Over plain HTTP beyond localhost, a browser does not say what a request is for, so `rejectEmbedding` cannot know. */
+/** Whether a browser might run the response as a script or style. Over non-local plain HTTP, there is no Sec-Fetch-Dest to check. */
 export function mayRunAsCode(request: RequestHead, contentType = ''): boolean {
   return (
     request.headers['sec-fetch-dest'] === undefined && /script|css/i.test(contentType) && isBrowser(request)
@@ -176,9 +176,9 @@ export function mayRunAsCode(request: RequestHead, contentType = ''): boolean {
 }
 
 /**
- * A page can change its Accept-Language, but cannot remove it, nor set `Sec-` headers. The `fetch` of Node sends
- * Sec-Fetch-Mode without Sec-Fetch-Site, which no browser does. Newer versions omit it on plain HTTP beyond loopback. They
- * still write `host` in lower case, which a page cannot make its browser do.
+ * Whether a browser sent the request, judged by headers that a page cannot remove (Accept-Language) or set (`Sec-*`). Unlike any browser,
+ * Node's `fetch` sends Sec-Fetch-Mode without Sec-Fetch-Site. Newer versions omit both on non-local plain HTTP, and are recognized by their
+ * lower-case `host` header, which a page cannot make its browser send.
  */
 function isBrowser({ headers, rawHeaders }: RequestHead): boolean {
   if (headers['sec-fetch-site'] !== undefined) return true
@@ -211,7 +211,7 @@ export interface OriginRules {
   readonly allowed: readonly string[]
   /** Where clients reach this broker, if known. */
   readonly publicUrl: string | undefined
-  /** The public URLs of all brokers. A console continues here when the broker that served it fails. */
+  /** The public URLs of all brokers. They are allowed origins, so that a console served by another broker can fail over to this one. */
   readonly memberUrls?: readonly string[]
 }
 
@@ -232,12 +232,12 @@ export function isOriginAllowed(origin: string, host: string | undefined, rules:
   return isLocalhost(name) || isIP(name) !== 0 || (url.hostname === hostOf(rules.publicUrl) && !isDowngraded)
 }
 
-/** The machine resolves these names itself. Any neighbour can claim other private names, such as those that end in `.local`. */
+/** Host names that this machine resolves itself, so they are safe from DNS rebinding. Any machine on the LAN can claim a `.local` name. */
 const OWN_NAMES = ['localhost', 'host.docker.internal', 'host.containers.internal', hostname().toLowerCase()]
 
 /**
- * Whether the request may come from a page whose host name an attacker has pointed at this broker. Programs reach a
- * broker under many names, such as those of a container or a service, so most names count only for browsers.
+ * Whether the request may be a DNS rebinding attack, from a page whose host name now points at this broker. Programs reach a broker under
+ * many names, such as a container's or a service's, so most unknown names are suspect only if a browser uses them.
  */
 export function mayBeRebound(request: RequestHead, rules: () => OriginRules): boolean {
   const {
@@ -245,7 +245,7 @@ export function mayBeRebound(request: RequestHead, rules: () => OriginRules): bo
     headers: { host = '' },
   } = request
   const isLocal = isLoopback(socket.localAddress)
-  // With TLS, the certificate does not have the attacker's name.
+  // A browser that connects over TLS is not suspect, because the broker's certificate would not match the attacker's host name.
   const isSuspect = (isLocal && host.includes('.')) || (!('encrypted' in socket) && isBrowser(request))
   return isSuspect && isUnknownHost(host, rules)
 }
@@ -278,7 +278,7 @@ function hostOf(url: string | undefined): string | undefined {
   return url !== undefined && URL.canParse(url) ? new URL(url).hostname : undefined
 }
 
-/** An operator may paste the hint from the log into a shell. */
+/** Replaces a malformed origin with a placeholder, because an operator may paste the logged hint into a shell. */
 function pastableOrigin(origin: string): string {
   const [, scheme, host] = /^([a-z][a-z\d+.-]*):\/\/(.*)$/i.exec(origin) ?? []
   return wellFormedHost(host) === undefined ? 'ORIGIN' : `${scheme}://${host}`

@@ -17,7 +17,7 @@ export class RequestCredentials implements PresentedCredentials {
   readonly #request: RequestHead
   readonly #clusterId: string
 
-  /** Only `login` needs the cluster's id. */
+  /** `clusterId` is needed only for reading the login cookie, whose name contains it. */
   constructor(request: RequestHead, address: string, clusterId = '') {
     this.address = address
     this.#clusterId = clusterId
@@ -44,7 +44,7 @@ export class RequestCredentials implements PresentedCredentials {
     return addresses.some((address) => !isLoopback(withoutPort(address.trim())))
   }
 
-  /** The certificate of a proxy says nothing about the clients behind it. */
+  /** The TLS client certificate. It is ignored for a proxied request, because it identifies the proxy and not the client behind it. */
   get certificate(): PresentedCredentials['certificate'] {
     const { forwarded, via, 'x-forwarded-for': forwardedFor, 'x-real-ip': realIp } = this.#request.headers
     const isProxied = (forwarded ?? via ?? forwardedFor ?? realIp) !== undefined
@@ -62,20 +62,20 @@ export class RequestCredentials implements PresentedCredentials {
 }
 
 /**
- * A browser sends its certificate with the requests of every page, as it does cookies. So the certificate counts only
- * for programs and for the broker's own pages, even if `allowedOrigins` lists the other page.
+ * Whether a web page of another origin sent the request. Browsers send client certificates for every page, like cookies, so the certificate
+ * of such a request is ignored, even if `allowedOrigins` lists the page.
  */
 function isFromOtherPage({ headers: { origin, host, 'sec-fetch-site': site } }: RequestHead): boolean {
   if (origin !== undefined && origin !== `https://${host}`) return true
   return site !== undefined && site !== 'same-origin' && site !== 'none'
 }
 
-/** Like `admit`, with the credentials of an HTTP request. */
+/** Authenticates an HTTP request, and checks its caller's rights and rate limits. Returns a promise only if it has to wait. */
 export function admitRequest(caller: Caller, request: RequestHead, terms: Terms): Promise<void> | undefined {
   return admit(caller, new RequestCredentials(request, caller.address, caller.ports.cluster.clusterId), terms)
 }
 
-/** URLs end up in logs and browser histories, and `?key=` would even store the secret. Errors: 'invalid-parameter'. */
+/** Throws 'invalid-parameter' if the URL contains an API key or token. URLs get logged, and `?key=` would store the secret in a record. */
 export function rejectCredentialsInUrl({ url = '' }: RequestHead): void {
   if (!url.includes('synod_') || !(KEY_TEXT.test(url) || TOKEN_TEXT.test(url))) return
   throw new SynodError('invalid-parameter', 'The URL contains a key or a token.', {
@@ -83,10 +83,10 @@ export function rejectCredentialsInUrl({ url = '' }: RequestHead): void {
   })
 }
 
-/** RFC 9728. OAuth clients learn from it where to get a token. */
+/** The path of the protected resource metadata (RFC 9728), from which OAuth clients learn where to get a token. */
 export const RESOURCE_METADATA_PATH = '/.well-known/oauth-protected-resource'
 
-/** The URL at which the client reached this broker. Clients reject metadata that names another one. */
+/** The URL at which the client reached this broker. OAuth clients reject resource metadata that names any other URL. */
 export function resourceUrl({ ports: { cluster }, host }: Pick<Caller, 'ports' | 'host'>): string {
   const publicUrl = cluster.brokers().find(({ id }) => id === cluster.broker)?.publicUrl ?? 'http://localhost'
   const origin = `${publicUrl.startsWith('https:') ? 'https' : 'http'}://${host}`

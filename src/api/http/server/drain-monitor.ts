@@ -2,7 +2,7 @@ import type { Socket } from 'node:net'
 import type { Writable } from 'node:stream'
 import { queuedBytesOf } from '../../../base/listener/node-internals.ts'
 
-/** A longer gap between two sweeps means that this process was paused. Readers then get their full timeout again. */
+/** A longer gap between two periodic stall checks means that this process was paused. Clients' stall timeouts then restart. */
 export const SWEEP_GAP_MS_MAX = 10_000
 
 /** Detects whether a socket is still sending, to distinguish a slow reader from a stalled one. */

@@ -7,13 +7,13 @@ import { streamHeaders } from './response.ts'
 
 const RETRY_MS = 1_000
 export const EVENT_STREAM_HEADERS = streamHeaders('text/event-stream')
-/** Not retryable in general, but an open page should keep trying: the topic may be created a moment later. */
+/** Errors after which an EventSource should reconnect although they are not retryable: the topic may be created a moment later. */
 const RECONNECT_CODES: readonly ErrorCode[] = ['topic-not-found', 'topic-deleted', 'internal']
 
 /**
- * An EventSource reconnects when a stream ends, but stops permanently at any status other than 200. It therefore gets transient
- * failures as a `problem` event, even those that occur before the handler, such as when a starting broker cannot check credentials
- * yet. Returns false, without responding, for other clients and failures.
+ * Sends a transient error to an EventSource as a `problem` event with status 200, because any other status stops it from reconnecting. This
+ * includes errors before the handler, such as when a starting broker cannot check credentials yet. Returns false, without responding, for
+ * other clients and errors.
  */
 export function sentToEventSource(
   request: IncomingMessage,

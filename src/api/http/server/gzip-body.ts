@@ -6,24 +6,24 @@ import { ClientGone } from '../../service/caller.ts'
 import { FEWER_LINES_HINT, type Body } from './body-reader.ts'
 import type { Exchange } from './context.ts'
 
-/** Each chunk of output takes an iteration of the event loop, while other bodies wait. So chunks grow with the input. */
+/** Sizes zlib's output chunks in proportion to the input. Each chunk takes an event loop iteration, during which other bodies wait. */
 const CHUNK = { perInputByte: 128, bytesMin: 16 * 1024, bytesMax: 2 * 1024 * 1024 }
 
-/** Node's types do not know that `info` changes the result. */
+/** `gunzip` with `info: true` returns the engine as well as the buffer. Node's types do not reflect that, hence the cast. */
 const gunzipWithEngine = promisify(gunzip) as unknown as (
   bytes: Buffer,
   options: ZlibOptions & { info: true },
 ) => Promise<{ buffer: Buffer; engine: Gunzip }>
 
-/** People post a .gz file without its Content-Encoding. No text begins with these bytes (RFC 1952, section 2.3.1). */
+/** Detects a .gz file posted without Content-Encoding by its magic bytes (RFC 1952, 2.3.1), with which no text begins. */
 export function looksGzipped(bytes: Buffer): boolean {
   return bytes[0] === 0x1f && bytes[1] === 0x8b && bytes[2] === 8
 }
 
 /**
- * Decompresses a body, and raises its claim. It runs outside the event loop, and one at a time, because the disk needs the same
- * threads. The caller pays for what the body grows by, and for the most that it could have grown if it is invalid.
- * Errors: 'batch-too-large', 'malformed-request', 'overloaded', 'rate-limited', ClientGone.
+ * Decompresses a body, and reserves memory for the result. Bodies use the thread pool one at a time, because disk I/O needs it too. The
+ * caller's rate limit is charged for the added bytes, or for the maximum size if decompression fails. Errors: 'batch-too-large',
+ * 'malformed-request', 'overloaded', 'rate-limited', ClientGone.
  */
 export function gunzipBody(
   { service, meter, options, outgoing }: Exchange,
@@ -35,7 +35,7 @@ export function gunzipBody(
   }
   return service.queues.decompressions.run(meter.holder, async () => {
     checkClient()
-    // Check the limit again: all waiting bodies were admitted before any of them was charged.
+    // Check the rate limit again: all queued bodies passed the first check before any was charged for its decompressed size.
     meter.check('produceBytesPerSecond')
     const chunkSize = Math.min(CHUNK.bytesMin + CHUNK.perInputByte * bytes.length, CHUNK.bytesMax)
     const { buffer: result, engine } = await gunzipWithEngine(bytes, {
@@ -47,11 +47,11 @@ export function gunzipBody(
       throw error.code === 'ERR_BUFFER_TOO_LARGE' ? tooLarge(bytesMax) : undecodable(error)
     })
     meter.pay('produceBytesPerSecond', Math.max(0, result.length - bytes.length))
-    // Node stops at a zero byte between two members, and would drop the lines behind it.
+    // Reject unread input other than zero padding. Node stops at a zero byte between gzip members, and would silently drop the rest.
     const rest = bytes.subarray(engine.bytesWritten)
     if (!rest.equals(Buffer.alloc(rest.length))) throw undecodable(new Error('other data follows its end'))
     checkClient()
-    // A short result is a view of a whole chunk.
+    // Copy a short result, because it is a view that would keep zlib's whole output chunk in memory.
     const plain = result.length < result.buffer.byteLength / 2 ? Buffer.from(result) : result
     if (claim.take(plain.length)) return plain
     throw claim.pool.overloaded()

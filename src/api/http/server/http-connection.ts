@@ -23,7 +23,7 @@ export const PENDING_RESPONSES_MAX = 1_000
 export class AccountedResponse<
   Request extends IncomingMessage = IncomingMessage,
 > extends ServerResponse<Request> {
-  /** Undefined if something else accounts for the bytes. */
+  /** The connection's memory account, which is charged for unsent bytes. Undefined if they were reserved in another way. */
   account: ConnectionAccount | undefined
 
   override write(data: string | Uint8Array, ...rest: unknown[]): boolean {
@@ -41,7 +41,7 @@ export class AccountedResponse<
 
 interface Connection {
   readonly account: ConnectionAccount
-  /** Oldest first. */
+  /** The connection's unfinished responses, oldest first. */
   readonly pending: Set<ServerResponse>
   latest: ServerResponse | undefined
   readonly drain: DrainMonitor
@@ -73,8 +73,8 @@ export class ConnectionTracker {
   }
 
   /**
-   * Registers a response. Returns the previous one if that is still pending. Destroys the socket if its pipeline is too long
-   * for the connection or for the caller's share.
+   * Registers a response, and returns the previous one if that is still pending. Destroys the socket if its pipelined requests exceed the
+   * limit per connection, or the caller's share of memory.
    */
   begin(request: AccountedRequest, response: AccountedResponse): ServerResponse | undefined {
     const { socket } = request
@@ -103,8 +103,8 @@ export class ConnectionTracker {
       movedAtMs: performance.now(),
     }
     this.#connections.set(socket, connection)
-    // Node reports no parser error after an offer of an upgrade, so a body that is cut off would be awaited forever. Node's own
-    // listener comes later than this one if the fast path had the connection, and must run first.
+    // Destroy the socket on EOF in mid-body: after an Upgrade header, Node reports no parser error, and the body would be awaited forever.
+    // Wait a tick, because Node's own listener must run first, and is added later if the connection began in the fast path.
     socket.once('end', () =>
       process.nextTick(() => {
         if (connection.latest?.req.complete === false && !this.isBroken(socket)) socket.destroy()
@@ -119,7 +119,7 @@ export class ConnectionTracker {
     return connection
   }
 
-  /** Returns true on the first call for a socket. Later parser errors only follow from the first one. */
+  /** Marks a socket as unusable for further HTTP. Returns false if it already was, so that only its first parser error is handled. */
   markBroken(socket: Duplex): boolean {
     if (this.#broken.has(socket)) return false
     this.#broken.add(socket)
@@ -127,8 +127,8 @@ export class ConnectionTracker {
   }
 
   /**
-   * Discards a request on a broken connection, because a client that reads only after sending everything would otherwise miss
-   * the error. Node keeps each request until the socket closes, so a second one ends the connection.
+   * Reads and discards a request on a failed connection, so that a client that reads only after sending everything still sees the error.
+   * Node keeps each request in memory until the socket closes, so a second such request destroys the socket.
    */
   ignore(request: IncomingMessage): void {
     if (this.#ignoring.has(request.socket)) request.socket.destroy()
@@ -136,7 +136,7 @@ export class ConnectionTracker {
     request.resume()
   }
 
-  /** Requests that arrive on a broken connection have already been rejected and must not run. */
+  /** Whether the connection has had a fatal HTTP error, or was upgraded. Requests that still arrive on it must not run. */
   isBroken(socket: Duplex): boolean {
     return this.#broken.has(socket)
   }
@@ -146,7 +146,7 @@ export class ConnectionTracker {
     return this.#connections.get(socket)?.latest
   }
 
-  /** Oldest first. */
+  /** The socket's unfinished responses, oldest first. */
   pendingOn(socket: Duplex): readonly ServerResponse[] {
     return [...(this.#connections.get(socket)?.pending ?? [])]
   }
@@ -171,10 +171,10 @@ export class ConnectionTracker {
   }
 }
 
-/** Shared, because every request ends with an abort, and a new reason would capture a stack trace each time. */
+/** One abort reason for all requests. Every request ends with an abort, and a new reason would capture a stack trace each time. */
 const ABORTED: unknown = AbortSignal.abort().reason
 
-/** See `abortOnDisconnect`. */
+/** A signal that aborts when the client disconnects or half-closes, or when the response has ended. */
 export function disconnectSignal(response: ServerResponse): AbortSignal {
   const left = new AbortController()
   abortOnDisconnect(response, left)
@@ -189,7 +189,7 @@ export function abortOnDisconnect(response: ServerResponse, left: Pick<AbortCont
   const { socket } = response.req
   const abort = (): void => left.abort(ABORTED)
   if (socket.readableEnded || response.destroyed) abort()
-  // No 'close' event will follow, so the listeners below would leak.
+  // A destroyed response emits no more 'close' event, so the listeners below would leak.
   if (response.destroyed) return
   socket.on('end', abort)
   response.on('close', () => {
@@ -199,7 +199,7 @@ export function abortOnDisconnect(response: ServerResponse, left: Pick<AbortCont
 }
 
 const URL_HINT = 'Percent-encode spaces and non-ASCII characters in the URL: a space is %20.'
-/** The usual causes of the parser's errors. */
+/** Hints for the error codes of Node's HTTP parser, each naming the usual cause. */
 const PARSER_HINTS: Readonly<Record<string, string>> = {
   HPE_INVALID_URL: URL_HINT,
   HPE_INVALID_CONSTANT: URL_HINT,
@@ -219,12 +219,12 @@ function connectionError(error: ConnectionError, headersTimeoutMs: number): Syno
 
 export interface ConnectionErrorParts {
   readonly connections: ConnectionTracker
-  /** A request whose body is still being buffered has had no effect. */
+  /** Used to check whether a request's body is still being buffered, in which case the request has had no effect yet. */
   readonly bodies: BodyReader
   readonly broker: string
   readonly options: GatewayOptions
   readonly newRequestId: () => string
-  /** Returns a promise if a response to an unauthenticated caller has to wait. */
+  /** Applies the rate limit for unauthenticated callers. Returns a promise if the response has to wait. */
   readonly pace: (socket: Socket) => Promise<void> | undefined
 }
 
@@ -240,7 +240,7 @@ export function handleConnectionError(
   parts: ConnectionErrorParts,
 ): void {
   if (error.code !== 'ERR_HTTP_REQUEST_TIMEOUT') return failConnection(error, socket, parts)
-  // The headers may have arrived while this process was paused, or while the connection waited for its turn.
+  // Read pending input before reporting a timeout: the headers may have arrived while the process was paused or the socket was throttled.
   const latest = parts.connections.latestOn(socket)
   afterReading(socket as Socket, () => {
     if (parts.connections.latestOn(socket) === latest) failConnection(error, socket, parts)
@@ -252,7 +252,7 @@ function failConnection(error: ConnectionError, socket: Duplex, parts: Connectio
   const pending = parts.connections.pendingOn(socket)
   const lastValid = pending.findLast((response) => response.req.complete)
   const respond = (): void => reject(error, socket, parts)
-  // A stream may never end. A rejection that waits behind a running request must not cost that one its response.
+  // Do not wait for a streaming response, which may never end. Check only the oldest response, so that a running request gets its own.
   if (pending[0]?.headersSent === true && !pending[0].writableEnded) return respond()
   if (lastValid !== undefined) return void lastValid.once('close', respond)
   const turn = parts.pace(socket as Socket)
@@ -262,7 +262,7 @@ function failConnection(error: ConnectionError, socket: Duplex, parts: Connectio
 
 function reject(error: ConnectionError, socket: Duplex, parts: ConnectionErrorParts): void {
   const [begun, ...more] = parts.connections.pendingOn(socket)
-  // The problem would claim that a running request had no effect, or would corrupt a response that has started.
+  // Send no error if a request is running: it would wrongly imply that the request had no effect, or corrupt a started response.
   const isRunning =
     begun !== undefined && (more.length > 0 || begun.headersSent || !parts.bodies.isReading(begun.req))
   if (!socket.writable || error.code === 'ECONNRESET' || isRunning) {

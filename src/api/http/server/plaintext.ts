@@ -9,7 +9,7 @@ export function refusePlaintext(
   response: ServerResponse,
   { requestId, broker }: { readonly requestId: string; readonly broker: string },
 ): void {
-  // People paste the hint into a shell, so it repeats only a plain path.
+  // Quote the path in the hint only if it has no special characters, because people paste hints into a shell.
   const path = /^\/[\w./%-]*(?=\?|$)/.exec(url)?.[0] ?? '/'
   const scheme = headers.upgrade?.toLowerCase() === 'websocket' ? 'wss' : 'https'
   const exposure =

@@ -7,7 +7,7 @@ import type { RequestContext } from './context.ts'
 import { RESOURCE_METADATA_PATH, resourceUrl } from './credentials.ts'
 import type { RequestHead } from './request.ts'
 
-/** How an error reaches the client. */
+/** A request's error, with the callbacks that send it to the client or close the connection. */
 export interface Rejection {
   readonly error: unknown
   readonly send: (problem: Problem) => void
@@ -24,12 +24,12 @@ export async function rejectRequest(
   const reported = await chargeFailure(context, error)
   reportSafely(context, abort, () => {
     auditError(context, error)
-    // After a reset, the socket may only report its end, and would stay half open.
+    // Destroy the connection of a client that has left. After a TCP reset, the socket may emit only 'end', and would stay half open.
     if (error instanceof ClientGone) return abort()
     const isIdempotent = (headers['idempotency-key'] ?? headers['producer-id']) !== undefined
     const problem = describeError(context, reported, isIdempotent)
     context.options.traffic.responded(context.operationId, problem.status)
-    // The curl command in a hint must work for a caller that needs credentials.
+    // If the caller sent an Authorization header, add one to any curl command in the hint, so that the command works.
     const hint =
       headers.authorization === undefined
         ? problem.hint
@@ -38,14 +38,14 @@ export async function rejectRequest(
   })
 }
 
-/** Points a rejected caller to the metadata, if the cluster accepts JWTs. */
+/** Adds the URL of the OAuth resource metadata to a 401 or 'forbidden' error, if the cluster accepts JWTs. */
 function withResourceMetadata(problem: Problem, context: RequestContext): Problem {
   if (problem.status !== 401 && problem.code !== 'forbidden') return problem
   if (!context.ports.access.issuers().some(({ kind }) => kind === 'jwt')) return problem
   return { ...problem, resourceMetadata: resourceUrl(context) + RESOURCE_METADATA_PATH }
 }
 
-/** Like `toProblem`, and counts the error. It logs an unexpected error, because its problem has no details. */
+/** Converts an error to a problem document, and counts it. Unexpected errors are logged, because the document omits their details. */
 export function describeError(
   { options, requestId, path }: RequestContext,
   error: unknown,
@@ -57,7 +57,7 @@ export function describeError(
   return problem
 }
 
-/** Errors quote untrusted input, so a bug in reporting one must end only that connection, and not the process. */
+/** Runs `report`, and closes the connection if it throws. Errors quote untrusted input, so a bug here must not crash the process. */
 export function reportSafely(
   { options, requestId }: RequestContext,
   abort: () => void,

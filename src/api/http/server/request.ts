@@ -19,14 +19,14 @@ export const NO_QUERY: Query = new Map()
  */
 const ADDED_BY_TOOLS =
   /^(?:_[a-z]*|r|t|ts|cb|nocache|cachebust(?:er)?|evs_preamble|utm_\w+|fbclid|gclid)(?:=|$)/i
-/** Other spellings that EventSource polyfills use. */
+/** Maps the query parameter names that EventSource polyfills use to the API's own. */
 const ALIASES: ReadonlyMap<string, string> = new Map([['evs_last_event_id', 'lastEventId']])
 
 const GROUP_HINT =
   'A consumer group needs acknowledgements. Use POST /v1/topics/{topic}/groups/{group}/next, or a WebSocket at ' +
   '/v1/topics/{topic}/subscribe?group={group}.'
 
-/** Node keeps the first Host header, but a proxy may have routed the request by another one (RFC 9112, 3.2). Error: 'malformed-request'. */
+/** Throws 'malformed-request' for a repeated Host header. Node keeps the first, but a proxy may have routed by another (RFC 9112, 3.2). */
 export function rejectSecondHost({ rawHeaders }: RequestHead): void {
   let count = 0
   for (let index = 0; index < rawHeaders.length; index += 2)
@@ -37,7 +37,7 @@ export function rejectSecondHost({ rawHeaders }: RequestHead): void {
     })
 }
 
-/** The query string without the parameters that tools add. */
+/** The query string without cache busters and tracking parameters, such as `_` and `utm_source`. */
 export function withoutToolParameters(search: string): string {
   if (search === '') return search
   return search
@@ -85,7 +85,7 @@ function decode(text: string): string {
   }
 }
 
-/** Errors: 'malformed-request'. */
+/** Percent-decodes a URL path. Throws 'malformed-request' if the encoding is invalid. */
 export function decodePath(text: string): string {
   if (!text.includes('%')) return text
   try {
@@ -106,7 +106,7 @@ export function isGzipped({ headers }: RequestHead): boolean {
   return /^\s*(?:x-)?gzip\s*$/i.test(headers['content-encoding'] ?? '')
 }
 
-/** Errors: 'unsupported-media-type' for a compressed body. */
+/** Throws 'unsupported-media-type' if the request has a Content-Encoding other than `identity`. */
 export function checkEncoding({ headers }: RequestHead): void {
   const encoding = headers['content-encoding'] ?? 'identity'
   if (encoding.trim().toLowerCase() === 'identity') return

@@ -28,7 +28,7 @@ export function commonHeaders({ requestId, ports }: Caller): OutgoingHttpHeaders
   }
 }
 
-/** CORS does not stop another site from embedding a response. Only a GET can be embedded, so receipts omit these. */
+/** Headers that stop other sites from embedding a response, which CORS does not. Produces omit them: only a GET can be embedded. */
 const NO_EMBEDDING: OutgoingHttpHeaders = {
   'Cross-Origin-Resource-Policy': 'same-origin',
   'X-Frame-Options': 'DENY',
@@ -39,7 +39,7 @@ export function setCommonHeaders(response: ServerResponse, context: RequestConte
     for (const name in headers) response.setHeader(name, headers[name]!)
 }
 
-/** The response that `setCommonHeaders` and `sendProblem` send to a request whose body has arrived. */
+/** Builds an error response as a value, with the headers that Node's server would send. The request's body must already have arrived. */
 export function problemResponse(context: RequestContext, problem: Problem): TextResponse {
   const headers = { ...commonHeaders(context), ...NO_EMBEDDING, ...problemHeaders(problem) }
   return { status: problem.status, headers, body: problemText(problem) }
@@ -67,7 +67,7 @@ export function sendJson(
   sendResponse(response, { status, headers, body })
 }
 
-/** Charges a response until it is sent or the client disconnects, so that clients that never read cannot exhaust memory. Errors: 'overloaded'. */
+/** Reserves memory for a response until it is sent or aborted, so that clients that never read cannot exhaust it. Errors: 'overloaded'. */
 export function reserveUntilSent({ account, outgoing }: Exchange, byteCount: number): void {
   if (outgoing.destroyed) return
   const claim = account.take('responses', byteCount)
@@ -100,7 +100,7 @@ export function sendProblem(
   endAfterBody(request, response, limits)
 }
 
-/** Only a body of known length that will certainly be sent can be skipped to reach the next request. */
+/** Whether to keep the connection after a 503 or 429. The unread body must be skippable: of known length, and certain to be sent. */
 function staysOpen(
   { headers }: IncomingMessage,
   { status }: Problem,
@@ -138,7 +138,7 @@ function discardBody(request: IncomingMessage, limits: GatewayOptions, done: () 
   request.on('data', discard).on('end', finish).on('close', finish)
 }
 
-/** `fetch` and some proxies drop buffered data when a connection aborts, so the problem line needs time to arrive. */
+/** The delay between writing an error line and aborting the connection, because `fetch` and some proxies drop buffered data on abort. */
 const ABORT_DELAY_MS = 100
 
 /** The headers of a response that is written piece by piece: proxies must not cache, compress or buffer it. */
@@ -153,7 +153,7 @@ export function streamHeaders(type: 'application/x-ndjson' | 'text/event-stream'
 export function abortWithProblem(response: ServerResponse, problem: Problem, limits: GatewayOptions): void {
   if (response.destroyed) return
   const { socket } = response.req
-  // HTTP/1.0 has no last chunk to leave out. Only a reset differs from a complete response there.
+  // Without chunked encoding (HTTP/1.0), a normal close looks like a complete response, so reset the connection instead.
   const abort = (): void => (isChunked(response) ? void socket.destroy() : resetSocket(socket))
   const written = new Promise((resolve) => response.write(jsonLine({ problem }), resolve))
   discardBody(response.req, limits, () => void written.then(() => setTimeout(abort, ABORT_DELAY_MS)))
@@ -174,20 +174,20 @@ export function leaderAddress(
   topic: Topic,
   partitions: Iterable<number>,
 ): string | undefined {
-  // A ticket works only once, so the other broker would reject the request.
+  // Never redirect a request with a ticket. A ticket works only once, so the other broker would reject it.
   if (redirect !== 'true' || ticket !== undefined) return undefined
   const leaders = new Set([...partitions].map((partition) => log.leaderOf(topic, partition)))
   const [leader] = leaders
   if (leaders.size !== 1 || leader === undefined || leader === cluster.broker) return undefined
   const urlOf = (broker: number) => cluster.brokers().find(({ id }) => id === broker)?.publicUrl
   const url = urlOf(leader)
-  // Behind a proxy, the processes of a machine have one URL. A redirect to it would come back on the same connection.
+  // Do not redirect to this broker's own URL, which would loop. Behind a proxy, all broker processes of a machine share one URL.
   return url === undefined || url === urlOf(cluster.broker)
     ? undefined
     : `${url.replace(/\/$/, '')}${path}?${search}`
 }
 
-/** The redirect to `leaderAddress`, if there is one. */
+/** The 307 response that points to the partitions' leader. Undefined if this broker should serve the request itself. */
 export function redirection(
   context: RequestContext,
   query: RedirectQuery,
@@ -199,7 +199,7 @@ export function redirection(
   return { status: 307, headers: { ...commonHeaders(context), Location: location }, body: '' }
 }
 
-/** Sends the `redirection`. Returns false, without responding, if there is none. */
+/** Redirects the client to the partitions' leader. Returns false, without responding, if this broker should serve the request. */
 export function redirected(
   exchange: Exchange,
   query: RedirectQuery,
@@ -211,7 +211,7 @@ export function redirected(
   return response !== undefined
 }
 
-/** Like `redirected`, for a request whose body is still unread. The body is discarded. */
+/** Redirects to the partitions' leader, and discards the unread request body. Returns false if no redirect applies. */
 export function redirectedUnread(
   exchange: Exchange,
   query: RedirectQuery,

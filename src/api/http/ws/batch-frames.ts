@@ -43,11 +43,11 @@ export function chunkFrames(topicName: string, chunk: Chunk, style: FrameStyle):
 interface FramedRecord {
   readonly partition: number
   readonly record: StoredRecord
-  /** Added to the record's JSON. */
+  /** Extra fields to add to the record's JSON. */
   readonly members?: object
 }
 
-/** Encodes any records as complete frames. */
+/** Encodes records as complete WebSocket frames, without the cache that subscribers share. */
 export function uncachedFrames(
   topicName: string,
   records: readonly FramedRecord[],
@@ -108,7 +108,7 @@ function roomFor(payloadLengths: readonly number[]): EncodedBatch {
   return { bytes: Buffer.allocUnsafeSlow(total), starts }
 }
 
-/** Each record as JSON, or a reference to it if that has more than `bytesMax` bytes. */
+/** Encodes each record as JSON. One that exceeds `bytesMax` is replaced by a stub with the URL from which to fetch it. */
 function linesWithin(
   bytesMax: number,
   topicName: string,
@@ -129,7 +129,7 @@ function encodeArrays(lines: readonly string[], batchMax: number, bytesMax: numb
   let array: string[] = []
   let bytesLeft = 0
   for (const line of lines) {
-    // Each element is followed by a comma or the closing bracket.
+    // Add one byte for the comma or closing bracket that follows each element.
     const bytes = Buffer.byteLength(line) + 1
     if (bytes > bytesLeft || array.length === batchMax) {
       arrays.push((array = []))

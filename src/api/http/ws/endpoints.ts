@@ -96,7 +96,7 @@ export const SESSION_ROUTE = {
   problems: ['upgrade-required'],
 } satisfies Route
 
-/** Upgrade requests go to subscribe.ts. These handlers only see plain HTTP requests. */
+/** The WebSocket routes. These handlers only reject plain HTTP requests; real upgrades go to subscribe.ts. */
 export const WEBSOCKET_ENDPOINTS: readonly Endpoint[] = [
   endpoint({ route: SUBSCRIBE_ROUTE, handle: (c) => requireUpgrade(c.env, '?from=earliest') }),
   endpoint({ route: SESSION_ROUTE, handle: (c) => requireUpgrade(c.env, '') }),

@@ -5,7 +5,7 @@ import { problemHeaders, type Problem } from '../problem.ts'
 
 const KEY = /^[+/0-9A-Za-z]{22}==$/
 
-/** Repeats the checks of `ws`, so that clients get a problem document instead of plain text. */
+/** Validates a WebSocket handshake before the `ws` library does, so that clients get a problem document instead of plain text. */
 export function checkHandshake(request: IncomingMessage): void {
   if (request.method !== 'GET') {
     throw new SynodError(
@@ -57,7 +57,7 @@ export function createWebSocketServer({ messageBytesMax, chooseProtocol }: WebSo
     noServer: true,
     clientTracking: false,
     maxFragments: 128,
-    // `ws` shifts an array of chunks, which takes quadratic time. A 5 MiB message in Ethernet packets has 3,600 chunks.
+    // Limit buffered chunks, because `ws` takes quadratic time in their number. A 5 MiB message in Ethernet packets has 3,600.
     maxBufferedChunks: 16_384,
     perMessageDeflate: false,
     // WebSocketConnection replies to pings, because `ws` would disconnect a client that pings faster than it reads.

@@ -24,7 +24,7 @@ import { GroupSocket, Pings, type GroupOutput } from './socket/group-socket.ts'
 import type { ServedSocket } from './socket/subscribers.ts'
 
 const CHUNK_BYTES_MAX = 256 * 1024
-/** Many libraries reply to a ping only when the application has read up to it. */
+/** A ping follows this many group records, and its pong acks them. Many libraries reply only once the application has read that far. */
 const RECORDS_PER_PING = 10
 const ONLY_WITH_GROUP = ['mode', 'member'] as const
 const ONLY_WITHOUT_GROUP = ['partition', 'consistency', 'redirect'] as const
@@ -57,8 +57,8 @@ export class LeaderRedirect extends Error {
 }
 
 /**
- * Validates the handshake, and finds the topic and where to start. The result holds no resources until it is called.
- * Errors: 'unknown-parameter', 'invalid-parameter', LeaderRedirect, and those of `findTarget`, `resolveStart` and `findGroupTarget`.
+ * Validates the handshake, and looks up the topic and the start position or group. Returns a function that creates the subscription; no
+ * resources are held until then. Throws for invalid parameters or a failed lookup, and LeaderRedirect to redirect.
  */
 export async function prepareSubscription(
   context: RequestContext,
@@ -136,7 +136,7 @@ function topicSource(caller: Caller, start: ReadStart, style: FrameStyle): OpenS
     })
 }
 
-/** Automatic acks, no credit, and no frames except records. */
+/** Feeds a plain subscription socket from a consumer group. Acks are automatic, credit is unlimited, and only records are sent. */
 function groupSource(caller: Caller, target: GroupTarget, style: FrameStyle): OpenSource {
   const encode: GroupOutput['encode'] = (records, { source, fence }) => {
     const framed = records.map(({ attempt, term, ...rest }) => ({
@@ -154,13 +154,13 @@ function groupSource(caller: Caller, target: GroupTarget, style: FrameStyle): Op
     return {
       run: () => subscription.join(target),
       stop: () => subscription.stop(),
-      // The client never learns a generated member id, so it leaves even if its socket breaks.
+      // Leave the group even if the socket broke: the client never learns its generated member id, so it could not rejoin under it.
       end: () => subscription.end(caller.service.closing.aborted ? 'release' : 'leave'),
     }
   }
 }
 
-/** A socket with one subscription and no credit. Records are sent as fast as the client reads them. */
+/** A WebSocket that carries one subscription, without credit-based flow control. Records are sent as fast as the client reads them. */
 class SimpleSubscription implements ServedSocket {
   readonly #context: RequestContext
   readonly #connection: WebSocketConnection
@@ -223,7 +223,7 @@ class SimpleSubscription implements ServedSocket {
           this.close(closeCodeOf(error), problem.code)
         },
       )
-    // A client that has lost its right may ignore the close frame, and must not keep its share of a group.
+    // If the client has lost its right, leave its consumer group now. It might ignore the close frame, and keep its partitions or records.
     if (isDenial(error)) void this.#source?.end?.()
   }
 }

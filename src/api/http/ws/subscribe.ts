@@ -30,7 +30,7 @@ interface Handshake {
   readonly headers: Readonly<Record<string, string>>
 }
 
-/** Serves the socket of a validated handshake. */
+/** Creates the session or subscription that serves a socket, once its handshake is validated. */
 type OpenSocket = (connection: WebSocketConnection) => ServedSocket
 
 /** Handles upgrades of `GET /v1/topics/{topic}/subscribe` and `GET /v1/ws`. Other paths get 404. */
@@ -56,7 +56,7 @@ export class UpgradeHandler {
     })
   }
 
-  /** Errors are sent as the handshake's response. Never rejects. */
+  /** Handles a WebSocket upgrade request. Never rejects: errors are sent as the HTTP response. */
   async upgrade(request: IncomingMessage, account: ConnectionAccount, head: Buffer): Promise<void> {
     request.socket.on('error', destroySocket)
     const context = new RequestContext(this.#gateway, request, account)
@@ -79,7 +79,7 @@ export class UpgradeHandler {
 
   async #openSession(handshake: Handshake): Promise<void> {
     const { request, context } = handshake
-    // A session writes to the audit log by itself, because its credentials may arrive in a frame.
+    // Audit nothing here. The session does that itself, because its credentials may only arrive later, in an `auth` frame.
     await admitRequest(context, request, {
       need: { rule: SESSION_ROUTE.access },
       limit: 'streams',
@@ -101,7 +101,7 @@ export class UpgradeHandler {
     await this.#accept(handshake, this.#simple, () => prepareSubscription(context, topic, request.headers))
   }
 
-  /** `prepare` runs the remaining checks before the 101 response. */
+  /** Runs the remaining checks in `prepare`, then sends the 101 response and starts serving the socket. */
   #accept(
     { request, head, context, headers }: Handshake,
     webSockets: WebSocketServer,
@@ -140,7 +140,7 @@ async function reject({ request, context, headers }: Handshake, error: unknown):
   })
 }
 
-/** Errors: 'not-found', 'malformed-request'. */
+/** Extracts the topic name from a subscribe URL's path. Errors: 'not-found', 'malformed-request'. */
 function topicOf(path: string): string {
   const encoded = SUBSCRIBE_PATH.exec(path)?.[1]
   if (encoded !== undefined) return decodePath(encoded)

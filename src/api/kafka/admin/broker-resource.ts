@@ -7,7 +7,7 @@ import { CONFIG_SOURCE, type ConfigEntry, type ConfigResource } from './config-r
 import { CONFIG_OPERATION } from './config-values.ts'
 import { TOPIC_CONFIGS } from './topic-config-table.ts'
 
-/** The brokers' names for the defaults of topics. Tools read them to see what a new topic would get. */
+/** Maps Kafka's broker configs to the topic configs whose defaults they hold. Tools read them to see what a new topic would get. */
 const TOPIC_DEFAULTS = {
   'compression.type': 'compression.type',
   'log.cleaner.delete.retention.ms': 'delete.retention.ms',
@@ -19,7 +19,7 @@ const TOPIC_DEFAULTS = {
   'min.insync.replicas': 'min.insync.replicas',
 }
 
-/** The empty resource name means the dynamic settings of all brokers, of which Synod has none. */
+/** Broker configs, which are read-only. The empty resource name means cluster-wide dynamic configs, of which Synod has none. */
 export const BROKER_RESOURCE: ConfigResource = {
   list({ call }) {
     call.caller.authorize({ rule: 'credentials' })
@@ -34,7 +34,7 @@ export const BROKER_RESOURCE: ConfigResource = {
   },
   async alter(_name, { edits }, { call }) {
     call.caller.authorize({ rule: 'operate' })
-    // After a reassignment, Kafka's tool deletes the throttles of all brokers.
+    // Accept deletions as a no-op, because Kafka's reassignment tool deletes the throttle configs of all brokers when it finishes.
     if (edits.every(({ configOperation }) => configOperation === CONFIG_OPERATION.delete)) return
     throw new KafkaError(
       'INVALID_REQUEST',

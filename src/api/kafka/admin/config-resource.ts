@@ -2,7 +2,7 @@ import type { AdminRequest } from '../../service/administration.ts'
 import type { KafkaCall } from '../handler.ts'
 import type { ConfigEdit, CONFIG_TYPE } from './config-values.ts'
 
-/** Where a value comes from, by Kafka's numbers. */
+/** Kafka's ConfigSource codes, which say where a config value comes from. */
 export const CONFIG_SOURCE = { topic: 1, brokerFile: 4, default: 5, group: 8 } as const
 
 export interface ConfigEntry {
@@ -14,7 +14,7 @@ export interface ConfigEntry {
   readonly documentation?: string | undefined
 }
 
-/** A request about settings. */
+/** The context of a Kafka request that lists, describes or alters configs. */
 export interface ConfigRequest {
   readonly call: KafkaCall
   readonly admin: AdminRequest
@@ -22,14 +22,14 @@ export interface ConfigRequest {
 
 export interface ConfigChange {
   readonly edits: readonly ConfigEdit[]
-  /** The settings that the edits omit return to their defaults. */
+  /** If true, configs that `edits` does not mention are reset to their defaults. */
   readonly replacesAll: boolean
   readonly validateOnly: boolean
 }
 
 /** A resource type that has settings. Each method authorizes the caller. */
 export interface ConfigResource {
-  /** The names that the caller may see. */
+  /** Lists the names of the resources of this type that the caller may see. */
   list(request: ConfigRequest): readonly string[] | Promise<readonly string[]>
   describe(name: string, request: ConfigRequest): Promise<readonly ConfigEntry[]>
   alter(name: string, change: ConfigChange, request: ConfigRequest): Promise<void>

@@ -1,15 +1,15 @@
 import { SynodError } from '../../../base/errors.ts'
 
-// Kafka's settings ("configs") are strings. This file checks and edits them, whatever they belong to.
+// Validates and edits Kafka configs, which are strings, for any type of resource.
 
-/** The numbers by which DescribeConfigs names the types. */
+/** Kafka's ConfigType codes, as DescribeConfigs reports them. */
 export const CONFIG_TYPE = { boolean: 1, string: 2, int: 3, long: 5, double: 6, list: 7 } as const
 export const CONFIG_OPERATION = { set: 0, delete: 1, append: 2, subtract: 3 } as const
 export const LONG_MAX = '9223372036854775807'
 
 export interface ConfigKind {
   readonly type: keyof typeof CONFIG_TYPE
-  /** Completes the sentence "It must be …". */
+  /** Describes the valid values, for an error hint of the form "It must be …". */
   readonly allowed: string
   /** Whether a value is valid. For a list, it is called with each element. No accepted value contains a space. */
   accepts(text: string): boolean
@@ -18,11 +18,11 @@ export interface ConfigKind {
 export interface ConfigEdit {
   readonly name: string
   readonly value: string | null
-  /** The default is `set`. */
+  /** The operation code of IncrementalAlterConfigs: set (the default), delete, append or subtract. */
   readonly configOperation?: number
 }
 
-/** The settings that were set, as opposed to those that have their defaults. */
+/** The explicitly set configs of a resource, by name. Those left at their defaults are absent. */
 export type ConfigValues = ReadonlyMap<string, string>
 
 export function wholeConfig(type: 'int' | 'long', min: number): ConfigKind {
@@ -40,7 +40,7 @@ export function wordConfig(type: 'string' | 'list' | 'boolean', ...words: string
 
 const VALUE_LENGTH_MAX = 4_096
 
-/** Applies edits to settings. `known` describes a setting, or returns undefined. Errors: 'invalid-config', 'invalid-field'. */
+/** Applies edits to configs. `known` returns a config's type and default, if it exists. Errors: 'invalid-config', 'invalid-field'. */
 export function editConfigs(
   before: ConfigValues,
   edits: readonly ConfigEdit[],

@@ -9,13 +9,13 @@ import { eachItem } from './each-item.ts'
 import { GROUP_RESOURCE } from './group-resource.ts'
 import { checkDescribedCount, TOPIC_RESOURCE } from './topic-resource.ts'
 
-/** By Kafka's number for the type of a resource. */
+/** The resource types that have configs, by Kafka's ResourceType code. */
 const RESOURCES = new Map<number, { readonly resource: ConfigResource; readonly scope: ErrorScope }>([
   [2, { resource: TOPIC_RESOURCE, scope: 'topic' }],
   [4, { resource: BROKER_RESOURCE, scope: 'cluster' }],
   [32, { resource: GROUP_RESOURCE, scope: 'group' }],
 ])
-/** Synod has neither broker loggers nor client metrics subscriptions. */
+/** Kafka's resource types for broker loggers (8) and client metrics (16). Synod has neither, so their lists are empty. */
 const EMPTY_TYPES = [8, 16]
 
 interface Named {
@@ -88,7 +88,7 @@ function alterApi(name: 'AlterConfigs' | 'IncrementalAlterConfigs') {
       const admin = new AdminRequest(call.caller, { isDryRun: validateOnly })
       const replacesAll = name === 'AlterConfigs'
       const responses = await eachResource(call, resources, (resource, { resourceName, configs }) => {
-        // In the older API, a setting without a value counts as omitted.
+        // In AlterConfigs, unlike IncrementalAlterConfigs, a null value counts as omitted.
         const edits = replacesAll ? configs.filter(({ value }) => value !== null) : configs
         return resource.alter(resourceName, { edits, replacesAll, validateOnly }, { call, admin })
       })
@@ -102,7 +102,7 @@ function alterApi(name: 'AlterConfigs' | 'IncrementalAlterConfigs') {
 const listConfigResources = kafkaApi('ListConfigResources', {
   scope: 'cluster',
   async handle({ resourceTypes }, call) {
-    // Version 0 lists only subscriptions to metrics.
+    // An empty list means all resource types, except in version 0, which lists only client metrics subscriptions (Synod has none).
     const types = new Set(resourceTypes.length > 0 || call.version === 0 ? resourceTypes : RESOURCES.keys())
     const request = { call, admin: new AdminRequest(call.caller) }
     const lists = [...types].map(async (resourceType) => {

@@ -3,20 +3,20 @@ import { SynodError } from '../../../base/errors.ts'
 import type { KafkaCall } from '../handler.ts'
 import { KafkaError, type ErrorScope, type KafkaFailure } from '../wire/errors.ts'
 
-/** This many parts of one request run concurrently. */
+/** How many items of one request, such as its topics, are processed concurrently. */
 const RUNNING_MAX = 8
-/** The approximate memory of a result, and of each element of its lists. */
+/** The estimated memory of each field or list element in an item's result, which is charged to the response pool. */
 const ENTRY_BYTES = 150
 
-/** The result for one part of the request. */
+/** The result for one item of a request, such as a topic: its response fields, or an error. */
 export type ItemResult<Fields = object> = Partial<Fields> & {
   readonly errorCode?: number
   readonly errorMessage: string | null
 }
 
 /**
- * Works through the parts of a request, such as its topics, and returns their results in order. Each part fails independently, and one that is
- * named twice fails without being tried. It pauses for other callers and for the caller's limit, and stops if the client leaves.
+ * Runs `work` on each item of a request, such as its topics, and returns the results in order. Items fail independently, and a duplicate
+ * fails without being tried. It pauses for other callers and for the rate limit, and stops if the client leaves.
  */
 export async function eachItem<Item, Fields extends object = object>(
   call: KafkaCall,
@@ -28,7 +28,7 @@ export async function eachItem<Item, Fields extends object = object>(
   const { signal, caller } = call
   const byKey = new Map<string, { readonly item: Item; readonly isRepeated: boolean }>()
   for (const item of items) byKey.set(keyOf(item), { item, isRepeated: byKey.has(keyOf(item)) })
-  // A short request can have a long response, which is held until its last part is done.
+  // Reserve memory for the results: a short request can have a long response, which is held until the last item is done.
   const claim = caller.account.claim('responses')
   const attempt = async ({ item, isRepeated }: { item: Item; isRepeated: boolean }) => {
     try {

@@ -11,7 +11,7 @@ const SETTINGS = new Map(
   }),
 )
 
-/** Any name has settings, so that they can be set before the group's first member joins. */
+/** Group configs. They can be read and set for any group name, even before the group's first member joins. */
 export const GROUP_RESOURCE: ConfigResource = {
   list: async ({ call }) => (await visibleKafkaGroups(call.caller, () => true)).map(({ name }) => name),
 

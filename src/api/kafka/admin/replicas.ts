@@ -70,7 +70,7 @@ const electLeaders = kafkaApi('ElectLeaders', {
       })),
     }
   },
-  // Version 0 has no top-level error code.
+  // Repeat the error for each partition, because version 0 has no top-level error code.
   reject: ({ topicPartitions }, failure) => ({
     ...failure,
     replicaElectionResults: (topicPartitions ?? []).map(({ topic, partitions }) => ({
@@ -95,7 +95,7 @@ const alterReassignments = kafkaApi('AlterPartitionReassignments', {
           'INVALID_REPLICATION_FACTOR',
           `The partition has ${placement.replicas.length} replicas, and the request forbids changing that.`,
         )
-      // Tools resend their whole plan, including unchanged assignments.
+      // Skip an unchanged assignment, because tools resend their whole plan.
       if (target.join() === (placement.change?.target ?? placement.replicas).join()) return undefined
       return admin.moveReplicas(topic, placement.partition, target)
     })

@@ -1,7 +1,7 @@
 import { kafkaApi } from '../handler.ts'
 import { KafkaError } from '../wire/errors.ts'
 
-// Keys and their grants replace Kafka's ACLs, quotas and SCRAM users. Tools ask for those anyway, and fail without a response.
+// Stubs for Kafka's ACL, quota and SCRAM user APIs. Synod uses keys and grants instead, but tools call these and fail without a response.
 
 /** Responds as a Kafka broker without an authorizer does. */
 function noAcls(): never {

@@ -23,7 +23,7 @@ const describeLogDirs = kafkaApi('DescribeLogDirs', {
           partitionSize: disk.replicaBytes(group),
         })),
     }))
-    // A broker has one store, and no API reveals its path.
+    // Report one log directory with a made-up path. A broker has one store, and no API reveals its real path.
     const store = { logDir: '/synod', totalBytes: disk.sizeBytes, usableBytes: disk.freeBytes }
     return { results: [{ ...store, topics: topics.filter(({ partitions }) => partitions.length > 0) }] }
   },

@@ -10,9 +10,9 @@ export interface TopicShape {
 
 export interface TopicConfigRow {
   readonly kind: ConfigKind
-  /** The effective value, unless `kafkaSettings` stores one. */
+  /** Derives the Kafka config's value from the topic. It is used unless the topic's `kafkaSettings` has an explicit value. */
   read(topic: TopicShape): string
-  /** The corresponding Synod setting. Without one, the value is stored only in `kafkaSettings`. */
+  /** The Synod topic setting that this Kafka config maps to. Without one, the value is only kept as text in the topic's `kafkaSettings`. */
   readonly field?: keyof TopicConfig
   /** Converts Kafka's value to a value of `field`, clamped to its bounds. */
   write?(
@@ -24,7 +24,7 @@ export interface TopicConfigRow {
   readonly isRetired?: true
 }
 
-/** Kafka's default for `max.message.bytes` is 1 MiB plus this much. */
+/** The size of a Kafka batch's offset and length fields. Kafka's default `max.message.bytes` is 1 MiB plus this much. */
 export const BATCH_PREFIX_BYTES = 12
 
 const int = (min: number) => wholeConfig('int', min)
@@ -56,7 +56,7 @@ function within(value: number, { min, max }: { readonly min: number; readonly ma
   return Math.min(max, Math.max(min, value))
 }
 
-/** Kafka writes "no limit" as −1, and Synod as null. */
+/** Defines a retention config. Kafka writes "no limit" as −1, and Synod as null. */
 function limit(field: 'retentionMs' | 'retentionBytes'): TopicConfigRow {
   return {
     kind: long(-1),
@@ -87,7 +87,7 @@ export const TOPIC_CONFIGS: ReadonlyMap<string, TopicConfigRow> = new Map(
       field: 'compactWithinMs',
       read: ({ config: { compactAfterMs, compactWithinMs } }) =>
         compactWithinMs === null ? LONG_MAX : String(compactAfterMs + compactWithinMs),
-      // Kafka counts from the append, and Synod from the end of `min.compaction.lag.ms`.
+      // Subtract `min.compaction.lag.ms`: Kafka measures the maximum lag from the append, and Synod from the end of the minimum lag.
       write: (value, { all }) =>
         Number.isSafeInteger(Number(value))
           ? within(

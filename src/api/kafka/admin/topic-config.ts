@@ -5,11 +5,11 @@ import { BATCH_PREFIX_BYTES, TOPIC_CONFIGS, type TopicShape } from './topic-conf
 
 // Translates between Kafka's settings of a topic and Synod's (DESIGN.md#settings).
 
-/** The settings of a topic that a Kafka client creates, so that HTTP sends a key where Kafka's Java client does. */
+/** Settings for topics that Kafka clients create, so that HTTP producers send a key to the same partition as Kafka's Java client. */
 export const KAFKA_TOPIC: Partial<TopicConfig> = { partitioner: 'murmur2', keyPlacement: 'free' }
 
 interface ProduceRules {
-  /** The largest batch, as the client sent it. */
+  /** The size limit of a produced batch, measured as the client sent it, before decompression. */
   readonly batchBytesMax: number
   /** The time of the append replaces the producer's timestamps. */
   readonly usesAppendTime: boolean
@@ -33,7 +33,7 @@ export function produceRulesOf(config: TopicConfig): ProduceRules {
   return rules
 }
 
-/** The settings that count as set. A stored text counts only while Synod's own setting still agrees with it. */
+/** A topic's explicitly set Kafka configs. A value that a client stored is used only while the matching Synod setting agrees with it. */
 export function topicConfigValues(topic: TopicShape): ConfigValues {
   const { config, replicationFactor } = topic
   const values = storedValues(config)
@@ -48,7 +48,7 @@ export function topicConfigValues(topic: TopicShape): ConfigValues {
   return values
 }
 
-/** The settings that the edits change. With `replacesAll`, those that they omit get their defaults. */
+/** Translates edits of Kafka configs into a change of Synod's topic settings. With `replacesAll`, omitted configs are reset. */
 export function editTopicConfig(
   topic: TopicShape,
   edits: readonly ConfigEdit[],
@@ -71,7 +71,7 @@ export function editTopicConfig(
 }
 
 function configOf(all: ConfigValues, { replicationFactor }: TopicShape): Record<string, unknown> {
-  // A small limit on batches must not limit records, which may arrive compressed.
+  // `max.message.bytes` never lowers the record size limit below its default, because large records may arrive in a small compressed batch.
   const { default: usual, max } = TOPIC_SETTINGS.recordBytesMax
   const recordBytes = Number(all.get('max.message.bytes') ?? 0) - BATCH_PREFIX_BYTES
   const config: Record<string, unknown> = { recordBytesMax: Math.min(max, Math.max(usual, recordBytes)) }
@@ -106,7 +106,7 @@ function textOf(values: ConfigValues): string | null {
   })
 }
 
-/** HTTP clients can write any text, so this skips what a Kafka client could not have set. */
+/** Parses the topic's `kafkaSettings` text. Unknown or invalid entries are skipped, because HTTP clients can store any text there. */
 function storedValues({ kafkaSettings }: TopicConfig): Map<string, string> {
   const values = new Map<string, string>()
   for (const pair of kafkaSettings?.split(' ') ?? []) {

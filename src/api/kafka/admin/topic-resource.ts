@@ -5,7 +5,7 @@ import { CONFIG_SOURCE, type ConfigEntry, type ConfigResource } from './config-r
 import { TOPIC_CONFIGS, type TopicShape } from './topic-config-table.ts'
 import { editTopicConfig, topicConfigValues } from './topic-config.ts'
 
-/** A topic has about 40 settings, and a response is encoded at once. */
+/** The most resources whose configs one response lists. Each topic has about 40, and the response is encoded in one step. */
 const DESCRIBED_MAX = 5_000
 
 export const TOPIC_RESOURCE: ConfigResource = {

@@ -23,7 +23,7 @@ import { checkDescribedCount, topicConfigEntries } from './topic-resource.ts'
 
 type AskedTopic = Request<'CreateTopics'>['topics'][number]
 
-/** For a number of partitions or replicas: the broker's default. */
+/** The partition count or replication factor with which a client asks for the broker's default. */
 const UNSET = -1
 
 const createTopics = kafkaApi('CreateTopics', {
@@ -104,7 +104,7 @@ function checkedCount(count: number): number {
   )
 }
 
-/** The controller checks the same, but its errors cannot say that an assignment is at fault. */
+/** Validates a partition's replica assignment. The controller does so too, but cannot report INVALID_REPLICA_ASSIGNMENT. */
 export function assignedBrokersOf(
   { caller }: KafkaCall,
   ids: readonly number[],
@@ -183,7 +183,7 @@ async function remove({ name, topicId }: DoomedTopic, admin: AdminRequest, { cal
   if (name !== null) return { topicId: kafkaTopicId(await admin.deleteTopic(name)) }
   await admin.catchUp()
   const topic = topicOfKafkaId(caller, topicId)
-  // Ids can be guessed, and a denial would reveal the name.
+  // Report a topic that the caller may not see as unknown. Ids can be guessed, and an authorization error would reveal its name.
   if (topic === undefined || !permits(caller.principal.grants, 'see-topic', { topic: topic.name }))
     throw new KafkaError('UNKNOWN_TOPIC_ID', 'No topic has this id.')
   await admin.deleteTopic(topic.name)

@@ -3,7 +3,7 @@ import { KafkaError } from '../wire/errors.ts'
 import { LAYOUTS } from '../wire/generated/layouts.ts'
 import type { Response } from '../wire/messages.ts'
 
-/** Clients use the newer protocols of transactions and groups only at these levels. 30 is the metadata of Kafka 4.3. */
+/** The feature levels that ApiVersions reports; clients need them to use newer transaction and group protocols. 30 means Kafka 4.3. */
 const FEATURES = Object.entries({
   'metadata.version': 30,
   'transaction.version': 2,

@@ -18,14 +18,14 @@ const OFFSETS_TOPIC = '__consumer_offsets'
 const PARTITIONS_PER_PAGE_MAX = 2_000
 const BROKER_ENDPOINTS = 1
 
-/** Committed records are never truncated, so clients have nothing to validate, and the leader epoch stays 0. */
+/** A topic's partitions for Metadata. The leader epoch is always 0: committed records are never truncated, so clients need no check. */
 function partitionsOf({ caller }: KafkaCall, nodes: KafkaNodes, topic: Topic) {
   return topic.partitions.map(({ partition, replicas }) => ({
     partitionIndex: partition,
     leaderId: nodes.for(caller.ports.log.leaderOf(topic, partition), replicas).nodeId,
     leaderEpoch: 0,
     replicaNodes: replicas,
-    // Only the leader knows which replicas are in sync, and asking all leaders would be too slow here.
+    // Report all live replicas as in sync. Only the leader knows the real set, and asking every leader would be too slow.
     isrNodes: replicas.filter((id) => nodes.isAlive(id)),
     offlineReplicas: replicas.filter((id) => !nodes.isAlive(id)),
   }))
@@ -42,7 +42,7 @@ function headOf({ caller }: KafkaCall, topic: Topic, withOperations: boolean) {
   }
 }
 
-/** Producers wait for a topic only after some errors. */
+/** Maps a topic's error for Metadata. Transient errors become LEADER_NOT_AVAILABLE, because producers retry only after certain codes. */
 function topicFailure(call: KafkaCall, error: unknown): KafkaFailure {
   const failure = call.failure(error)
   if (failure.errorCode === KAFKA_ERROR.INVALID_REQUEST)
@@ -108,7 +108,7 @@ const metadata = kafkaApi('Metadata', {
     )
     return { ...clusterOf(call, nodes, request), brokers: nodes.listed, topics }
   },
-  // A client treats a response without brokers as invalid, and would never show the error.
+  // List this broker even in an error response. Clients treat one without brokers as invalid, and would never show the error.
   reject: ({ topics }, failure, call) => ({
     brokers: [new KafkaNodes(call).self],
     topics: (topics ?? []).map(({ name, topicId }) => ({ name, topicId, ...failure })),

@@ -40,7 +40,7 @@ export function authorizedOperations(
   return bits
 }
 
-/** Like `authorizedOperations`, for a group that the caller may see. Deleting it needs a right on each of its topics. */
+/** The `authorizedOperations` bitmask for a group that the caller may see. Deleting it needs `manage` on each of its topics. */
 export function groupOperations(
   { principal: { grants } }: Caller,
   { name, groups }: Pick<KafkaGroupSummary, 'name' | 'groups'>,

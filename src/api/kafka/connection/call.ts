@@ -6,7 +6,7 @@ import type { KafkaOptions } from '../options.ts'
 import { KafkaError, kafkaFailureOf, type KafkaFailure } from '../wire/errors.ts'
 import type { FrameHead } from '../wire/messages.ts'
 
-/** One request can fail for each of its thousands of parts. */
+/** The most errors per request that are logged and counted, because one request can fail for thousands of topics or partitions. */
 const REPORTED_ERRORS_MAX = 8
 
 /** The state that the requests of a connection share. */

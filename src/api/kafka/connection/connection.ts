@@ -26,12 +26,12 @@ const LIMITS = {
   known: { frameBytes: 32 * 1024 * 1024, elements: 65_536 },
   stranger: { frameBytes: 64 * 1024, elements: 256 },
 }
-/** A further pipelined request starts only below these limits. TCP then slows the client down, which costs less than errors. */
+/** Limits on a connection's concurrent Produce requests. Further ones wait: TCP backpressure is cheaper than returning errors. */
 const RUNNING_MAX = 64
 const RUNNING_BYTES_MAX = 2 * 1024 * 1024
-/** The approximate memory of a decoded element, including its handler's objects. On the wire it may take one byte. */
+/** The estimated memory per array element of a decoded request, including its handler's objects. On the wire it may take one byte. */
 const ELEMENT_BYTES = 256
-/** A request with more elements is decoded in an iteration of the event loop of its own. */
+/** A request with more array elements than this gets its own event loop iteration for decoding. */
 const FEW_ELEMENTS = 256
 const NOT_HTTP =
   'HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\nThis port is for Kafka clients. HTTP has another port.\n'
@@ -46,7 +46,7 @@ export interface ConnectionParts {
   /** The handlers, by API key. */
   readonly apis: ReadonlyMap<number, KafkaApi>
   readonly reports: ReportQueues
-  /** The client has broken the protocol, and is disconnected. */
+  /** Called when a client is disconnected for violating the protocol. */
   onViolation(address: string, reason: string): void
 }
 
@@ -54,7 +54,7 @@ interface Running {
   readonly isPipelined: boolean
   readonly byteCount: number
   readonly claim: Claim
-  /** Undefined until the handler has finished. */
+  /** The encoded response. Undefined until the handler has finished. */
   response: readonly Uint8Array[] | undefined
 }
 
@@ -72,7 +72,7 @@ export class KafkaConnection implements KafkaClient {
   readonly #states = new Map<unknown, object>()
   #runningBytes = 0
   #isServing = false
-  /** No further request starts. */
+  /** Once this is set, no further request is started. */
   #isClosing = false
   #wake: (() => void) | undefined
   #answerBare: ((frame: Buffer) => Promise<Buffer>) | undefined
@@ -130,7 +130,7 @@ export class KafkaConnection implements KafkaClient {
     this.#answerBare = answer
   }
 
-  /** Ends waits, finishes the running requests, and closes. */
+  /** Closes gracefully: ends long polls, lets the running requests finish, then closes the socket. */
   drain(): void {
     this.#isClosing = true
     this.#unwanted.abort(draining())
@@ -141,7 +141,7 @@ export class KafkaConnection implements KafkaClient {
     if (this.#isClosing) return
     this.#input.add(chunk)
     this.#caller.account.grow(this.#inputClaim, chunk.length)
-    // One whole request may wait. Until then the socket is read, so that a long poll notices when its client leaves.
+    // Pause the socket only once a whole request is buffered. Reading until then lets a long poll notice that its client has left.
     const isFull = this.#input.hasFrame || this.#input.byteCount > this.#limits.frameBytes
     if (this.#isServing && isFull) this.#socket.pause()
     this.#proceed()
@@ -163,7 +163,7 @@ export class KafkaConnection implements KafkaClient {
     while (!this.#isClosing && input.nextLength !== undefined) {
       let refusal: unknown
       if (!this.#identity.isKnown) {
-        // The previous request may be the one that logs in.
+        // Wait for the previous request before checking the caller, because it may be the SASL request that authenticates it.
         while (this.#running.length > 0) await this.#change()
         if (!this.#identity.isKnown) refusal = await this.#meet()
       }
@@ -227,7 +227,7 @@ export class KafkaConnection implements KafkaClient {
       await this.#turn(elementCount / ELEMENTS_PER_TURN)
     if (this.#isClosing || caller.account.isEnded) return claim.release()
 
-    // A write that has begun cannot be undone. Other requests may wait for minutes, so they must be evictable from the pool.
+    // Exempt a Produce from memory pool eviction, as a started write cannot be undone. Other requests may wait minutes, so stay evictable.
     if (isPipelined) claim.pin()
     const running: Running = { isPipelined, byteCount, claim, response: undefined }
     this.#running.push(running)
@@ -262,7 +262,7 @@ export class KafkaConnection implements KafkaClient {
     this.#socket.write(Buffer.concat([length, reply]))
   }
 
-  /** Kafka's protocol has no response to an unknown API or version, except for ApiVersions. */
+  /** Finds a request's handler. An unknown API or version throws and disconnects: only ApiVersions has an error response for that. */
   #apiOf({ key, version }: FrameHead): KafkaApi {
     const api = this.#parts.apis.get(key)
     if (api === undefined) throw new MalformedBytesError(`The API with key ${key} is not supported.`)
@@ -284,7 +284,7 @@ export class KafkaConnection implements KafkaClient {
     return isPipelined && running[0]!.isPipelined && hasRoom
   }
 
-  /** A caller above its limits gets no errors, as in Kafka. It waits. */
+  /** Returns a promise to wait for if the caller is over a rate limit. As in Kafka, it is delayed instead of getting an error. */
   #throttle(api: KafkaApi): Promise<unknown> | undefined {
     if (this.#throttleMs(api) === 0) return undefined
     const { meter } = this.#caller
@@ -345,7 +345,7 @@ export class KafkaConnection implements KafkaClient {
     this.#proceed()
   }
 
-  /** Resolves when a request has finished, or the socket has changed. */
+  /** Resolves at the next event that may unblock this connection: a finished request, new data, a drain or a close. */
   #change(): Promise<void> {
     return new Promise((resolve) => (this.#wake = resolve))
   }
@@ -356,7 +356,7 @@ export class KafkaConnection implements KafkaClient {
     this.close()
   }
 
-  /** A client that sends with acks=0 may leave right after its last request, which must still be stored. */
+  /** On EOF, ends long polls but still serves buffered requests: a client with acks=0 may leave right after its last Produce. */
   #onEnd(): void {
     this.#unwanted.abort(new ClientGone('The client has closed its connection.'))
     this.#proceed()
@@ -373,7 +373,7 @@ export class KafkaConnection implements KafkaClient {
   #onClose(): void {
     this.close()
     this.#identity.close()
-    // A request that waits for its turn stays in memory until then.
+    // While `#serve` is still waiting with a request, that request is in memory, so `#serve` releases the reservation later.
     if (!this.#isServing) this.#inputClaim.release()
     this.#caller.account.close()
     for (const state of this.#states.values()) (state as { close?(): void }).close?.()

@@ -18,19 +18,19 @@ export class ConnectionIdentity {
   #stopWatching: (() => void) | undefined
   #isClosed = false
 
-  /** `onEnded`: the credentials were revoked or have expired. */
+  /** `onEnded` is called when the connection's credentials are revoked or expire. */
   constructor(caller: Caller, socket: Socket, onEnded: (error: unknown) => void) {
     this.#caller = caller
     this.#socket = socket
     this.#onEnded = onEnded
   }
 
-  /** The caller has credentials, or anonymous callers have a grant. */
+  /** Whether the caller may make requests: it has valid credentials, or anonymous callers have at least one grant. */
   get isKnown(): boolean {
     return this.#stopWatching !== undefined
   }
 
-  /** Identifies a caller that has sent no secret. Resolves with the reason if it has no rights. */
+  /** Identifies a caller without SASL, by its certificate or as anonymous. Resolves with the error if it has no rights. */
   async identify(): Promise<unknown> {
     try {
       await this.#admit(this.#credentials({ authorization: undefined }))
@@ -43,7 +43,7 @@ export class ConnectionIdentity {
   async authenticate(secret: SaslSecret): Promise<void> {
     const { principal, ports } = this.#caller
     const credentials = this.#credentials(secret)
-    // As over HTTP, a secret takes precedence over a certificate.
+    // A SASL login replaces a certificate identity, as a secret does over HTTP. After an earlier login, it only renews the credentials.
     const hasSecret = this.isKnown && principal.id !== ANONYMOUS && principal.identity.kind !== 'certificate'
     if (hasSecret) this.#caller.renew(await ports.access.identify(credentials))
     else await this.#admit(credentials)
@@ -59,10 +59,10 @@ export class ConnectionIdentity {
     try {
       await admit(caller, credentials, { need: KNOWN, limit: undefined, audit: 'secret-use' })
     } catch (error) {
-      // The credentials are valid. The connection throttles a rate-limited caller instead of rejecting it.
+      // Ignore a rate limit error: the credentials are valid, and the connection throttles such a caller instead of rejecting it.
       if (!hasCode(error, 'rate-limited')) throw error
     } finally {
-      // `admit` may fail after the caller has changed, and each known caller must be watched.
+      // Watch the credentials for expiry and revocation even if `admit` threw, because it may already have changed the principal.
       this.#stopWatching?.()
       this.#stopWatching = undefined
       if (!this.#isClosed && !isStranger(caller.principal))

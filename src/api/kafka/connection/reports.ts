@@ -2,16 +2,16 @@ import { LAYOUTS } from '../wire/generated/layouts.ts'
 
 const RUNNING_MAX = 4
 
-/** For these APIs, a tiny request can produce megabytes, which cannot be charged to a pool until the response is built. */
+/** The Describe and List APIs, whose concurrency is limited. A tiny request can produce megabytes, and the size is unknown in advance. */
 export const REPORTS: ReadonlySet<string> = new Set(
   Object.keys(LAYOUTS).filter((name) => /Describe|^List(?!Offsets)|^OffsetFetch$/.test(name)),
 )
 
-/** Each caller builds only a few reports at once. Each has its own queue, because its rate limit can make its reports slow. */
+/** Limits concurrent Describe and List requests. Each caller has its own queue, because its rate limit can make its requests slow. */
 export class ReportQueues {
   readonly #callers = new Map<string, { runningCount: number; readonly waiting: Set<() => void> }>()
 
-  /** `turn` names the caller. `left` ends the wait, with its reason as the error. */
+  /** Runs `build` once the caller, identified by `turn`, is below its concurrency limit. If `left` aborts first, throws its reason. */
   async run<Result>(turn: string, left: AbortSignal, build: () => Promise<Result>): Promise<Result> {
     const caller = this.#callers.get(turn) ?? { runningCount: 0, waiting: new Set() }
     this.#callers.set(turn, caller)

@@ -1,4 +1,4 @@
-// JoinGroup, SyncGroup, Heartbeat and LeaveGroup.
+// The handlers of Kafka's classic group protocol: JoinGroup, SyncGroup, Heartbeat and LeaveGroup.
 import { randomUUID } from 'node:crypto'
 import { MalformedBytesError } from '../../../base/codec/bytes.ts'
 import { KAFKA_GROUP_LIMITS, type KafkaMemberId } from '../../../services/groups/port/kafka.ts'
@@ -15,14 +15,14 @@ import { KAFKA_ERROR, KafkaError } from '../wire/errors.ts'
 import type { Request } from '../wire/messages.ts'
 import { checkGroupId, unlessRejected } from './group-calls.ts'
 
-/** From this version on, a new member first gets its id, so that a repeated JoinGroup cannot add it twice. */
+/** From this JoinGroup version on, a new member gets MEMBER_ID_REQUIRED with its id first, so that a retry cannot add it twice. */
 const ID_REQUIRED_VERSION = 4
 const SKIP_ASSIGNMENT_VERSION = 9
 const CLIENT_ID_CHARS_MAX = 100
 const SUBSCRIBED_TOPICS_MAX = 10_000
 const PENDING_IDS_MAX = 32
 
-/** All versions of a consumer's metadata begin like this. */
+/** The prefix that all versions of a consumer's JoinGroup metadata share: a version and the subscribed topics. */
 const SUBSCRIPTION = structCodec(
   [
     ['version', 'int16', 0, 0],
@@ -31,7 +31,7 @@ const SUBSCRIPTION = structCodec(
   { version: 0, isFlexible: false },
 )
 
-/** The ids that this connection has been given and has not used yet. A client that reconnects first simply gets another. */
+/** Member ids issued with MEMBER_ID_REQUIRED on this connection that have not joined yet. A client that reconnects gets a new one. */
 class PendingIds {
   #ids: readonly string[] = []
 
@@ -50,7 +50,7 @@ export function kafkaMemberOf(request: { memberId: string; groupInstanceId: stri
   return { member: request.memberId, instance: request.groupInstanceId ?? undefined }
 }
 
-/** Empty unless the member is a consumer. Other protocols, such as that of Connect, are opaque. */
+/** The topics that a joining consumer subscribes to. Empty for other protocol types, such as Connect's, whose metadata is opaque. */
 function subscribedTopics({ protocolType, protocols }: Request<'JoinGroup'>): Set<string> {
   if (protocolType !== 'consumer') return new Set()
   try {
@@ -71,7 +71,7 @@ function checkJoin({ groupId, sessionTimeoutMs, protocolType, protocols }: Reque
     throw new KafkaError('INCONSISTENT_GROUP_PROTOCOL', `Name 1 to ${protocolsPerMember} protocols.`)
 }
 
-/** A rough size check, before any bytes are converted. The service checks the exact size. */
+/** Rejects an oversized request before its metadata is converted to base64. The group service checks the exact size later. */
 function checkSize({ byteCount }: KafkaCall): void {
   if (byteCount > KAFKA_GROUP_LIMITS.groupBytes)
     throw new KafkaError('INVALID_REQUEST', 'The request is too large.')
@@ -106,7 +106,7 @@ const joinGroup = kafkaApi('JoinGroup', {
     }
     const joined = unlessRejected(await joinKafkaGroup(caller, groupId, join, call.signal))
     const skipAssignment = joined.isAssigned && joined.leader === member
-    // An older leader would assign again, and no member would get the result. So it must be treated as a follower.
+    // A group leader too old for `skipAssignment` would compute an assignment that no member gets, so respond as if it were a follower.
     const isHidden = skipAssignment && version < SKIP_ASSIGNMENT_VERSION
     return {
       generationId: joined.generation,

@@ -13,7 +13,7 @@ import { answerGroups, unlessRejected } from './group-calls.ts'
 
 export const MEMBER_EPOCH = { join: 0, leave: -1, away: -2 } as const
 const MEMBER_TYPE_CONSUMER = 1
-/** Each member of a share group has all partitions of its topics. */
+/** The most partitions listed when describing a share group. The count grows fast, as each member has all partitions of its topics. */
 const DESCRIBED_PARTITIONS_MAX = 500_000
 
 type Heartbeat = Request<'ConsumerGroupHeartbeat'>
@@ -36,7 +36,7 @@ function checkHeartbeat(request: Heartbeat): void {
     throw new KafkaError('UNSUPPORTED_ASSIGNOR', `group.remote.assignor must be ${ASSIGNORS.join(' or ')}.`)
 }
 
-/** A missing topic would release the member's partitions of it, so this broker's metadata must not be stale. */
+/** The partitions that the member says it owns. An unknown topic id refreshes the metadata, as omitting it would release its partitions. */
 async function ownedBy({ topicPartitions }: Heartbeat, { caller }: KafkaCall) {
   if (topicPartitions?.some(({ topicId }) => !topicOfKafkaId(caller, topicId)))
     await caller.ports.topics.catchUp()
@@ -101,7 +101,7 @@ function describedAssignment({ caller }: KafkaCall, all: readonly NamedPartition
   return { topicPartitions }
 }
 
-/** Both calls have the same request, and the response for share groups only has fewer fields. */
+/** Defines ConsumerGroupDescribe or ShareGroupDescribe. They have the same request, and the latter's response just has fewer fields. */
 export function describeConsumersApi(name: 'ConsumerGroupDescribe' | 'ShareGroupDescribe') {
   type Described = NonNullable<Response<'ConsumerGroupDescribe'>['groups']>[number]
   const protocol = name === 'ShareGroupDescribe' ? 'share' : 'consumer'

@@ -12,7 +12,7 @@ import { answerGroups, unlessRejected } from './group-calls.ts'
 
 const KEY_TYPE = { group: 0, transaction: 1, share: 2 }
 const NO_NODE = { nodeId: -1, host: '', port: -1 }
-/** Before this version, a group that does not exist is described as dead. */
+/** From this DescribeGroups version on, an unknown group gets GROUP_ID_NOT_FOUND. Earlier versions report the state "Dead". */
 const NOT_FOUND_VERSION = 6
 
 type Described = NonNullable<Response<'DescribeGroups'>['groups']>[number]
@@ -30,7 +30,7 @@ const findCoordinator = kafkaApi('FindCoordinator', {
     const nodes = new KafkaNodes(call)
     const nodeOf = async (key: string) => {
       if (keyType === KEY_TYPE.transaction) return transactionCoordinator(call, key)
-      // The answer only saves a hop, and tells nothing about the group. So any caller gets it.
+      // No authorization is needed: knowing the coordinator only saves a forwarding hop, and reveals nothing about the group.
       return nodes.for((await call.caller.ports.kafkaGroups.leaderOf(key)) ?? nodes.self.nodeId)
     }
     const scope = keyType === KEY_TYPE.transaction ? 'transaction' : 'group'
@@ -46,7 +46,7 @@ const findCoordinator = kafkaApi('FindCoordinator', {
   }),
 })
 
-/** Clients join the lists of all brokers, so each shard has one broker. Its leader could change between their requests. */
+/** Clients merge all brokers' lists, so each shard is listed only by its first live replica. Its leader could change between requests. */
 const listGroups = kafkaApi('ListGroups', {
   scope: 'group',
   async handle({ statesFilter, typesFilter }, call) {

@@ -29,7 +29,7 @@ export function unlessRejected<Result extends object>(result: Result | KafkaReje
   return result
 }
 
-/** Answers each group once, however often the request names it. Each group after the first costs a request. */
+/** Runs `answer` once for each distinct group in a request. Each group after the first counts as a request against the rate limit. */
 export async function answerGroups<Asked, Answer extends object>(
   call: KafkaCall,
   asked: readonly (readonly [groupId: string, Asked])[],

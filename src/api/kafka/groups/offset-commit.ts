@@ -16,7 +16,7 @@ import { partitionCode, resolveOffsetTopics, type NamedTopic } from './offset-to
 type CommittedPartition = Request<'OffsetCommit'>['topics'][number]['partitions'][number]
 type CommittedTopic = NamedTopic & { readonly partitions: readonly CommittedPartition[] }
 
-/** Passes the valid offsets to `store`, and returns the topics of the response. If `store` fails, they all get its error. */
+/** Passes a commit's valid offsets to `store`, and returns each partition's error code. If `store` throws, all valid ones get its error. */
 export async function answerCommit(
   call: KafkaCall,
   { groupId, topics }: { readonly groupId: string; readonly topics: readonly CommittedTopic[] },

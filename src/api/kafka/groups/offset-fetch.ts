@@ -1,4 +1,4 @@
-// OffsetFetch. A client that hears "no offset" starts over, so every failure must be an error.
+// OffsetFetch. A failure must always be reported as an error, never as "no committed offset", which makes a consumer reset its position.
 import type { KafkaOffset, KafkaTopicOffsets } from '../../../services/groups/port/kafka.ts'
 import { checkMemberEpoch } from '../../service/groups/kafka-consumers.ts'
 import { fetchKafkaOffsets } from '../../service/groups/kafka-offsets.ts'
@@ -11,14 +11,14 @@ import { resolveOffsetTopics, type NamedTopic } from './offset-topics.ts'
 
 /** From this version on, a request can name several groups. */
 const BATCH_VERSION = 8
-/** Only these errors are about a topic. Clients expect any other at the group level, and retry it only there. */
+/** The errors that OffsetFetch reports per topic. Clients expect all others at the group level, and retry them only there. */
 const TOPIC_CODES: readonly number[] = [
   KAFKA_ERROR.UNKNOWN_TOPIC_OR_PARTITION,
   KAFKA_ERROR.UNKNOWN_TOPIC_ID,
   KAFKA_ERROR.TOPIC_AUTHORIZATION_FAILED,
 ]
 
-/** Null asks for all topics. */
+/** The topics and partitions whose offsets a request asks for. Null means all topics. */
 type AskedTopics = readonly (NamedTopic & { readonly partitionIndexes: readonly number[] })[] | null
 
 function partitionOf(partitionIndex: number, errorCode: number, stored?: KafkaOffset) {
@@ -31,7 +31,7 @@ function partitionOf(partitionIndex: number, errorCode: number, stored?: KafkaOf
   }
 }
 
-/** The answer for each partition that has one. */
+/** The response entries of a topic's partitions that have a committed offset, or, with `requireStable`, one in an open transaction. */
 function partitionsOf({ offsets, unstable }: KafkaTopicOffsets, requireStable: boolean) {
   const answers = new Map(
     offsets.map((stored) => [stored.partition, partitionOf(stored.partition, 0, stored)]),
@@ -73,7 +73,7 @@ async function namedOffsets(
   const topics = asked.map((named) => {
     const topic = topicOf(named)
     const answers = typeof topic === 'number' ? undefined : byTopic.get(topic.name)
-    // As in Kafka, a topic that does not exist has no offsets.
+    // As in Kafka, a topic that does not exist is reported as having no offsets, not as an error.
     const code = typeof topic !== 'number' || topic === KAFKA_ERROR.UNKNOWN_TOPIC_OR_PARTITION ? 0 : topic
     const partitions = named.partitionIndexes.flatMap((index) => {
       const answer = answers?.get(index) ?? partitionOf(index, code)
@@ -87,7 +87,7 @@ async function namedOffsets(
   return { groupId, errorCode: 0, topics }
 }
 
-/** Version 1 has no error for the group, so each partition carries it too. */
+/** The error response for a group. Each partition repeats the error, because version 1 has no group-level error code. */
 function failed(groupId: string, { errorCode }: Pick<KafkaFailure, 'errorCode'>, asked: AskedTopics) {
   const topics = (asked ?? []).map(({ partitionIndexes, ...named }) => ({
     ...named,

@@ -1,4 +1,4 @@
-// The topics and partitions that a request about offsets names.
+// Looks up the topics and partitions in requests that commit, fetch or delete a group's offsets.
 import type { Topic } from '../../../base/topic.ts'
 import { findOffsetTopics } from '../../service/groups/kafka-offsets.ts'
 import type { KafkaCall } from '../handler.ts'
@@ -6,13 +6,13 @@ import { topicOfKafkaId } from '../topic-ids.ts'
 import { NO_UUID } from '../wire/codec.ts'
 import { KAFKA_ERROR } from '../wire/errors.ts'
 
-/** Newer versions name a topic by its id. */
+/** A topic as a request refers to it: by name, or in newer API versions by id. */
 export interface NamedTopic {
   readonly name: string
   readonly topicId?: string
 }
 
-/** Returns a lookup that gives each of these topics, or its error code. */
+/** Finds and authorizes the requested topics. Returns a function that maps each to its `Topic`, or to a Kafka error code. */
 export async function resolveOffsetTopics(
   call: KafkaCall,
   groupId: string,
@@ -31,7 +31,7 @@ export async function resolveOffsetTopics(
     if (!(topic instanceof Error)) return topic ?? KAFKA_ERROR.UNKNOWN_TOPIC_ID
     if (!codes.has(topic)) codes.set(topic, call.failure(topic).errorCode)
     const code = codes.get(topic)!
-    // No topic can have such a name.
+    // Report an invalid topic name as an unknown topic, since no topic can have such a name.
     return code === KAFKA_ERROR.INVALID_REQUEST ? KAFKA_ERROR.UNKNOWN_TOPIC_OR_PARTITION : code
   }
 }

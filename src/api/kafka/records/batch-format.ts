@@ -3,11 +3,11 @@ import { crc32c } from '../../../base/codec/crc32c.ts'
 /** The positions of the fields of a record batch in format 2 (https://kafka.apache.org/documentation/#recordbatch). */
 export const BATCH_AT = {
   baseOffset: 0,
-  /** Counts the bytes from `leaderEpoch` on. */
+  /** The batch length field, which counts the bytes from `leaderEpoch` to the end. */
   length: 8,
   leaderEpoch: 12,
   magic: 16,
-  /** Covers the bytes from `attributes` on. */
+  /** The CRC-32C of all bytes from `attributes` to the end of the batch. */
   checksum: 17,
   attributes: 21,
   lastOffsetDelta: 23,
@@ -24,7 +24,7 @@ export const BATCH_MAGIC = 2
 
 export const BATCH_ATTRIBUTE = { codec: 7, appendTime: 8, transactional: 16, control: 32 } as const
 
-/** An optional package. It uses the CPU's CRC instruction, which JavaScript cannot. */
+/** The native CRC library, if that optional package is installed. It uses the CPU's CRC instruction, which JavaScript cannot. */
 const native = await import('@node-rs/crc32').then(
   (library) => library.default,
   () => undefined,

@@ -7,12 +7,12 @@ export type PartitionOutcome =
   | { readonly baseOffset: number; readonly logAppendTimeMs: number }
 
 export interface StartedBatch {
-  /** Undefined if there is no such partition. */
+  /** The Paxos group of the batch's partition. Undefined if the partition was not found. */
   readonly group: GroupId | undefined
   readonly outcome: PartitionOutcome | Promise<PartitionOutcome>
 }
 
-/** An idempotent producer has at most five batches of a partition in flight. */
+/** The most batches that can be in flight behind a failed one, since an idempotent producer allows five per partition. */
 const FOLLOWERS_MAX = 4
 const RETRIED = new Set<number>([
   KAFKA_ERROR.NOT_LEADER_OR_FOLLOWER,
@@ -27,15 +27,15 @@ const BEHIND_FAILURE = {
 }
 
 /**
- * The outcomes of a connection's batches. One that follows a failed batch may reach a new leader, which finds a gap in the
- * sequence. It must not report that: librdkafka would raise its epoch, and store each batch with an unknown outcome twice.
+ * Collects a connection's produce results. A batch sent after a failed one may reach a new leader, which sees a sequence gap. That error is
+ * replaced by a retriable one, or librdkafka would bump its epoch and store batches with unknown outcomes twice.
  */
 export class BatchOutcomes {
   readonly #requests = new OneAtATime()
-  /** For each partition whose last batch has failed, how many more may be in flight. */
+  /** For each partition whose last batch failed, how many later batches may still be in flight behind it. */
   readonly #followers = new Map<GroupId, number>()
 
-  /** Call it in the order of the requests. */
+  /** Waits for the results of one Produce request's batches. Must be called in request order. */
   collect(started: readonly StartedBatch[]): Promise<PartitionOutcome[]> {
     return this.#requests.run(async () => {
       const outcomes: PartitionOutcome[] = []

@@ -5,24 +5,24 @@ import { KafkaError } from '../wire/errors.ts'
 import { BATCH_AT, BATCH_ATTRIBUTE, BATCH_MAGIC, batchChecksum } from './batch-format.ts'
 import { decompress } from './compression.ts'
 
-/** A header can take two bytes in a batch, but takes 32 in `RecordSpans`. */
+/** Limits the record headers per batch, to bound memory: a header can take 2 bytes on the wire, but takes 32 once parsed. */
 const HEADERS_PER_BATCH_MAX = 1024 * 1024
-/** The difference of any two timestamps then stays exact when it is encoded. */
+/** The highest timestamp that a producer may send. Up to it, the difference of any two timestamps stays exact when zigzag-encoded. */
 const SENT_TIMESTAMP_MAX = 2 ** 52 - 1
 const NO_TIMESTAMP = -1
 
 /** The header of a batch that a producer has sent. */
 export interface SentBatch {
   readonly bytes: Buffer
-  /** 0 if the records are not compressed. */
+  /** Kafka's number for the compression codec. 0 if the records are not compressed. */
   readonly codec: number
   readonly recordCount: number
   readonly isTransactional: boolean
-  /** Undefined unless the producer is idempotent. */
+  /** The producer id, epoch and base sequence. Undefined unless the producer is idempotent. */
   readonly producer: { readonly id: number; readonly epoch: number; readonly seq: number } | undefined
 }
 
-/** Checks only the header, so it takes constant time. Errors: CORRUPT_MESSAGE, INVALID_RECORD, MESSAGE_TOO_LARGE. */
+/** Parses and validates only a batch's header, in constant time. Errors: CORRUPT_MESSAGE, INVALID_RECORD, MESSAGE_TOO_LARGE. */
 export function readBatchHeader(bytes: Buffer | null): SentBatch {
   if (bytes === null || bytes.length <= BATCH_AT.magic)
     throw invalid('The request has no batch for this partition.')
@@ -54,8 +54,8 @@ function producerOf(bytes: Buffer): SentBatch['producer'] {
 }
 
 /**
- * Checks the checksum, decompresses the records and finds their fields. Call `loadCodec` first.
- * Errors: CORRUPT_MESSAGE, INVALID_RECORD, INVALID_TIMESTAMP, and those of `decompress`.
+ * Verifies the checksum, decompresses the records and locates their fields. Call `loadCodec` first. Errors: CORRUPT_MESSAGE,
+ * INVALID_RECORD, INVALID_TIMESTAMP, MESSAGE_TOO_LARGE, UNSUPPORTED_COMPRESSION_TYPE.
  */
 export function readBatchRecords({ bytes, codec, recordCount }: SentBatch): RecordSpans {
   if (batchChecksum(bytes) !== readU32(bytes, BATCH_AT.checksum))
@@ -87,10 +87,10 @@ class RecordParser {
     this.#end = this.#bytes.length
     const length = this.#length(0)
     this.#end = this.#at + length
-    // The record's attributes have no meaning yet.
+    // Skip the record's attributes byte, which Kafka does not use yet.
     this.#at++
     this.#timestamps.push(checkedTimestamp(this.#baseTimestampMs + this.#varint()))
-    // The log numbers the records, so their offset deltas do not matter.
+    // Skip the offset delta, because the log assigns offsets itself.
     this.#varint()
     this.#field(ABSENT)
     this.#field(ABSENT)
@@ -116,14 +116,14 @@ class RecordParser {
     if (length > 0) this.#at += length
   }
 
-  /** A length or a count that fits the rest of the record. */
+  /** Reads a varint length or count. Throws if it is below `min`, or exceeds the bytes left in the record. */
   #length(min: number): number {
     const length = this.#varint()
     if (length < min || length > this.#end - this.#at) throw lyingLength()
     return length | 0
   }
 
-  /** A zigzag number of up to 64 bits. Beyond 2^53 it is rounded, but validation rejects such values. */
+  /** Reads a zigzag varint of up to 64 bits. Values beyond 2^53 are rounded, but validation rejects them anyway. */
   #varint(): number {
     let value = 0
     for (let scale = 1; scale <= 2 ** 63 && this.#at < this.#end; scale *= 128) {

@@ -7,10 +7,10 @@ import { BATCH_AT, BATCH_ATTRIBUTE, BATCH_MAGIC, batchChecksum } from './batch-f
 const OFFSET_DELTA_MAX = 2 ** 31 - 1
 /** The memory of the objects around a cached encoding. */
 const CACHED_OVERHEAD_BYTES = 400
-/** One record with the key {version 0, type commit} and the value {version 0, coordinator epoch 0}. */
+/** The control record of a Kafka commit marker: key {version 0, type commit}, value {version 0, coordinator epoch 0}. */
 const COMMIT_RECORD = Buffer.from([32, 0, 0, 0, 8, 0, 0, 0, 1, 12, 0, 0, 0, 0, 0, 0, 0])
 
-/** Readers at the tail hold the same batch object, so they share one encoding, and their sockets share its bytes. */
+/** Caches each stored batch in Kafka's format. Readers at the end of the log hold the same batch object, so they share these bytes. */
 const encodings = new WeakMap<CommittedBatch, { parts: readonly Buffer[] | undefined }>()
 
 /** The records from `fromOffset` up to `untilOffset`, as uncompressed Kafka batches. They are shared: do not modify them. */
@@ -38,8 +38,8 @@ function cached(parts: readonly Buffer[]): { parts: readonly Buffer[] | undefine
 }
 
 /**
- * A Kafka consumer advances only by what it receives. This commit marker takes it past a gap that ends with `lastOffset`. Every
- * client skips it, and its producer 0 is never given out.
+ * Builds a dummy commit marker at `lastOffset`, the end of an offset gap, because a Kafka consumer advances only past batches that it
+ * receives. Every client skips the marker, and no real producer gets its producer id 0.
  */
 export function gapFiller(lastOffset: number): Buffer {
   const bytes = Buffer.concat([Buffer.alloc(BATCH_AT.records), COMMIT_RECORD])
@@ -60,10 +60,10 @@ function encode(batch: CommittedBatch, first: number, end: number): Buffer[] {
 
 class RecordWriter {
   readonly #batch: CommittedBatch
-  /** The index in the batch of the first record of the spans. */
+  /** The index, within the stored batch, of the first record to encode. */
   readonly #first: number
   readonly #spans: RecordSpans
-  /** The next record of the spans, and its position in their fields. */
+  /** The index of the next record to encode. `#span` is where that record's entries begin in `#spans.fields`. */
   #index = 0
   #span = 0
 
@@ -77,13 +77,13 @@ class RecordWriter {
     return this.#index === this.#spans.timestamps.length
   }
 
-  /** Encodes as many records as can share one header. */
+  /** Encodes the next Kafka batch, with as many consecutive records as can share one batch header. */
   nextBatch(): Buffer {
     const { timestamps, fields } = this.#spans
     const start = this.#index
     const baseOffset = this.#offsetOf(start)
     const baseTimestampMs = this.#timestampOf(start)
-    // Kafka marks a whole batch as having the time of its append, and gives it one time.
+    // A record without a timestamp (NaN) gets LogAppendTime. In Kafka, that type and its single time apply to the whole batch.
     const hasAppendTime = Number.isNaN(timestamps[start])
     const lengths: number[] = []
     let byteCount: number = BATCH_AT.records

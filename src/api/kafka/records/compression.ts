@@ -14,7 +14,7 @@ const LZ4_FLAG = { dictionary: 1, contentChecksum: 4, contentSize: 8, blockCheck
 
 let zstd: ZSTDDecoder | undefined
 
-/** Call it before `decompress`, and wait for the promise if there is one. Few clusters need zstd, so it loads on first use. */
+/** Loads zstd on first use, because few clusters need it. Call it before `decompress`, and await the promise if it returns one. */
 export function loadCodec(codec: number): Promise<void> | undefined {
   if (CODECS[codec] !== unzstd || zstd !== undefined) return undefined
   const decoder = new ZSTDDecoder()
@@ -22,8 +22,8 @@ export function loadCodec(codec: number): Promise<void> | undefined {
 }
 
 /**
- * Stops as soon as the output would exceed `bytesMax`, which bounds both its memory and its time. Errors: MESSAGE_TOO_LARGE,
- * INVALID_RECORD, UNSUPPORTED_COMPRESSION_TYPE.
+ * Decompresses a batch's records. It stops as soon as the output would exceed `bytesMax`, which bounds both memory and time. Errors:
+ * MESSAGE_TOO_LARGE, INVALID_RECORD, UNSUPPORTED_COMPRESSION_TYPE.
  */
 export function decompress(codec: number, input: Buffer, bytesMax: number): Buffer {
   const decode = CODECS[codec]
@@ -49,7 +49,7 @@ function unzstd(input: Buffer, bytesMax: number): Buffer {
   return asBuffer(output)
 }
 
-/** librdkafka sends one raw block. The Java client sends several, in the framing of the library xerial. */
+/** Decompresses Snappy: one raw block, as librdkafka sends it, or several blocks in the xerial framing of the Java client. */
 function unsnappy(input: Buffer, bytesMax: number): Buffer {
   const decoder = new BlockDecoder(input, bytesMax)
   if (!input.subarray(0, XERIAL_MAGIC.length).equals(XERIAL_MAGIC)) snappyBlock(decoder, input.length)
@@ -61,7 +61,7 @@ function unsnappy(input: Buffer, bytesMax: number): Buffer {
   return decoder.output()
 }
 
-/** https://github.com/google/snappy/blob/main/format_description.txt */
+/** Decodes one raw Snappy block (https://github.com/google/snappy/blob/main/format_description.txt). */
 function snappyBlock(decoder: BlockDecoder, end: number): void {
   let outputEnd = decoder.length
   for (let shift = 0, byte = 0x80; byte >= 0x80; shift += 7) {
@@ -78,7 +78,7 @@ function snappyBlock(decoder: BlockDecoder, end: number): void {
   if (decoder.at !== end || decoder.length !== outputEnd) throw undecodable()
 }
 
-/** https://github.com/lz4/lz4/blob/dev/doc/lz4_Frame_format.md. It skips the checksums, because the batch's own covers the frame. */
+/** Decodes LZ4 frames (https://github.com/lz4/lz4/blob/dev/doc/lz4_Frame_format.md). Skips their checksums: the batch's covers them. */
 function unlz4(input: Buffer, bytesMax: number): Buffer {
   const decoder = new BlockDecoder(input, bytesMax)
   while (decoder.at < input.length) {
@@ -128,13 +128,13 @@ class BlockDecoder {
     this.#output = Buffer.allocUnsafe(Math.min(bytesMax, 4 * input.length))
   }
 
-  /** Returns the position of the skipped bytes. */
+  /** Advances the input by `count` bytes, and returns the position at which they start. */
   skip(count: number): number {
     if (this.at + count > this.#input.length) throw undecodable()
     return (this.at += count) - count
   }
 
-  /** Little-endian. */
+  /** Reads an unsigned little-endian integer of `byteCount` bytes. */
   uint(byteCount: number): number {
     const start = this.skip(byteCount)
     let value = 0
@@ -148,7 +148,7 @@ class BlockDecoder {
     copyBytes(this.#input, from, count, this.#output, to)
   }
 
-  /** Appends bytes from `distance` before the end. They may overlap with their copy. */
+  /** Copies a back-reference: `count` bytes that start `distance` before the end of the output. Source and copy may overlap. */
   repeat(distance: number, count: number): void {
     if (distance === 0 || distance > this.length) throw undecodable()
     let to = this.#extend(count)
@@ -163,7 +163,7 @@ class BlockDecoder {
     return this.#output.subarray(0, this.length)
   }
 
-  /** Returns the position of the new bytes. */
+  /** Grows the output by `count` bytes, and returns the position at which to write them. */
   #extend(count: number): number {
     const start = this.length
     this.length += count

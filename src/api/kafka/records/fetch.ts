@@ -14,7 +14,7 @@ export const fetchRecords = kafkaApi('Fetch', {
   rate: 'readBytesPerSecond',
   async handle(request, call) {
     const { caller, connection, version } = call
-    // Such a request lists only the partitions that have changed.
+    // Reject an incremental fetch. It lists only the partitions that changed, and this broker keeps no fetch sessions.
     if (request.sessionEpoch > 0) return { errorCode: KAFKA_ERROR.FETCH_SESSION_ID_NOT_FOUND }
     const named = request.topics.map(({ topic, topicId, partitions }) => ({
       name: topic,
@@ -33,7 +33,7 @@ export const fetchRecords = kafkaApi('Fetch', {
       partitions,
       bytesMax: request.maxBytes,
       bytesMin: request.minBytes,
-      // As in Kafka, an error is reported at once.
+      // Do not long-poll if any partition has an error. As in Kafka, errors are reported at once.
       waitMs: partitions.length < all.length || all.length === 0 ? 0 : request.maxWaitMs,
       isUncommitted,
       left: call.signal,
@@ -69,7 +69,7 @@ function fetched(call: KafkaCall, result: PollResult, isUncommitted: boolean) {
     highWatermark: bounds.logEnd ?? bounds.highWatermark,
     lastStableOffset: bounds.highWatermark,
     logStartOffset: bounds.logStart,
-    // The log has left aborted records out, so the client has none to drop.
+    // The list is always empty, because the log already filters out aborted records.
     abortedTransactions: isUncommitted ? null : [],
     records: nextOffset > recordsEnd ? [...parts, gapFiller(nextOffset - 1)] : parts,
   }

@@ -16,7 +16,7 @@ const ASKS_FOR = {
   latestTiered: -5,
   pendingUpload: -6,
 }
-/** Committed records are never truncated, so clients have no change of leader to check. */
+/** The leader epoch is always 0. Committed records are never truncated, so clients need not check for that after a leader change. */
 const ONLY_EPOCH = { leaderEpoch: 0 }
 const TRIM_TO_END = -1
 
@@ -44,7 +44,7 @@ export const listOffsets = kafkaApi('ListOffsets', {
   }),
 })
 
-/** A field that is left out is -1, which means "none". */
+/** Answers ListOffsets for one partition. An omitted field is encoded as -1, which means "none". */
 async function listOffset(
   caller: Caller,
   topic: Topic,

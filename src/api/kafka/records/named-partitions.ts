@@ -24,15 +24,15 @@ interface NamedTopic<Entry> {
   readonly entries: readonly Entry[]
 }
 
-/** A partition that a request names, and its part of that request. It has a topic if it exists and the caller has the right. */
+/** One partition entry of a request, with its topic if the partition exists and the caller is authorized, and otherwise with an error. */
 export type NamedPartition<Entry> = { readonly entry: Entry; readonly partition: number } & (
   | { readonly topic: Topic; readonly failure?: undefined }
   | { readonly topic?: undefined; readonly failure: KafkaFailure }
 )
 
 /**
- * Finds the partitions of a request, in its order. Only the first mention of a partition is found, so the work that follows is
- * bounded by the partitions that exist. It asks the controller about unknown topics at most once.
+ * Looks up and authorizes a request's partitions, in order. Repeated partitions get an error, so later work is bounded by the partitions
+ * that exist. It asks the controller about unknown topics at most once.
  */
 export async function findPartitions<Entry>(
   call: KafkaCall,
@@ -84,7 +84,7 @@ function lookUp(
     caller.authorize({ rule, topic: topic?.name ?? name })
   } catch (error) {
     const failure = call.failure(error)
-    // The usual message would tell the name of a topic to anyone who guesses its id.
+    // Use a generic message for a lookup by id. The usual one would reveal the topic's name to anyone who guesses its id.
     return topicId === undefined
       ? failure
       : { ...failure, errorMessage: `The request needs the right '${rule}'.` }
@@ -94,12 +94,12 @@ function lookUp(
     : topic
 }
 
-/** Spreads small work over iterations of the event loop. Even an error takes microseconds, and a request can have thousands. */
+/** Yields to the event loop as needed between partitions. Even an error takes microseconds, and a request can have thousands. */
 export function partitionTurn({ caller }: KafkaCall): Promise<void> | undefined {
   return READER_SCHEDULER.enter(PARTITION_BYTES, caller.account.turn)
 }
 
-/** Runs `ask` for each partition that was found, a few at a time, and returns its result or failure for each entry. */
+/** Runs `ask` for each partition that was found, a few at a time. Returns a function that gives each entry's result or error. */
 export async function askPartitions<Entry, Result extends object>(
   call: KafkaCall,
   found: readonly (readonly NamedPartition<Entry>[])[],

@@ -13,7 +13,7 @@ import { loadCodec } from './compression.ts'
 import { findPartitions, partitionTurn } from './named-partitions.ts'
 
 const TOPIC_IDS_FROM = 13
-/** Every write waits for a majority. With acks=0, the client just does not wait for the result. */
+/** The valid values of `acks`. All of them replicate to a majority; with 0, the client just does not wait for the result. */
 const ACKS = [0, 1, -1]
 const RECORD_ERRORS_MAX = 1_000
 
@@ -41,7 +41,7 @@ export const produceRecords = kafkaApi('Produce', {
   reject: (request, failure, call) => respond(request, call, () => failure),
 })
 
-/** Returns the future outcome of each partition, in the order of the request. None of them rejects. */
+/** Starts appending each partition's batch, in request order. The returned outcome promises resolve with errors, and never reject. */
 async function startAll(write: Write): Promise<StartedBatch[]> {
   const { request, call } = write
   const named = request.topicData.map(({ name, topicId, partitionData }) => ({
@@ -70,7 +70,7 @@ async function startAll(write: Write): Promise<StartedBatch[]> {
   return started
 }
 
-/** Resolves as soon as the append has begun. */
+/** Validates one partition's batch, and resolves as soon as its append has begun. `outcome` gives the eventual result. */
 async function start(
   { call, admit }: Write,
   { topic, partition, bytes }: { topic: Topic; partition: number; bytes: Buffer | null },
@@ -81,7 +81,7 @@ async function start(
   const { batchBytesMax, usesAppendTime } = produceRulesOf(topic.config)
   const byteCount = sent.bytes.length
   const refusal = byteCount > batchBytesMax ? batchTooLarge(topic, byteCount, batchBytesMax) : undefined
-  // Only an idempotent batch that fits into the log can have a receipt from an earlier attempt.
+  // Reject an oversized batch now, unless an earlier attempt may have stored it: it is idempotent and within the log's hard limit.
   if (refusal !== undefined && (producer === undefined || byteCount > BATCH_BYTES_MAX)) throw refusal
   if (sent.isTransactional && transactions === undefined)
     throw new KafkaError(
@@ -123,7 +123,7 @@ function batchTooLarge({ name }: Topic, byteCount: number, bytesMax: number): Sy
   )
 }
 
-/** Names the records that make the batch invalid (KIP-467). The service's hint is for HTTP. */
+/** The error for keyless records in a compacted topic, listing their indexes (KIP-467). It replaces the usual HTTP-specific message. */
 function keylessRecords(call: KafkaCall, error: SynodError) {
   const indexes = (error.facts['indexes'] as number[]).slice(0, RECORD_ERRORS_MAX)
   return {
@@ -149,7 +149,7 @@ function respond(
     })),
   }))
   if (request.acks !== 0) return { responses }
-  // A producer with acks=0 reads no responses. As with Kafka, the end of its connection makes it refresh its metadata.
+  // With acks=0 there is no response, so signal an error by disconnecting, as Kafka does. The producer then refreshes its metadata.
   if (
     responses.some(({ partitionResponses }) => partitionResponses.some((outcome) => 'errorCode' in outcome))
   )

@@ -5,15 +5,15 @@ import { kafkaApi, type KafkaCall } from '../handler.ts'
 import { KAFKA_ERROR, KafkaError } from '../wire/errors.ts'
 import { SASL_MECHANISMS, type SaslStep } from './mechanisms.ts'
 
-/** Enough for the longest JWT. */
+/** The size limit of a SASL message. It is large enough for the longest JWT. */
 const MESSAGE_BYTES_MAX = 32 * 1024
-/** Clients count the lifetime in nanoseconds or in 32 bits, which a key's expiry could overflow. */
+/** Caps the reported SASL session lifetime. Clients hold it in nanoseconds or in 32 bits, which a distant key expiry could overflow. */
 const SESSION_MS_MAX = 24 * 3_600_000
 const MECHANISM_NAMES = [...SASL_MECHANISMS.keys()]
 
 /** The SASL exchange of one connection. A client repeats it to renew its credentials. */
 class Login {
-  /** Undefined unless an exchange is under way. */
+  /** The handler of the client's next SASL message. Undefined unless an exchange is in progress. */
   next: SaslStep | undefined
 
   async answer(message: Buffer, call: KafkaCall): Promise<Buffer> {
@@ -28,7 +28,7 @@ class Login {
       return Buffer.from(text)
     } catch (error) {
       await chargeFailure(call.caller, error)
-      // Clients give up permanently after an error here, but they retry after a disconnect.
+      // Disconnect unless the credentials were rejected. Clients retry after a disconnect, but give up permanently after a SASL error.
       if (!isDenial(error)) call.connection.close()
       throw error
     }
@@ -53,7 +53,7 @@ const saslHandshake = kafkaApi('SaslHandshake', {
   },
 })
 
-/** After version 0 of the handshake, messages have no header, and the only error is a disconnect. */
+/** Reads the next SASL message without a Kafka header, as SaslHandshake version 0 requires. An error can only close the connection. */
 function expectBareMessage(login: Login, call: KafkaCall): void {
   call.connection.answerNextFrame(async (message) => {
     try {

@@ -24,7 +24,7 @@ export const SASL_MECHANISMS: ReadonlyMap<string, SaslStep> = new Map([
   ['OAUTHBEARER', oauthBearer],
 ])
 
-/** RFC 4616. The password says who the caller is, so the user name has no meaning. */
+/** SASL PLAIN (RFC 4616). The password is a key or token that identifies the caller, so the user name is ignored. */
 function plain(message: string, call: KafkaCall): Promise<SaslReply> {
   const parts = message.split('\0')
   const [actAs, user, password = ''] = parts
@@ -32,7 +32,7 @@ function plain(message: string, call: KafkaCall): Promise<SaslReply> {
   return logInWith(password, call)
 }
 
-/** RFC 7628. Clients show an error of SaslAuthenticate, so a failure needs no further round. */
+/** SASL OAUTHBEARER (RFC 7628). It skips the RFC's extra round trip after a failure, because clients show SaslAuthenticate's error. */
 function oauthBearer(message: string, call: KafkaCall): Promise<SaslReply> {
   const [header = '', ...pairs] = message.split('\u0001')
   const bearer = pairs.find((pair) => /^auth=bearer /i.test(pair))
@@ -41,7 +41,7 @@ function oauthBearer(message: string, call: KafkaCall): Promise<SaslReply> {
 }
 
 async function logInWith(secret: string, { connection }: KafkaCall): Promise<SaslReply> {
-  // A secret that comes from a file often ends with a line break.
+  // Trim the secret, because one that was read from a file often ends with a line break.
   await connection.authenticate({ authorization: `Bearer ${secret.trim()}` })
   return { text: '' }
 }
@@ -49,7 +49,7 @@ async function logInWith(secret: string, { connection }: KafkaCall): Promise<Sas
 const CLIENT_FIRST = /^([ny],(?:a=([^,]*))?,)(n=([^,]*),r=([^,]+)(?:,.*)?)$/s
 const CLIENT_FINAL = /^(c=([^,]*),r=([^,]+)(?:,.*)?),p=([^,]*)$/s
 
-/** RFC 5802, without channel binding. The first reply depends on no stored data, so it reveals nothing. */
+/** SASL SCRAM (RFC 5802), without channel binding. The challenge uses no stored data, so it does not reveal whether a key exists. */
 function scram(algorithm: ScramHash): SaslStep {
   return (first) => {
     const [, header, actAs, firstBare, keyId = '', clientNonce] = CLIENT_FIRST.exec(first) ?? []
@@ -58,7 +58,7 @@ function scram(algorithm: ScramHash): SaslStep {
     const challenge = `r=${nonce},s=${scramSalt(keyId).toString('base64')},i=${SCRAM_ITERATIONS}`
     const next: SaslStep = async (final, { connection, caller }) => {
       const [, signed, binding, echoed = '', proofText = ''] = CLIENT_FINAL.exec(final) ?? []
-      // librdkafka before 2.6.1 repeats its own nonce in front.
+      // Compare only the end of the echoed nonce, because librdkafka before 2.6.1 prepends its client nonce a second time.
       if (binding !== Buffer.from(header).toString('base64') || !echoed.endsWith(nonce))
         throw malformed('SCRAM')
       const messages = `${firstBare},${challenge},${signed}`
@@ -72,7 +72,7 @@ function scram(algorithm: ScramHash): SaslStep {
   }
 }
 
-/** The error does not quote the message, which may contain a secret. */
+/** The error for an invalid SASL message. It does not quote the message, which may contain a secret. */
 function malformed(mechanism: string): SynodError {
   return new SynodError('unauthenticated', `The client’s message is not valid ${mechanism}.`, {
     hint: 'Check its SASL settings. It must not ask to act as another user.',

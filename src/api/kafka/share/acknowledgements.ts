@@ -6,20 +6,20 @@ import { topicOfKafkaId } from '../topic-ids.ts'
 import { KafkaError, type KafkaFailure } from '../wire/errors.ts'
 import type { Request } from '../wire/messages.ts'
 
-/** Verdicts by Kafka's acknowledge type. Type 0 marks an offset without a record, which needs no further delivery either. */
+/** The action for each of Kafka's acknowledge types. Type 0 (an offset without a record) counts as accepted: it needs no delivery. */
 const VERDICTS = ['accept', 'accept', 'release', 'reject', 'renew'] as const
 
 type Topics = Request<'ShareAcknowledge'>['topics']
 type Partition = Topics[number]['partitions'][number]
 
-/** By Kafka's topic id and partition. Undefined stands for success. */
+/** The error of each partition's acknowledgements, or undefined for success, by Kafka topic id and partition. */
 export type AckResults = Map<string, Map<number, KafkaFailure | undefined>>
 
 export function unknownTopicId(): KafkaError {
   return new KafkaError('UNKNOWN_TOPIC_ID', 'This broker knows no topic with this id.')
 }
 
-/** A partition with an invalid acknowledgement settles nothing. The results leave out the partitions without acknowledgements. */
+/** Applies a request's acks, and returns a result for each partition that had any. One invalid ack fails its whole partition. */
 export async function acknowledge(worker: ShareWorker, topics: Topics, call: KafkaCall): Promise<AckResults> {
   const results: AckResults = new Map()
   const failureOf = (error: unknown) => call.failure(error, { scope: 'partition' })
@@ -68,7 +68,7 @@ function byTopic(topics: Topics): Map<string, Map<number, Partition>> {
   return all
 }
 
-/** A range can have billions of offsets, but this stops at the first that the worker does not hold. */
+/** Expands acknowledged ranges to one action per record. A range can span billions, but the first offset that is not held throws. */
 function verdictsOf(
   worker: ShareWorker,
   topic: Topic,
@@ -89,7 +89,7 @@ function verdictsOf(
       const as = VERDICTS[types[step] ?? types[0]!]!
       const verdict = { partition: partitionIndex, offset: firstOffset + step, as }
       if (worker.holds(topic, verdict)) verdicts.push(verdict)
-      // Clients may list a gap between two ranges.
+      // An offset that the consumer does not hold is an error, unless it is a gap (type 0), which clients may list between ranges.
       else if (types[step] !== 0) throw notHeld(verdict)
     }
   }

@@ -7,7 +7,7 @@ import { KafkaError } from '../wire/errors.ts'
 import type { Request } from '../wire/messages.ts'
 
 export const SESSION_EPOCH = { open: 0, close: -1 } as const
-/** A connection has one share session, unless a proxy multiplexes several clients on it. */
+/** The most share sessions per connection. There is normally one, unless a proxy multiplexes several clients. */
 const SESSIONS_MAX = 16
 const PARTITIONS_MAX = 10_000
 
@@ -32,14 +32,14 @@ class ShareSessions {
   }
 }
 
-/** Runs one request of a session, which its epoch may open or close. */
+/** Runs a request in its share session, and checks its epoch. Epoch 0 opens the session first, and -1 closes it afterwards. */
 export async function inShareSession<Result>(
   { groupId, memberId, shareSessionEpoch: epoch }: SessionRequest,
   { caller, connection, signal }: KafkaCall,
   run: (session: ShareSession) => Promise<Result>,
 ): Promise<Result> {
   authorizeMember(caller, groupId ?? '', memberId ?? '')
-  // The sessions of a closed connection would never end.
+  // Do not open a session on a closed connection, because nothing would ever clean it up.
   signal.throwIfAborted()
   const sessions = connection.state(ShareSessions)
   const { byKey } = sessions
@@ -77,7 +77,7 @@ export async function inShareSession<Result>(
   return run(session)
 }
 
-/** A request lists only the changes, and the partitions that it has acknowledgements for. */
+/** Adds and removes a share session's partitions. A ShareFetch lists only changes, plus partitions that it has acknowledgements for. */
 export function updateSession({ partitions, worker }: ShareSession, request: Request<'ShareFetch'>): void {
   const { topicsPerMember } = CONSUMER_LIMITS
   let count = 0

@@ -10,10 +10,10 @@ import type { Request, Response } from '../wire/messages.ts'
 import { acknowledge, unknownTopicId } from './acknowledgements.ts'
 import { inShareSession, SESSION_EPOCH, updateSession, type ShareSession } from './sessions.ts'
 
-/** Any broker serves any partition, so there is no other one to name. */
+/** An empty `currentLeader` hint. Any broker serves any partition, so clients never need to be redirected. */
 const NO_LEADER = { leaderId: -1, leaderEpoch: -1 }
 const DELIVERY_COUNT_MAX = 2 ** 15 - 1
-/** Clients fetch again at once after an error. */
+/** How long to delay a ShareFetch response that has errors and no records, because clients fetch again immediately. */
 const ERROR_PAUSE_MS = 100
 
 type PartitionData = NonNullable<
@@ -96,7 +96,7 @@ async function fetchRecords(
   let [hasErrors, byteCount] = [false, 0]
   const fail = (topicId: string, partitions: Iterable<number>, error: unknown): void => {
     const failure = call.failure(error, { scope: 'partition' })
-    // Clients do not expect a timeout here. If the fetch has leased records, their lease expires.
+    // Replace REQUEST_TIMED_OUT, which clients do not expect here. Records that the fetch may have leased return when the lease expires.
     const errorCode =
       failure.errorCode === KAFKA_ERROR.REQUEST_TIMED_OUT
         ? KAFKA_ERROR.NOT_LEADER_OR_FOLLOWER
@@ -136,7 +136,7 @@ async function fetchRecords(
   if (hasErrors && byteCount === 0) await sleep(caller.options.timers, Math.min(waitMs, ERROR_PAUSE_MS))
 }
 
-/** The batches have exactly the acquired records of one partition. Retries are leased in the order in which they became due. */
+/** Encodes exactly the leased records of one partition. It sorts them by offset, because retries are leased in order of their due time. */
 function encodeLeased(leased: LeasedRecord[]) {
   const acquiredRecords: { firstOffset: number; lastOffset: number; deliveryCount: number }[] = []
   const slices: { batch: LeasedRecord['batch']; from: number; until: number }[] = []

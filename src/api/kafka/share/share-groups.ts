@@ -1,4 +1,4 @@
-// The members and the offsets of share groups.
+// The handlers for the membership and the offsets of Kafka's share groups.
 import type { Topic } from '../../../base/topic.ts'
 import type { ShareProgress } from '../../../services/groups/port/kafka-consumers.ts'
 import { isDenial } from '../../service/audit.ts'
@@ -56,7 +56,7 @@ const shareGroupHeartbeat = kafkaApi('ShareGroupHeartbeat', {
   reject: (_request, failure) => failure,
 })
 
-/** As in Kafka, a topic or partition that does not exist has no offset. */
+/** A share group's start offsets and lag. As in Kafka, an unknown topic or partition gets offset -1 instead of an error. */
 async function describeOffsets(
   call: KafkaCall,
   groupId: string,
@@ -107,7 +107,7 @@ const describeShareGroupOffsets = kafkaApi('DescribeShareGroupOffsets', {
   reject: ({ groups }, failure) => ({ groups: groups.map(({ groupId }) => ({ groupId, ...failure })) }),
 })
 
-/** Changes the group's queue in each topic. Each topic fails independently. */
+/** Applies `change` to each requested topic of a share group, which must be empty. Each topic fails independently. */
 async function changeQueues<Asked extends { readonly topicName: string }>(
   call: KafkaCall,
   { groupId, topics }: { readonly groupId: string; readonly topics: readonly Asked[] },

@@ -10,7 +10,7 @@ import { kafkaApi } from '../handler.ts'
 import { KafkaError } from '../wire/errors.ts'
 import { coordinatorError, coordinatorFailure, producerOf } from './producers.ts'
 
-/** From this version on, a TxnOffsetCommit belongs to protocol 2. */
+/** From this version on, TxnOffsetCommit adds its group to the transaction implicitly (transaction protocol 2, KIP-890). */
 const COMMIT_ENLISTS_FROM = 5
 
 export const addOffsetsToTxn = kafkaApi('AddOffsetsToTxn', {

@@ -9,11 +9,11 @@ import { KAFKA_ERROR, KafkaError, type KafkaFailure } from '../wire/errors.ts'
 import type { Request } from '../wire/messages.ts'
 import { coordinatorFailure, producerOf } from './producers.ts'
 
-/** From this version on, a Produce belongs to protocol 2. */
+/** From this version on, Produce adds its partitions to the transaction implicitly (transaction protocol 2, KIP-890). */
 const PRODUCE_ENLISTS_FROM = 12
 /** From this version on, AddPartitionsToTxn has a list of transactions. */
 const BATCHED_FROM = 4
-/** A partition remembers 10,000 producers. */
+/** The most producers in one DescribeProducers response. A single partition can have up to 10,000. */
 const DESCRIBED_PRODUCERS_MAX = 50_000
 
 interface BatchAuthor {
@@ -47,7 +47,7 @@ export class ProduceTransaction {
     return asked.answer
   }
 
-  /** Like `call.failure`, for an error of the append. */
+  /** Converts an append's error for Kafka. 'transaction-ended' becomes retriable, and the retry asks the coordinator again. */
   readonly appendFailure = (error: unknown): KafkaFailure => {
     const failure = this.#call.failure(error)
     if (!hasCode(error, 'transaction-ended')) return failure
@@ -59,7 +59,7 @@ export class ProduceTransaction {
     const call = this.#call
     const { caller, connection, version } = call
     const producer = producerOf(call, { transactionalId: this.#id, producerId, producerEpoch })
-    // The log rejects the batches of a topic without transactions.
+    // Leave out topics that have transactions disabled. The log rejects their batches later.
     const participants = this.#partitions.flatMap(({ topic, partition }) =>
       topic?.config.transactions === true ? partitionParticipant(caller, topic, partition) : [],
     )
@@ -69,7 +69,7 @@ export class ProduceTransaction {
       .forWrite(caller.ports.transactions, producer, participants, protocol)
   }
 
-  /** Producers do not expect the errors of a coordinator here. */
+  /** Converts a coordinator's error for a Produce response. Producers do not expect its transient codes there, so those are replaced. */
   #refusal(error: unknown): KafkaFailure {
     const failure = coordinatorFailure(this.#call, error, Infinity)
     return WORTH_A_RETRY.has(failure.errorCode) ? retriable(failure) : failure
@@ -82,7 +82,7 @@ const WORTH_A_RETRY = new Set<number>([
   KAFKA_ERROR.COORDINATOR_LOAD_IN_PROGRESS,
 ])
 
-/** Kafka uses the same code, because every client retries it. */
+/** Changes the error code to NOT_ENOUGH_REPLICAS. Kafka does the same, because every client retries that code. */
 function retriable(failure: KafkaFailure): KafkaFailure {
   return { ...failure, errorCode: KAFKA_ERROR.NOT_ENOUGH_REPLICAS }
 }
@@ -131,7 +131,7 @@ function additionsOf(request: Request<'AddPartitionsToTxn'>, { version }: KafkaC
 
 type CodeOf = (topicIndex: number, partitionIndex: number) => number
 
-/** Adds all partitions or none. */
+/** Adds the partitions to a transaction, either all or none. Returns a function that gives each partition's error code. */
 async function addAll(call: KafkaCall, addition: Addition): Promise<CodeOf> {
   const { caller, connection } = call
   const { transactions } = caller.ports

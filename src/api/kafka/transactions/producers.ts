@@ -16,7 +16,7 @@ import { KafkaError, type KafkaFailure } from '../wire/errors.ts'
 
 /** The first version of each API whose clients know PRODUCER_FENCED. */
 const FENCED_FROM = { init: 4, others: 2 }
-/** From this version on, EndTxn belongs to protocol 2 (KIP-890). */
+/** From this version on, EndTxn bumps the producer's epoch (transaction protocol 2, KIP-890). */
 const END_RAISES_EPOCH_FROM = 5
 
 interface ProducerFields {
@@ -30,7 +30,7 @@ export function producerOf({ caller }: KafkaCall, fields: ProducerFields): Trans
   return transactionalProducer(caller, transactionalId, { producerId, epoch })
 }
 
-/** Kafka has several errors for a producer that is no longer current. */
+/** Picks the Kafka error for a fenced or unknown producer. `knowsFenced`: the client's version understands PRODUCER_FENCED. */
 export function coordinatorError(error: unknown, knowsFenced = false): unknown {
   if (!hasCode(error, 'producer-fenced')) return error
   if (error.facts['isUnknown'] === true) return new KafkaError('INVALID_PRODUCER_ID_MAPPING', error.message)
@@ -45,7 +45,7 @@ export function coordinatorFailure(
   return call.failure(coordinatorError(error, call.version >= fencedFrom), { scope: 'transaction' })
 }
 
-/** For FindCoordinator. */
+/** The broker that FindCoordinator returns for a transactional id. */
 export async function transactionCoordinator(call: KafkaCall, id: string): Promise<KafkaNode> {
   authorizeTransactionalId(call.caller, id)
   const { leader, replicas } = await call.caller.ports.transactions.coordinatorOf(id)
@@ -93,7 +93,7 @@ export const endTxn = kafkaApi('EndTxn', {
     } catch (error) {
       if (!hasCode(error, 'transaction-ended') || error.facts['isStale'] !== true)
         return coordinatorFailure(call, error)
-      // A live client repeats its request on a new connection. A late request is dropped here.
+      // The EndTxn may be a delayed one for an earlier transaction, so disconnect. A client that is still waiting resends it.
       connection.close()
       return undefined
     }

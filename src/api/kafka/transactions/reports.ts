@@ -18,11 +18,11 @@ const STATE_NAMES: Record<TransactionSummary['state'], string> = {
   committed: 'CompleteCommit',
   aborted: 'CompleteAbort',
 }
-/** Kafka has two more states, which a filter may name. */
+/** The transaction states that a ListTransactions filter may name, including two of Kafka's that Synod never reports. */
 const KNOWN_STATES = new Set([...Object.values(STATE_NAMES), 'Dead', 'PrepareEpochFence'])
 /** The maximum number of transactions in one response. */
 const LISTED_MAX = 20_000
-/** The limit on pattern-matching steps for each part of the list, which has about 2,000 ids. */
+/** The most regex steps for matching one page of transactional ids, which has about 2,000 of them. */
 const PATTERN_STEPS_MAX = 2 ** 22
 
 export const describeTransactions = kafkaApi('DescribeTransactions', {
@@ -60,7 +60,7 @@ function statusFields(status: TransactionStatus | undefined) {
   }
 }
 
-/** Clients ask every broker, so each lists only its own shards. */
+/** Clients merge the responses of all brokers, so each broker lists only the transactions of the shards that it coordinates. */
 export const listTransactions = kafkaApi('ListTransactions', {
   scope: 'transaction',
   async handle(request, call) {

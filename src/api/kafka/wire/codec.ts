@@ -1,10 +1,10 @@
-// Turns a layout into closures that read and write one of its versions.
+// Compiles the field layout of a Kafka message into functions that read and write one version of it.
 import { MalformedBytesError } from '../../../base/codec/bytes.ts'
 import { WireWriter, type WireReader } from './cursors.ts'
 import { includesVersion, type WireField, type FieldType, type Primitive } from './layout.ts'
 
 export interface WireCodec<Value = unknown> {
-  /** The value of a field that has no default. */
+  /** The type's empty value, which an absent field gets if it declares no default. */
   readonly zero: Value
   read(reader: WireReader): Value
   write(writer: WireWriter, value: Value): void
@@ -51,7 +51,7 @@ function numeric(
   )
 }
 
-/** Exact up to 2^53. Clients send 2^63−1 for "no limit", which is rounded up, and written back as it came. */
+/** Writes a number as an int64, exactly up to 2^53. Clients' "no limit", 2^63−1, is rounded up on reading, so it is restored here. */
 function writeInt64(bytes: Buffer, value: number, at: number): void {
   if (value >= 2 ** 63) bytes.writeBigInt64BE(2n ** 63n - 1n, at)
   else bytes.writeUInt32BE(value >>> 0, bytes.writeInt32BE(Math.floor(value / 2 ** 32), at))
@@ -98,7 +98,7 @@ const STRING: Content<string> = {
   read(reader, length) {
     const start = reader.take(length)
     const text = length > STRING_BYTES_MAX ? undefined : reader.bytes.toString('utf8', start, reader.at)
-    // Responses echo names, and decoding turns each invalid byte into a three-byte replacement character.
+    // Check the decoded size too, because responses echo names, and each invalid byte becomes a three-byte replacement character.
     if (text === undefined || (length > STRING_BYTES_MAX / 3 && Buffer.byteLength(text) > STRING_BYTES_MAX))
       throw new MalformedBytesError('A string is too long.')
     return text
@@ -135,7 +135,7 @@ function arrayOf(element: WireCodec): Content<readonly unknown[]> {
   }
 }
 
-/** A length of −1 stands for null. A version without null gets an empty value in its place. */
+/** The codec of a length-prefixed value. Length −1 means null; where null is not allowed, it is written as an empty value. */
 function sized<Value>(lengths: WireCodec<number>, isNullable: boolean, content: Content<Value>) {
   return {
     zero: content.zero,
@@ -165,7 +165,7 @@ function nullable(struct: WireCodec<Struct>): WireCodec<Struct | null> {
   }
 }
 
-/** A response can repeat one long message for each of 65,000 parts. The later parts get only their error code. */
+/** Caps the total size of a response's error messages, which could repeat for 65,000 items. Later items get only their error code. */
 function rationed(message: WireCodec): WireCodec {
   return {
     ...message,
@@ -186,7 +186,7 @@ function codecOf(type: FieldType, dialect: Dialect, isNullable: boolean): WireCo
   return isNullable ? nullable(structCodec(type, dialect)) : structCodec(type, dialect)
 }
 
-/** A field that the version lacks is read as its default and left out on writing, so one handler serves all versions. */
+/** The codec of one version of a struct. Fields that it lacks are read as defaults and not written, so one handler fits all versions. */
 export function structCodec(layout: readonly WireField[], dialect: Dialect): WireCodec<Struct> {
   const { version, isFlexible } = dialect
   const fields = layout.map(([name, type, first, last, more = {}]) => {

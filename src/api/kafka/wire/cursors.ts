@@ -9,7 +9,7 @@ const BUFFER_BYTES_MAX = 64 * 1024
 export class WireReader {
   readonly bytes: Buffer
   at = 0
-  /** The array elements and tagged fields so far. Each is far larger in memory than on the wire. */
+  /** The number of array elements and tagged fields read so far. It is limited, because each is far larger in memory than on the wire. */
   elementCount = 0
   readonly #elementsMax: number
 
@@ -33,7 +33,7 @@ export class WireReader {
     throw new MalformedBytesError('A varint is too long.')
   }
 
-  /** Call it before the elements are read. */
+  /** Adds to the message's count of array elements, and throws if that exceeds the limit. Call it before reading the elements. */
   count(elements: number): number {
     if ((this.elementCount += elements) <= this.#elementsMax) return elements
     throw new MalformedBytesError(`A message has more than ${this.#elementsMax} elements.`)
@@ -42,16 +42,16 @@ export class WireReader {
 
 /** Collects a frame as a list of chunks. */
 export class WireWriter {
-  /** Read it only after `room`, which may replace it. */
+  /** The current output buffer. Access it only after calling `room`, which may replace it. */
   bytes = Buffer.allocUnsafe(FIRST_BUFFER_BYTES)
   length = 0
-  /** The part of `length` that error messages take. */
+  /** How many of the bytes written so far are error messages. */
   messageBytes = 0
   readonly #chunks: Uint8Array[] = []
   #start = 0
   #at = 0
 
-  /** Returns where in `bytes` to write. */
+  /** Reserves `length` bytes of output, and returns the position in `bytes` at which to write them. */
   room(length: number): number {
     if (this.#at + length > this.bytes.length) {
       this.#endChunk()

@@ -35,7 +35,7 @@ const AT_CONTROLLER = {
   'unknown-outcome': 'REQUEST_TIMED_OUT',
 } as const
 
-/** No error for an unknown outcome may say that nothing was stored. */
+/** The Kafka code of each kind of error, by API category. The code for an unknown outcome must never imply that nothing was stored. */
 const BY_SCOPE = {
   partition: {
     denied: 'TOPIC_AUTHORIZATION_FAILED',
@@ -145,7 +145,7 @@ export function kafkaFailureOf(error: unknown, scope: ErrorScope): KafkaFailure 
 }
 
 function nameOf(error: SynodError, scope: ErrorScope): KafkaErrorName {
-  // A group's or a transaction's request may also lack the grant for a topic.
+  // If only a topic grant is missing, report a topic authorization error, even in a group or transaction API.
   const lacksOnlyTopic = error instanceof Refusal && /^(?:read|produce):\S*$/.test(error.missing.join(' '))
   if (lacksOnlyTopic) return 'TOPIC_AUTHORIZATION_FAILED'
   const isAtCoordinator = scope === 'group' || scope === 'transaction'

@@ -3,14 +3,14 @@ const SMALL_CHUNK_BYTES = 1_024
 
 /** Splits the bytes of a connection into frames, which each begin with their length. */
 export class FrameSplitter {
-  /** The bytes that have arrived and are in no frame yet. */
+  /** The number of buffered bytes that have not been taken as a frame yet. */
   byteCount = 0
   readonly #chunks: Buffer[] = []
 
   add(chunk: Buffer): void {
     const last = this.#chunks.at(-1)
     this.byteCount += chunk.length
-    // A client that sends single bytes must not cost an object for each.
+    // Merge small chunks, so that a client that sends single bytes does not cost one Buffer for each.
     if (last !== undefined && last.length + chunk.length <= SMALL_CHUNK_BYTES)
       this.#chunks[this.#chunks.length - 1] = Buffer.concat([last, chunk])
     else this.#chunks.push(chunk)

@@ -1,4 +1,4 @@
-/** Inclusive. */
+/** A range of API versions, including both ends. */
 export type Versions = readonly [first: number, last: number]
 
 export type Primitive =
@@ -13,7 +13,7 @@ export type Primitive =
   | 'string'
   | 'bytes'
 
-/** A list of fields is a struct, and `of` makes an array. */
+/** The type of a message field: a primitive, a struct (a list of fields), or an array (`{ of: elementType }`). */
 export type FieldType = Primitive | readonly WireField[] | { readonly of: FieldType }
 
 export type WireField = readonly [

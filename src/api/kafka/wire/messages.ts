@@ -11,7 +11,7 @@ export type Side = 'request' | 'response'
 /** A message as it was read. An int64 is a number, a uuid has 32 hex digits, and bytes are a view into the frame. */
 export type Decoded<Name extends ApiName, Of extends Side> = Messages[Name][Of]
 
-/** A value to write. A field that is left out gets its default. Bytes may come in parts, and must not change afterwards. */
+/** A message to encode, in which omitted fields get their defaults. Bytes may be a list of buffers, and must not change afterwards. */
 export type Sparse<Value> = Value extends Buffer
   ? Uint8Array | readonly Uint8Array[]
   : Value extends readonly (infer Element)[]
@@ -45,14 +45,14 @@ const HEADS = {
 }
 const HEAD_TAGS = structCodec([], { version: 0, isFlexible: true })
 
-/** One version of a request or a response. */
+/** Encodes and decodes one version of a Kafka request or response. */
 export class MessageCodec<Name extends ApiName, Of extends Side> {
   static readonly #made = new Map<string, MessageCodec<ApiName, Side>>()
   readonly body: WireCodec
   readonly #side: Side
   readonly #hasHeadTags: boolean
 
-  /** The version must be one that the layout has. */
+  /** Returns the codec, which is built on first use. `version` must be one that the API supports. */
   static of<Name extends ApiName, Of extends Side>(name: Name, side: Of, version: number) {
     const id = `${name} ${side} ${version}`
     if (!this.#made.has(id)) this.#made.set(id, new MessageCodec(name, side, version))
@@ -63,11 +63,11 @@ export class MessageCodec<Name extends ApiName, Of extends Side> {
     const isFlexible = version >= LAYOUTS[name].flexibleFrom
     this.body = structCodec(LAYOUTS[name][side], { version, isFlexible })
     this.#side = side
-    // A client must be able to read this response before it knows any version.
+    // The ApiVersions response header never has tagged fields, because clients must parse it before they know the broker's versions.
     this.#hasHeadTags = isFlexible && !(name === 'ApiVersions' && side === 'response')
   }
 
-  /** Reads what follows the head. It ignores bytes after the message, because librdkafka sends some. */
+  /** Decodes the message after its fixed header fields. Trailing bytes are ignored, because librdkafka sends some. */
   read(reader: WireReader): Decoded<Name, Of> {
     if (this.#hasHeadTags) HEAD_TAGS.read(reader)
     return this.body.read(reader) as Decoded<Name, Of>
@@ -86,14 +86,14 @@ export class MessageCodec<Name extends ApiName, Of extends Side> {
   }
 }
 
-/** Reads the start of a request, after its length. */
+/** Reads a request's header (API key, version, correlation id and client id), which follows the length prefix. */
 export function readFrameHead(reader: WireReader): FrameHead {
   return HEADS.request.read(reader) as unknown as FrameHead
 }
 
 /**
- * Reads a whole request. It has no fields if its version is unknown. Returns undefined as soon as it finds more elements than
- * `giveUpAbove`, which is cheap. Errors: MalformedBytesError, also for more than `elementsMax`.
+ * Decodes a request; the result's `request` is undefined for an unknown version. Gives up early, returning undefined, if there are more
+ * than `giveUpAbove` array elements. Throws MalformedBytesError for invalid bytes or more than `elementsMax` elements.
  */
 export function decodeRequest(frame: Buffer, name: ApiName, elementsMax: number, giveUpAbove = elementsMax) {
   const reader = new WireReader(frame, Math.min(elementsMax, giveUpAbove))

@@ -10,9 +10,9 @@ import { TopicSubscription } from '../read/subscription.ts'
 import type { GroupTarget } from './lookup.ts'
 import type { ConnectedWorker } from './worker.ts'
 
-/** Small, since a member without credit keeps one chunk in memory. */
+/** The most bytes read at once. It is small, because a member that is not ready for more records keeps one chunk in memory. */
 const CHUNK_BYTES_MAX = 64 * 1024
-/** Shorter turns would read the same batch too often. */
+/** The lowest limit on records per read, when partitions take turns. With fewer, the same stored batch would be read too often. */
 const TURN_RECORDS_MIN = 50
 
 export interface AssignedPosition {
@@ -24,15 +24,15 @@ export interface AssignedPosition {
 interface ReaderListener<Position> {
   /** The reader has skipped the records between `fromOffset` and the position. */
   onTrimmed(position: Position, fromOffset: number): void
-  /** The member has no records between `fromOffset` and the position. */
+  /** Called when the offsets from `fromOffset` up to the new position hold no records for this member. */
   onGap(position: Position, fromOffset: number): void
   /** The most records that may be sent now. The worker must be woken when it rises from 0. */
   recordsMax(): number
 }
 
 /**
- * Sends the records of a member's partitions. Each change of the partitions discards what was read ahead, so no record
- * can follow the event that announces the change.
+ * Reads and sends the records of a group member's partitions. A new assignment discards the records that were read ahead, so that no stale
+ * record follows the event that announces it.
  */
 export class AssignmentReader<Position extends AssignedPosition> {
   readonly #worker: ConnectedWorker
@@ -80,7 +80,7 @@ export class AssignmentReader<Position extends AssignedPosition> {
     this.#isRunning = false
   }
 
-  /** The coordinator can assign an added partition before this broker has heard of it. */
+  /** Fetches topic metadata that includes the partition. The coordinator can assign a new partition before this broker knows it. */
   async #findTopicWith(partition: number): Promise<Topic> {
     const { name, id } = this.#topic
     const topic = await this.#worker.caller.ports.topics.find(name, { linearizable: true })
@@ -89,7 +89,7 @@ export class AssignmentReader<Position extends AssignedPosition> {
     throw new SynodError('replica-behind', `This broker does not know partition ${partition} yet.`)
   }
 
-  /** Returns when the partitions have changed, or after a trim. */
+  /** Reads and sends the records of the owned partitions, until the assignment changes or trimmed records have to be skipped. */
   async #follow(owned: ReadonlyMap<number, Position>): Promise<void> {
     const worker = this.#worker
     const positions = new Map([...owned].map(([partition, { sentOffset }]) => [partition, sentOffset]))
@@ -97,7 +97,7 @@ export class AssignmentReader<Position extends AssignedPosition> {
     const start = { topic, isWholeTopic: false, positions, selection: this.#selection }
     const subscription = new TopicSubscription(worker.caller, start, {
       bytesMax: CHUNK_BYTES_MAX,
-      // A member works on its partitions in parallel, so the backlog of one must not fill its buffer.
+      // Limit the records per read if there are several partitions, so that one partition's backlog cannot fill the member's buffer.
       turnRecords: () => (owned.size === 1 ? Infinity : this.#turnRecords),
       givesUp: true,
       isAssigned: true,
@@ -130,7 +130,7 @@ export class AssignmentReader<Position extends AssignedPosition> {
     const isReady = () => this.#positions !== positions || this.#listener.recordsMax() > 0
     const upTo = (count: number) => firstRecords({ ...chunk, fromOffset: position.sentOffset }, count)
     while (position.sentOffset < chunk.nextOffset && this.#positions === positions) {
-      // A gap needs no credit.
+      // Skip any offsets without records first. That needs no flow-control credit from the client.
       this.#moveTo(position, upTo(0).nextOffset)
       if (position.sentOffset === chunk.nextOffset) return
       const allowance = await worker.allowance(isReady)

@@ -1,4 +1,4 @@
-// Changes of a consumer group. The caller has passed its route's `access`; each function checks the further rights that it needs.
+// Changes to consumer groups. The HTTP route has checked the basic right; each function checks any further rights that it needs.
 import { configError, rejectInternalTopic } from '../../../base/errors.ts'
 import { isCompacted } from '../../../base/topic-settings.ts'
 import type { Topic } from '../../../base/topic.ts'
@@ -27,7 +27,7 @@ export async function createGroup(caller: Caller, ref: GroupRef, spec: FirstUse 
   return groups.create(ref, { mode, selection, starts, config, deadLetterOwner })
 }
 
-/** The dead-letter topic of a restored group may be missing or compacted, as it can become for any existing group. */
+/** Restores a group from a backup. Its dead-letter topic may be missing or compacted, since that can happen to a live group too. */
 export async function restoreGroup(
   caller: Caller,
   ref: GroupRef,
@@ -64,7 +64,7 @@ export async function seekGroup(
   await authorizeOutflow(caller, ref)
   const chosen = partitions?.map((partition) => findPartition(ref.topic, partition))
   const positions = await resolvePositions(caller, ref.topic, to, chosen)
-  // A read of `0@17` starts the other partitions at their earliest record. Here that would repeat all their work.
+  // With a position like `0@17`, move only the named partitions. The others resolve to `earliest`, which would repeat all their work.
   const named = new Set(to.split(',').map((position) => Number.parseInt(position, 10)))
   const seek = to.includes('@') ? positions.filter(({ partition }) => named.has(partition)) : positions
   const altered = dryRun === true ? undefined : await caller.ports.groups.alter(ref, { seek }, ifRevision)
@@ -84,7 +84,7 @@ export async function actOnRecords(
   return changed
 }
 
-/** A shard knows nothing about other topics, so this checks that `deadLetterTopic` exists and is not compacted. Errors: 'invalid-config'. */
+/** Throws 'invalid-config' if `deadLetterTopic` is missing or compacted. The group's coordinator cannot check other topics itself. */
 export async function checkDeadLetterTopic(
   caller: Caller,
   topic: Topic,

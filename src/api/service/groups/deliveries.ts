@@ -23,15 +23,13 @@ export const RELEASE_DELAY_MS = 1_000
 export interface DeliveryRequest extends Omit<FetchRequest, 'reserve'> {
   /** The protocol aborts it when the client has gone, and the service when the caller loses its right or the broker shuts down. */
   readonly signal: LightAbort
-  /** See `FirstUse`. */
+  /** Where the group starts if this fetch creates it. Default: earliest. */
   readonly from: string | undefined
   /** A missing group is created, unless the worker has used it before. */
   readonly mayCreate: boolean
 }
 
-/**
- * Settles earlier deliveries, and leases records. `send` runs in the caller's turn, and throws if it cannot send them. They are then released.
- */
+/** Settles earlier deliveries, leases new records, and passes them to `send`. If `send` throws, the records are released. */
 export async function fetchDelivery(
   caller: Caller,
   name: GroupAddress,
@@ -47,7 +45,7 @@ export async function fetchDelivery(
   try {
     fetched = await fetchOrCreate(caller, ref, request)
   } catch (error) {
-    // A wait that was cancelled for a lost right must report that cause.
+    // If the fetch was cancelled because the caller lost its right, throw that error instead.
     caller.authorizeAgain(need)
     throw error
   } finally {
@@ -60,14 +58,14 @@ export async function fetchDelivery(
     send(fetched, ref.topic)
   } catch (error) {
     const { delivery } = fetched
-    // With an idempotency key, a retry may already have received the same records. If the release fails, their lease expires.
+    // Release the unsent records, unless a retry with the same idempotency key may have them. If this fails, their lease expires.
     if (delivery !== undefined && request.idempotencyKey === undefined)
       await caller.ports.groups.settle(ref, { delivery, rest: { as: 'released' } }).catch(() => undefined)
     throw request.settle === undefined ? error : withSideEffects('The earlier deliveries are settled', error)
   }
 }
 
-/** Errors: 'invalid-field' if a record is named twice, and those of `Caller.authorize`, `findGroupRef` and `ConsumerGroups.settle`. */
+/** Marks the records of a delivery as done, failed or released. Throws 'invalid-field' if a record is named twice. */
 export async function settleDelivery(
   caller: Caller,
   name: GroupAddress,
@@ -81,12 +79,12 @@ export async function settleDelivery(
   return caller.ports.groups.settle(ref, settlement)
 }
 
-/** Fetches first, so that only the first use of a group costs more than one call. */
+/** Fetches, and creates the group only if it turns out to be missing. A fetch from an existing group thus costs a single call. */
 async function fetchOrCreate(caller: Caller, ref: GroupRef, request: DeliveryRequest): Promise<Fetched> {
   try {
     return await fetchCharged(caller, ref, request)
   } catch (error) {
-    // A worker that was waiting or has a delivery used a group that was deleted. A new one would repeat all its work.
+    // Do not recreate the group if the worker was waiting in it or has a delivery: it was deleted, and a new one would repeat all work.
     const isNew =
       hasCode(error, 'group-not-found') && error.facts['deleted'] !== true && request.settle === undefined
     if (!isNew || !request.mayCreate) throw error
@@ -95,10 +93,7 @@ async function fetchOrCreate(caller: Caller, ref: GroupRef, request: DeliveryReq
   return fetchCharged(caller, { ...ref, id }, request)
 }
 
-/**
- * Charges the records of a fetch to the caller while it reads further ones. A worker without a name is shown by its credentials
- * or its address.
- */
+/** Fetches records, and charges their memory to the caller meanwhile. An unnamed worker is named after its credentials or address. */
 export async function fetchCharged(
   { ports, account, meter }: Caller,
   ref: GroupRef,

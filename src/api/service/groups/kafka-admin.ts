@@ -10,7 +10,7 @@ import type { Caller } from '../caller.ts'
 import { kafkaGroupRef, payForGroupData } from './kafka-members.ts'
 import { groupChange } from './kafka-offsets.ts'
 
-/** The groups that the caller may see, in the shards that `includes` chooses. */
+/** Lists the Kafka groups that the caller may see. `includes` chooses the shards to query, given the brokers that replicate each. */
 export async function visibleKafkaGroups(
   caller: Caller,
   includes: (replicas: readonly number[]) => boolean,
@@ -21,7 +21,7 @@ export async function visibleKafkaGroups(
   return all.filter((group) => maySee(caller, group))
 }
 
-/** Errors: 'forbidden', whether or not the group exists. */
+/** Describes a Kafka group. Throws 'forbidden' if the caller may not see it, whether or not it exists. */
 export async function findKafkaGroup(caller: Caller, name: string): ReturnType<KafkaGroups['describe']> {
   const result = await caller.ports.kafkaGroups.describe(kafkaGroupRef(caller, name))
   payForGroupData(caller, result)
@@ -29,7 +29,7 @@ export async function findKafkaGroup(caller: Caller, name: string): ReturnType<K
   return result
 }
 
-/** The caller needs `manage` on each topic in which the group has offsets. */
+/** Deletes a Kafka group. The caller needs `manage` on each topic in which the group has offsets. */
 export async function removeKafkaGroup(caller: Caller, name: string): ReturnType<KafkaGroups['delete']> {
   const found = await findKafkaGroup(caller, name)
   if (isKafkaRejection(found)) return found

@@ -1,4 +1,4 @@
-// Admin operations on KIP-848 groups, share groups and the settings of groups. The rights are those of kafka-admin.ts.
+// Admin operations on KIP-848 groups, share groups and the settings of groups. They use the access checks in kafka-admin.ts.
 import type { Topic } from '../../../base/topic.ts'
 import { permits } from '../../../services/access/requirements.ts'
 import type { ConsumerProtocol } from '../../../services/groups/port/kafka-consumers.ts'
@@ -19,7 +19,7 @@ import { groupChange } from './kafka-offsets.ts'
 import { resolvePositions } from './lookup.ts'
 import { authorizeOutflow } from './outflow.ts'
 
-/** Kafka keeps the settings of groups at its controller, so its clients do not retry them while a shard has no leader. */
+/** How long the broker retries a read of group settings while their shard has no leader. Kafka's clients do not retry this call. */
 const SETTINGS_WAIT_MS = 15_000
 
 /** The description leaves out the topics that the caller may not see. */
@@ -49,7 +49,7 @@ export async function readShareOffsets(caller: Caller, name: string, topics: rea
   return progress
 }
 
-/** Kafka changes offsets only in a share group without members. */
+/** Returns a rejection if the group has members. As in Kafka, a share group's offsets can be changed only while it is empty. */
 export async function checkShareGroupEmpty(caller: Caller, name: string): Promise<object | KafkaRejection> {
   const found = await findKafkaGroup(caller, name)
   if (isKafkaRejection(found) || found.state === 'Empty') return {}
@@ -57,7 +57,7 @@ export async function checkShareGroupEmpty(caller: Caller, name: string): Promis
   return { rejected: 'GROUP_ID_NOT_FOUND', detail: `Group '${name}' is not a share group.` }
 }
 
-/** Creates the queue if it is missing. */
+/** Sets a share group's offsets in one topic. They are kept in a queue-mode consumer group, which is created if it is missing. */
 export async function seekShareQueue(
   caller: Caller,
   name: string,
@@ -83,7 +83,7 @@ export async function seekShareQueue(
   auditSuccess(caller, groupChange('createGroup', topic.name, name, { mode: 'queue', positions: seek }))
 }
 
-/** Returns false if the topic has no such queue. */
+/** Deletes the queue-mode consumer group that holds a share group's state in this topic. Returns false if there is none. */
 export async function deleteShareQueue(caller: Caller, name: string, topic: Topic): Promise<boolean> {
   const { groups } = caller.ports
   caller.authorize({ rule: 'manage', topic: topic.name })
@@ -101,8 +101,8 @@ export async function readKafkaSettings(caller: Caller, name: string): Promise<K
 }
 
 /**
- * The caller needs `manage` on each topic that has the group, or `join` if none has. A changed lock or limit also applies to the
- * queues that exist.
+ * Changes the settings of a Kafka group. The caller needs `manage` on each of its topics, or `join` if it has none. A new lock duration or
+ * delivery count limit also applies to the topics that the share group already consumes.
  */
 export async function changeKafkaSettings(
   caller: Caller,

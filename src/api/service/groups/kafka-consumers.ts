@@ -34,7 +34,7 @@ export interface ConsumerHeartbeat extends Omit<ConsumerBeat, 'profile' | 'mayCr
   }
 }
 
-/** Errors: 'invalid-field' for the member's id, and those of `Caller.authorize` and `kafkaGroupRef`. */
+/** Checks that the caller may join the group. Throws 'invalid-field' if the member id is empty or too long. */
 export function authorizeMember(caller: Caller, group: string, member: string): KafkaGroupRef {
   caller.authorize({ rule: 'join', group })
   if (member === '' || Buffer.byteLength(member) > KAFKA_GROUP_LIMITS.textBytes)
@@ -42,9 +42,7 @@ export function authorizeMember(caller: Caller, group: string, member: string): 
   return kafkaGroupRef(caller, group)
 }
 
-/**
- * Each heartbeat looks up the member's topics again, with the caller's rights of that moment. So it notices those that appear, grow or vanish.
- */
+/** Handles a member's heartbeat. Its topics are looked up and authorized each time, to notice new, grown and deleted topics. */
 export async function beatAsConsumer(
   caller: Caller,
   group: string,
@@ -96,7 +94,7 @@ export async function checkMemberEpoch(
   return member.epoch === epoch ? {} : { rejected: 'STALE_MEMBER_EPOCH' }
 }
 
-/** The caller must already be authorized. */
+/** Creates the queue-mode consumer group that holds a share group's state in one topic. The caller must already be authorized. */
 export async function createShareQueue(
   caller: Caller,
   group: string,
@@ -128,7 +126,7 @@ function changedProfile(
 }
 
 /**
- * As in Kafka, a name that the caller may not read is an error, and an expression covers only what it may read.
+ * Resolves a member's subscription to topics. As in Kafka, naming an unreadable topic is an error, and a regex matches only readable ones.
  * A topic that is being restored counts as missing, so the member goes on with its other topics.
  */
 async function subscribedTopics(

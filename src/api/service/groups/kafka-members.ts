@@ -20,7 +20,7 @@ import { checkName, findTopics } from '../topics.ts'
 /** Carrying this many bytes to or from a coordinator costs as much as a request. */
 const BYTES_PER_REQUEST = 16 * 1024
 
-/** Errors: 'invalid-parameter'. */
+/** Builds the reference by which calls name a Kafka group. Throws 'invalid-parameter' if the name is not valid. */
 export function kafkaGroupRef(caller: Caller, name: string): KafkaGroupRef {
   checkName('group', name)
   checkRecordable(name)
@@ -34,7 +34,7 @@ export function payForGroupData(caller: Caller, data: object): number {
   return byteCount
 }
 
-/** `topics` are those that the member subscribes to. Errors: 'invalid-field' for too many bytes, and those of `Caller.interrupt`. */
+/** Joins a classic Kafka group as a member that subscribes to `topics`. Throws 'invalid-field' if the request is too large. */
 export async function joinKafkaGroup(
   caller: Caller,
   name: string,
@@ -45,11 +45,11 @@ export async function joinKafkaGroup(
   left: AbortSignal,
 ) {
   const ref = memberRef(caller, name, { ...profile, topics: [...topics] }, KAFKA_GROUP_LIMITS.memberBytes)
-  // A member takes a topic from the other workers only if it may work on it.
+  // Count only the topics that the caller may consume, because joining takes a topic away from the group's other workers.
   const mayConsume = (topic: string) => permits(caller.principal.grants, 'consume', { topic, group: name })
   const found = await findTopics(caller, new Set([...topics].filter(mayConsume).sort()))
   const existing = [...found.values()].flatMap((topic) => (topic instanceof Error ? [] : [topic]))
-  // The members of this protocol divide the topics themselves, so the broker cannot withhold a topic.
+  // Reject the join if a topic is still being restored. Classic members assign partitions themselves, so it cannot be withheld.
   existing.forEach(requireWhole)
   const topicIds = existing.map(({ id }) => id)
   const join = { ...profile, topicIds, mayCreate: caller.options.autoCreateGroups }

@@ -1,4 +1,4 @@
-// The offsets of Kafka's groups. Rights apply topic by topic, so each call takes the topics that `findOffsetTopics` has allowed.
+// The committed offsets of Kafka groups. Rights are per topic, so callers first filter the topics with `findOffsetTopics`.
 import type { Topic } from '../../../base/topic.ts'
 import { permits, type Requirement } from '../../../services/access/requirements.ts'
 import {
@@ -14,13 +14,13 @@ import { kafkaGroupRef, payForGroupData } from './kafka-members.ts'
 import { groupSegment } from './lookup.ts'
 import { authorizeOutflow } from './outflow.ts'
 
-/** A consumer that assigns its partitions itself commits like an operator who seeks, so either may commit. */
+/** The rule for each action. Consumers and operators may both commit: a commit with manual assignment looks like an offset reset. */
 const NEEDS = { commit: 'create-group', read: 'see-group', delete: 'manage' } satisfies Record<
   string,
   Requirement
 >
 
-/** Each topic, or why the caller cannot use the group's offsets in it. */
+/** Maps each name to its topic, or to the error that says why the caller cannot use the group's offsets in that topic. */
 export async function findOffsetTopics(
   caller: Caller,
   group: string,
@@ -83,7 +83,7 @@ export async function fetchKafkaOffsets(
   if (isKafkaRejection(result)) return result
   const { grants } = caller.principal
   const visible = result.topics.filter(({ topic }) => permits(grants, NEEDS.read, { topic, group }))
-  // An empty list would tell a caller without rights that the group has no offsets.
+  // Require `join` before returning an empty list, which would reveal that the group has no offsets.
   if (topics === undefined && visible.length === 0 && !permits(grants, 'observe'))
     caller.authorize({ rule: 'join', group })
   return { topics: visible }
@@ -94,7 +94,7 @@ export async function deleteKafkaOffsets(
   group: string,
   topics: readonly { readonly topic: Topic; readonly partitions: readonly number[] }[],
 ): ReturnType<KafkaGroups['deleteOffsets']> {
-  // Even the answer to an empty list tells whether the group exists.
+  // Require `join` if no topic is named, because even that response reveals whether the group exists.
   if (topics.length === 0) caller.authorize({ rule: 'join', group })
   for (const { topic } of topics) caller.authorize({ rule: NEEDS.delete, topic: topic.name, group })
   const ref = kafkaGroupRef(caller, group)
@@ -110,7 +110,7 @@ export async function deleteKafkaOffsets(
   return result
 }
 
-/** The audit log names a change like the same one over HTTP. */
+/** Describes a group change for the audit log, with the operation id and path that the same change has over HTTP. */
 export function groupChange(operationId: string, topic: string, group: string, fields = {}): AuditSubject {
   const path = `/v1/topics/${topic}/groups/${groupSegment(group)}`
   return { operationId, path, changes: new Map(Object.entries(fields)) }

@@ -22,7 +22,7 @@ import { authorizeOutflow } from './outflow.ts'
 
 export const MEMBER_NAME = new RegExp(`^[A-Za-z0-9_][A-Za-z0-9._-]{0,${GROUP_LIMITS.memberBytes - 1}}$`)
 
-/** A group that may not exist. */
+/** The names that identify a consumer group. The group need not exist. */
 export interface GroupAddress {
   readonly topic: string
   readonly group: string
@@ -39,7 +39,7 @@ export interface FirstUse {
 
 export interface JoinRequest extends GroupAddress, FirstUse {
   readonly member?: string | undefined
-  /** The `fullGroupId` from an earlier subscription of the same process. */
+  /** Set when a worker reconnects: the group id from its earlier subscription. The join fails if that group was deleted since. */
   readonly id?: string | undefined
 }
 
@@ -53,7 +53,7 @@ export interface GroupTarget {
   readonly terms: LeaseTerms
 }
 
-/** A group's name in a URL that people may paste into a shell. */
+/** Percent-encodes a group's name for a URL path that people may paste into a shell. */
 export function groupSegment(name: string): string {
   return patternOfKey(name)
 }
@@ -62,20 +62,20 @@ export function consumeNeed({ topic, group }: GroupAddress): Need {
   return { rule: 'consume', topic, group }
 }
 
-/** The caller must already be authorized. The group may not exist. Errors: 'invalid-parameter', 'topic-not-found'. */
+/** Looks up the topic of a group, which itself need not exist. Authorize first. Errors: 'invalid-parameter', 'topic-not-found'. */
 export async function findGroupRef(caller: Caller, { topic, group }: GroupAddress): Promise<GroupRef> {
   checkName('group', group)
   return { topic: await findTopic(caller, topic), name: group, holder: caller.meter.holder }
 }
 
-/** Names a group across deletions. Its `id` alone is unique only within its topic. */
+/** An id that differs if the group or its topic is deleted and recreated. The group's own `id` is unique only within its topic. */
 export function fullGroupId({ topic }: GroupRef, id: number): string {
   return `${topic.id}-${id}`
 }
 
 /**
- * Creates the group on first use, unless the worker has used it before: a new one would repeat all its work.
- * Errors: 'group-config-differs' if the group has another mode or selection, and those of `Caller.authorize`, `findGroupRef` and
+ * Finds or creates the group to join. It is not recreated for a reconnecting worker, which would repeat all its work. Errors:
+ * 'group-config-differs' if the group has another mode or selection, and any from `Caller.authorize`, `findGroupRef` and
  * `createOnFirstUse`.
  */
 export async function findGroupTarget(caller: Caller, request: JoinRequest): Promise<GroupTarget> {
@@ -103,7 +103,7 @@ export async function findGroupTarget(caller: Caller, request: JoinRequest): Pro
   }
 }
 
-/** Errors: 'group-not-found' if `autoCreateGroups` is off, and those of `resolvePositions` and `ConsumerGroups.create`. */
+/** Creates a missing group for the first worker that uses it. Throws 'group-not-found' if `autoCreateGroups` is off. */
 export async function createOnFirstUse(
   caller: Caller,
   ref: GroupRef,
@@ -138,7 +138,7 @@ export async function resolvePositions(
 ): Promise<GroupPosition[]> {
   const plan = parseFrom(from, { topic, partitions, fallback: 'earliest' })
   caller.meter.payPartitions(plan.size)
-  // The group keeps the result, so `latest` must not come from a replica that lags, or a deposed leader.
+  // Resolve linearizably: the group stores the offsets, so `latest` must not come from a lagging replica or a deposed leader.
   const freshnessOf: FreshnessOf = (partition) =>
     plan.get(partition)?.kind === 'earliest' ? undefined : { consistency: 'linearizable' }
   return positionList(await resolvePlan(caller, { topic, plan }, freshnessOf))

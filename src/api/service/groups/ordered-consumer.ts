@@ -26,23 +26,23 @@ import type {
 } from './worker.ts'
 
 const GENERATED_PREFIX = '_'
-/** The record that a client was working on is near its last ack, however many it has buffered. */
+/** The most records per partition that are suspected of crashing a silent client. The culprit is close after its last ack. */
 const SUSPECTS_MAX = 50
-/** The gaps that a member remembers, divided among its partitions. */
+/** The most offset gaps (ranges without records) that are tracked for one member, divided among its partitions. */
 const GAPS_MAX = 4_000
 
 interface OwnedPartition extends AssignedPosition {
-  /** `released` is final, even while the release is still on its way to the coordinator. */
+  /** Whether the partition is being read, is being taken away, or was given up. `released` is final, even before it is confirmed. */
   state: 'reading' | 'revoking' | 'released'
   /** The highest durable position. */
   ackedOffset: number
   /** Trimmed records that were skipped. The position passes them once all earlier records are acknowledged. */
   trimmed: { readonly fromOffset: number; readonly logStart: number } | undefined
-  /** A position that reaches a gap moves on to the next record, so that this record is blamed if the member falls silent. */
+  /** The offset gaps among the unacknowledged records. Commits skip them, so that a member's crash is blamed on a real record. */
   readonly gaps: UnackedGaps
   /** A commit that only moves the position past a gap is in flight. */
   isPassing: boolean
-  /** Only the pause of the group is revoking the partition, so the end of the pause cancels that. */
+  /** The partition is being revoked only because the group is paused, so resuming the group cancels the revocation. */
   isRevokedByPause: boolean
 }
 
@@ -61,7 +61,7 @@ export class OrderedConsumer implements ModeConsumer, MemberListener {
   #pausedByClient: ReadonlySet<number> = new Set()
   #isDraining = false
   #isSilent = false
-  /** A client that never learned its generated id cannot rejoin under it. */
+  /** Whether the client knows its member name, and so can rejoin under it. A generated name is unknown until it has been sent. */
   #canRejoin: boolean
 
   constructor(worker: ConnectedWorker, target: GroupTarget) {
@@ -115,11 +115,11 @@ export class OrderedConsumer implements ModeConsumer, MemberListener {
   async ack(ack: WorkerAck): Promise<Acked> {
     const lost: RecordId[] = []
     const accepted: RecordId[] = []
-    /** Adds the current fence to an item, or drops it if the client has no claim to the record at `offset`. */
+    /** Adds the partition's fencing token to an acked item. If the client no longer holds the record, it is reported as lost instead. */
     const fenced = <Item extends FencedPartition>(item: Item, offset: number): (Item & PartitionClaim)[] => {
       const record = { partition: item.partition, offset }
       const owned = this.#find(item)
-      // An ack without a fence may date from before a seek. It must not commit records that were not sent since.
+      // An ack without a fencing token may date from before a seek, so it counts only for records that have been sent since.
       if (owned === undefined || (item.fence === undefined && offset >= owned.sentOffset)) {
         lost.push(record)
         return []
@@ -235,7 +235,7 @@ export class OrderedConsumer implements ModeConsumer, MemberListener {
     if (changed.length > 0) this.#updateReader()
   }
 
-  /** A client would go on with the records in its buffer. After `revoking`, it finishes the running ones and drops the rest. */
+  /** Revokes the busy partitions of a paused group, so that the client finishes its running records and drops the buffered ones. */
   #revokeForPause(): void {
     const busy = [...this.#owned.values()].filter(
       (owned) => owned.state === 'reading' && unackedCount(owned) > 0,
@@ -260,7 +260,7 @@ export class OrderedConsumer implements ModeConsumer, MemberListener {
       .map(({ assignment }) => claimOf(assignment))
   }
 
-  /** While the member has a suspect partition, it gets one record at a time. If it then falls silent, the cause is known. */
+  /** How many records may be sent now. While some are suspected of crashing members, they go one at a time, to find the culprit. */
   #recordsMax(): number {
     for (const owned of this.#suspects)
       if (owned.state === 'released' || owned.ackedOffset >= owned.assignment.isolateBelow!)
@@ -268,7 +268,7 @@ export class OrderedConsumer implements ModeConsumer, MemberListener {
     return this.#suspects.size === 0 ? Infinity : Number(this.leasedCount() === 0)
   }
 
-  /** With automatic acks, the unacknowledged records are those that the client has not even received. */
+  /** Reports which records a silent client holds. Skipped with automatic acks, where unacked records have not even reached it. */
   #reportSilence(): void {
     if (this.#worker.isAutoAck) return
     const isAlone = this.leasedCount() === 1
@@ -282,7 +282,7 @@ export class OrderedConsumer implements ModeConsumer, MemberListener {
       endOffset: Math.min(sentOffset, gaps.after(ackedOffset, SUSPECTS_MAX)),
       isAlone,
     }))
-    // If this report fails, the only effect is that the attempt is not counted.
+    // Ignore errors: if the report is lost, the only effect is that this delivery attempt is not counted against the records.
     void this.#membership?.commit({ positions, silent }).catch(() => undefined)
   }
 
@@ -317,7 +317,7 @@ export class OrderedConsumer implements ModeConsumer, MemberListener {
     return stale
   }
 
-  /** One commit at a time, because a selection can leave out thousands of batches per second. */
+  /** Commits the position past an offset gap. Only one such commit runs at a time, as a filter can skip thousands of batches a second. */
   async #passGap(owned: OwnedPartition): Promise<void> {
     if (owned.isPassing) return
     owned.isPassing = true
@@ -326,7 +326,7 @@ export class OrderedConsumer implements ModeConsumer, MemberListener {
     this.#advance([owned.assignment])
   }
 
-  /** Takes the steps that only waited for earlier records to be acknowledged. */
+  /** Does what was waiting for earlier acks: commits past trimmed records and gaps, or releases a partition that is being revoked. */
   #advance(claims: readonly PartitionClaim[]): void {
     const { isAutoAck, fail } = this.#worker
     const release: PartitionClaim[] = []

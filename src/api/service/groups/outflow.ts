@@ -1,4 +1,4 @@
-// The brokers send the records of some groups elsewhere: to the receiver of a webhook, or to a dead-letter topic.
+// Access rules for groups whose records the brokers send elsewhere: to the receiver of a webhook, or to a dead-letter topic.
 import type { Owner } from '../../../services/access/owner.ts'
 import { permits, Refusal } from '../../../services/access/requirements.ts'
 import type { GroupRef } from '../../../services/groups/port/groups.ts'
@@ -6,7 +6,7 @@ import { isWebhookGroup } from '../../../services/groups/port/name.ts'
 import type { GroupConfig } from '../../../services/groups/port/settings.ts'
 import type { Caller } from '../caller.ts'
 
-/** A caller that sets `deadLetterTopic` owns the copying from then on. */
+/** Returns the caller if it sets `deadLetterTopic`. From then on, dead letters are copied with that caller's rights. */
 export function deadLetterOwnerOf(
   { ports, principal }: Caller,
   config: Partial<GroupConfig>,
@@ -15,9 +15,9 @@ export function deadLetterOwnerOf(
 }
 
 /**
- * Call it before each change that can make a group pass on other records than it would have: its creation, a seek, a change of its
- * settings, resuming, or parking. `manage` alone must not decide which records leave a topic.
- * Errors: 'forbidden', 'unauthenticated', and those of `ConsumerGroups.find`.
+ * Checks that the caller may influence which records a group sends to a webhook or dead-letter topic; `manage` is not enough. Call it
+ * before creating, seeking, configuring or resuming a group, and before parking records. Errors: 'forbidden', 'unauthenticated', and those
+ * of `ConsumerGroups.find`.
  */
 export async function authorizeOutflow(caller: Caller, ref: GroupRef): Promise<void> {
   const topic = ref.topic.name

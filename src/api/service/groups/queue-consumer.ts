@@ -18,10 +18,10 @@ import {
   type WorkerEnding,
 } from './worker.ts'
 
-/** An idle worker costs only this pending fetch. */
+/** How long one fetch waits for records. This pending fetch is the only cost of an idle worker. */
 const WAIT_MS = 20_000
 const FETCH_BYTES_MAX = 256 * 1024
-/** Bounds the memory for a client that grants credit and never acknowledges. It leaves half of the default `openMax` to others. */
+/** The most unacknowledged records per subscription. This bounds memory, and leaves half of the group's default `openMax` to others. */
 const HELD_RECORDS_MAX = 5_000
 
 /** Fetches records from a queue as far as the credit allows, and settles their deliveries. */
@@ -38,7 +38,7 @@ export class QueueConsumer implements ModeConsumer {
   #extendingAll: Promise<Acked> | undefined
   #meanRecordBytes = 0
   #running: Promise<void> | undefined
-  /** Cancels the waiting fetch. It is replaced only after it was used. */
+  /** Cancels the waiting fetch. The controller is reused for later fetches until it has been aborted. */
   #fetching = new AbortController()
 
   constructor(worker: ConnectedWorker, { group, member }: GroupTarget) {
@@ -53,14 +53,14 @@ export class QueueConsumer implements ModeConsumer {
     )
   }
 
-  /** A worker has no partitions of its own. */
+  /** Always reports zeros, because a queue worker has no partitions of its own. */
   progress(): ReadProgress {
     return { highWatermark: 0, lag: 0 }
   }
 
   start(): void {
     this.#running = this.#run().catch((error: unknown) => {
-      // After a stop, the subscription must still take acks.
+      // Ignore fetch errors once sending has stopped, because the subscription must stay open for the remaining acks.
       if (this.#worker.isOpen) this.#worker.fail(error)
     })
   }
@@ -71,7 +71,7 @@ export class QueueConsumer implements ModeConsumer {
     // A late ack still counts if no other worker has the record, so remember a delivery for one more lease.
     this.#held.removeExpired(nowMs - terms.leaseMs)
     this.#worker.wake()
-    // Otherwise the client's own records would come back to it when they expire, and its late acks would not count.
+    // Stop fetching for a silent client. Otherwise it would lease its own expired records again, and its late acks would not count.
     if (!this.#isClientAlive()) return this.#fetching.abort()
     if (!isAutoAck) return
     // Extend the leases here: a client with automatic acks cannot do that for records that it has not read yet.
@@ -100,7 +100,7 @@ export class QueueConsumer implements ModeConsumer {
   }
 
   async end(how: WorkerEnding): Promise<void> {
-    // Only this socket's pongs can acknowledge automatically, so those leases are of no more use.
+    // A disconnected client keeps its leases, as it may still be working. Not with automatic acks: only this socket could confirm those.
     const held = how === 'detach' && !this.#worker.isAutoAck ? [] : this.#held.all()
     const isBlameless = how === 'release' || (how === 'detach' && this.#worker.caller.service.closing.aborted)
     const rest = { as: isBlameless ? 'released' : 'abandoned' } as const
@@ -124,7 +124,7 @@ export class QueueConsumer implements ModeConsumer {
   }
 
   #mayFetch(): boolean {
-    // If two suspects shared a worker, the harmless one would be parked along with the one that crashes it.
+    // Fetch nothing while the worker holds a record suspected of crashing workers, or a harmless record could be parked along with it.
     const isolated = this.#isolated === undefined ? undefined : this.#held.get(this.#isolated)
     if (isolated !== undefined && isolated.expiresAtMs > this.#timers.nowMs()) return false
     return this.#held.recordCount < HELD_RECORDS_MAX && this.#isClientAlive()
@@ -136,7 +136,7 @@ export class QueueConsumer implements ModeConsumer {
 
   #fetch({ records, bytes }: Credit, signal: AbortSignal): Promise<Fetched> {
     const bytesMax = Math.min(bytes, FETCH_BYTES_MAX)
-    // Records that do not fit must be released again, which costs a log entry.
+    // Ask only for as many records as should fit in `bytesMax`. Any excess must be released again, which costs a log entry.
     const fitting = Math.max(1, Math.floor(bytesMax / this.#meanRecordBytes))
     const request = {
       mode: 'queue',
@@ -171,7 +171,7 @@ export class QueueConsumer implements ModeConsumer {
     this.#held.add(delivery, records.map(idOf), expiresAtMs)
     if (isIsolated) this.#isolated = delivery
     const leftMs = Math.max(0, Math.floor(expiresAtMs - this.#timers.nowMs()))
-    // Each partition has its own source.
+    // Send the records of each partition separately, because a message carries one `source`, which differs by partition.
     for (const [source, ofPartition] of groupBy(records, (record) => record.source))
       this.#worker.send(ofPartition, { source, delivery, leaseMs: leftMs })
   }
@@ -186,14 +186,14 @@ export class QueueConsumer implements ModeConsumer {
       ? this.#settlements.add(settlement)
       : this.#settlements.addAlone(settlement))
     if (extend !== true) return { lost: lost.length === 0 ? lost : intersection(named, lost) }
-    // A busy worker gets no delivery that would tell it of a new time limit.
+    // Pick up changed lease settings here too, because a busy worker gets no new delivery that would carry them.
     if (terms !== undefined) this.#worker.setTerms(terms)
     const held = this.#held.get(delivery)
     if (held !== undefined && leaseMs !== undefined) held.expiresAtMs = this.#timers.nowMs() + leaseMs
     return { lost, leaseMs, paused }
   }
 
-  /** Concurrent calls share their requests, because one small frame can cause thousands of them. */
+  /** Extends all leases. Concurrent calls share one round of requests, because one small frame can cause thousands of requests. */
   #extendAll(): Promise<Acked> {
     this.#extendingAll ??= combined(
       this.#held.all().map(({ delivery }) => this.#settle({ delivery, extend: true })),

@@ -31,7 +31,7 @@ export async function groupErrors({ ports, meter }: Caller, ref: GroupRef, state
   return summary
 }
 
-/** The result's `read` fetches the content of a record. It is undefined if the caller may not read the topic. */
+/** Lists a group's unfinished records. The result's `read` fetches a record's content, and is undefined without the right to read. */
 export async function unfinishedRecords(caller: Caller, ref: GroupRef, query: RecordQuery) {
   const { ports, principal, meter } = caller
   const mayRead = permits(principal.grants, 'read', { topic: ref.topic.name })
@@ -42,7 +42,7 @@ export async function unfinishedRecords(caller: Caller, ref: GroupRef, query: Re
   return { ...page, read: mayRead ? recordReader(caller.log, ref.topic) : undefined }
 }
 
-/** Reads a page of copies for a backup. The page covers the first `count` of `groups`. The protocol pays for its `byteCount`. */
+/** Reads a page of group states for a backup, covering the first `count` of `groups`. The protocol handler charges for `byteCount`. */
 export async function readGroupCopies({ ports, principal, meter }: Caller, topic: Topic, afterName?: string) {
   const after = afterName === undefined ? undefined : { topic: topic.name, name: afterName }
   const query = { grants: principal.grants, topic, prefix: '', after, limit: PAGE.groups + 1 }
@@ -66,7 +66,7 @@ export function unlessGroupDeleted(error: unknown): undefined {
   if (!hasCode(error, 'group-not-found')) throw error
 }
 
-/** Reads single records, or undefined for those that are gone. Neighbours often fail together, so it keeps the last batch. */
+/** Returns a reader of single records (undefined if gone). It caches the last batch, because adjacent records often fail together. */
 function recordReader(log: Log, topic: Topic): (id: RecordId) => Promise<StoredRecord | undefined> {
   let last = { partition: -1, records: [] as readonly StoredRecord[] }
   return async ({ partition, offset }) => {
@@ -84,7 +84,7 @@ function recordReader(log: Log, topic: Topic): (id: RecordId) => Promise<StoredR
       last = { partition, records: batches[0]?.records ?? [] }
       const record = find()
       if (nextOffset > offset) return record
-      // Reporting the record as trimmed would invite a dismissal.
+      // The replica is behind, so fail. Reporting the record as trimmed could lead an operator to dismiss it.
       const detail = `Record ${partition}@${offset} cannot be read at the moment.`
       throw new SynodError('replica-behind', detail, { retryAfterMs: 1_000 })
     } catch (error) {

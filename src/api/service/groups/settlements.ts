@@ -5,7 +5,7 @@ interface Waiting {
   readonly result: Promise<Settled>
 }
 
-/** Combines the settlements of a delivery that arrive while earlier ones are in flight. */
+/** Batches acks: those that arrive for a delivery while an earlier request is in flight are merged into one request. */
 export class Settlements {
   readonly #send: (settlement: Settlement) => Promise<Settled>
   readonly #waiting = new Map<string, Waiting>()
@@ -35,7 +35,7 @@ export class Settlements {
     return waiting.result
   }
 
-  /** Sends a settlement uncombined. Used for `rest`, releases with their own delay, and unchecked records, whose number is unbounded. */
+  /** Sends a settlement without merging it. For those that use `rest`, have their own release delay, or name any number of records. */
   addAlone(settlement: Settlement): Promise<Settled> {
     const earlier = this.#latest.get(settlement.delivery)
     return Promise.resolve(earlier).then(() => this.#send(settlement))

@@ -11,11 +11,14 @@ import { HeldDeliveries } from './held-deliveries.ts'
 import { createShareQueue } from './kafka-consumers.ts'
 import { consumeNeed } from './lookup.ts'
 
-/** Remembering this many records takes about as much memory as a reader of a partition. */
+/** This many leased records are charged as one unit of the reader pool: they take about the memory of one partition reader. */
 const RECORDS_PER_PLACE = 50
 const WAIT_MS_MAX = 30_000
 const BYTES_MAX = 16 * 1024 * 1024
-/** A share consumer expects that a record is gone once it has failed for the last time, so parked ones must not fill the queue. */
+/**
+ * The failures that Kafka's release and reject map to. Share consumers expect a record to be gone after its last failure, so `mayDismiss`
+ * keeps parked records from filling the queue.
+ */
 const FAILURES = {
   release: { delayMs: 0, mayDismiss: true, reason: 'A Kafka consumer released the record.' },
   reject: { park: true, mayDismiss: true, reason: 'A Kafka consumer rejected the record.' },
@@ -25,7 +28,7 @@ export type ShareVerdict = RecordId & { readonly as: 'accept' | 'renew' | keyof 
 
 export interface ShareSource {
   readonly topic: Topic
-  /** Ascending. */
+  /** The partitions to fetch from, in ascending order. */
   readonly partitions: readonly number[]
 }
 
@@ -47,15 +50,15 @@ export class ShareWorker {
   readonly #caller: Caller
   readonly #group: string
   readonly #name: string
-  /** By topic id. */
+  /** The deliveries that the client has not acknowledged yet, by topic id. */
   readonly #held = new Map<string, { readonly topic: Topic; readonly deliveries: HeldDeliveries }>()
   readonly #places: Claim
   #turn = 0
-  /** How many topics had records last time. They divide the limits, so that idle topics do not slow a busy one. */
+  /** How many topics had records in the last fetch. The fetch limits are divided by this, so idle topics do not slow a busy one. */
   #busyCount = Infinity
   #isEnded = false
 
-  /** Error: 'overloaded'. */
+  /** Throws 'overloaded' if the caller has used up its share of the broker's reader pool. */
   constructor(caller: Caller, group: string, name: string) {
     this.#caller = caller
     this.#group = group
@@ -69,7 +72,7 @@ export class ShareWorker {
     const start = this.#turn++ % Math.max(1, sources.length)
     const inTurn = [...sources.slice(start), ...sources.slice(0, start)]
     caller.meter.payPartitions(sources.reduce((sum, { partitions }) => sum + partitions.length, 0))
-    // Waiting in several queues would end with the first delivery, however many records the others have.
+    // Poll all queues without waiting first. A wait would return only the first queue's records, even if the others have some too.
     let outcomes = sources.length > 1 ? await this.#round(inTurn, { ...limits, waitMs: 0 }) : []
     if (sources.length === 1 || (limits.waitMs > 0 && !outcomes.some((outcome) => 'fetched' in outcome)))
       outcomes = await this.#round(inTurn, limits)
@@ -88,7 +91,7 @@ export class ShareWorker {
     if (this.#isEnded) return
     let recordCount = 0
     for (const [id, { deliveries }] of this.#held) {
-      // A late settlement still counts until another worker gets the record.
+      // Keep expired deliveries for one more lease period, because a late ack still counts until another worker gets the record.
       deliveries.removeExpired(this.#nowMs() - (this.leaseMs ?? 0))
       recordCount += deliveries.recordCount
       if (deliveries.recordCount === 0) this.#held.delete(id)
@@ -102,9 +105,7 @@ export class ShareWorker {
     return this.#held.get(topic.id)?.deliveries.deliveryOf(record) !== undefined
   }
 
-  /**
-   * Settles records that `holds` confirms, and returns those that have gone to another worker. To renew one record renews its whole delivery.
-   */
+  /** Applies the client's acks to records that it holds, and returns those lost to another worker. `renew` renews a whole delivery. */
   async settle(topic: Topic, verdicts: readonly ShareVerdict[]): Promise<RecordId[]> {
     const { deliveries } = this.#held.get(topic.id)!
     const byDelivery = new Map<string, ShareVerdict[]>()

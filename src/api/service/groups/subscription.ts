@@ -17,7 +17,7 @@ import {
   type WorkerTerms,
 } from './worker.ts'
 
-/** A subscription with its waiting fetch takes as much memory as this many readers of a partition. */
+/** The units of the reader pool charged per subscription. With its waiting fetch, it takes the memory of this many partition readers. */
 const READER_PLACES = 3
 
 export interface WorkerState extends ReadProgress {
@@ -46,7 +46,7 @@ export class GroupSubscription {
 
   /**
    * Joins the group. `onJoined` runs before the first event or record.
-   * Errors: 'overloaded', and those of `Caller.authorizeAgain` and `ConsumerGroups.join`.
+   * Errors: 'overloaded', and any from `Caller.authorizeAgain` and `ConsumerGroups.join`.
    */
   async join(target: GroupTarget, onJoined?: (member: string | undefined) => void): Promise<void> {
     const worker = this.#worker
@@ -56,7 +56,7 @@ export class GroupSubscription {
     this.#unwatch = caller.watch(consumeNeed({ topic: group.topic.name, group: group.name }), {
       end: (error) => {
         worker.fail(error)
-        // A client that ignores the error must not keep its share of the group.
+        // End the subscription here, so that a client that ignores the access error cannot keep its partitions or records.
         void this.end('detach')
       },
     })
@@ -104,7 +104,7 @@ export class GroupSubscription {
     this.#worker.consumer?.pause?.(partitions)
   }
 
-  /** Sends no more records. Acks and receipts still count. */
+  /** Stops sending records. Acks for the records already sent, including automatic acks, are still processed. */
   stop(): void {
     this.#worker.stop()
   }

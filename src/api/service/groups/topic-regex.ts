@@ -5,11 +5,11 @@ import type { Caller } from '../caller.ts'
 import { READER_SCHEDULER } from '../read/scheduler.ts'
 import { visibleTopics } from '../topics.ts'
 
-/** A few milliseconds of matching per topic name. Ordinary expressions take about two steps for each character of the name. */
+/** The work limit for matching one topic name: a few milliseconds. Ordinary expressions take about two steps per character. */
 const NAME_STEPS_MAX = 50_000
-/** Checking the grants for a topic takes about this many steps. */
+/** The cost of checking the caller's grants for one topic, in regex matching steps. */
 const TOPIC_STEPS = 20
-/** A step takes about as long as sending this many bytes. */
+/** Converts regex matching steps to the read scheduler's unit: one step takes about as long as sending this many bytes. */
 const STEP_BYTES = 8
 
 interface Matches extends Pick<Caller, 'principal'> {
@@ -18,7 +18,7 @@ interface Matches extends Pick<Caller, 'principal'> {
   readonly names: readonly string[]
 }
 
-/** The last result of each connection. A heartbeat therefore looks at all topics only if one was created or deleted. */
+/** Caches each connection's matching topics, so that a heartbeat scans all topics again only if one was created or deleted. */
 const latest = new WeakMap<Caller, Matches>()
 
 /** The topics that the caller may read, and whose whole name the expression covers. Error: `RegexMistake`. */

@@ -1,6 +1,6 @@
-/** The gaps between the records that a member was sent in one partition, and has not acknowledged yet. */
+/** Tracks the offset ranges without records that lie among a member's sent but unacknowledged records in one partition. */
 export class UnackedGaps {
-  /** Ascending, and not adjacent. */
+  /** The offset ranges without records, in ascending order. Adjacent ranges are merged. */
   readonly #gaps: { from: number; to: number }[] = []
   #offsetCount = 0
 
@@ -8,7 +8,7 @@ export class UnackedGaps {
     return this.#offsetCount
   }
 
-  /** Beyond `countMax`, the oldest gap is forgotten and treated as records. The ack of a later record still passes it. */
+  /** Adds a gap. Beyond `countMax` gaps, the oldest is forgotten and counts as records; acking a later record still moves past it. */
   add(from: number, to: number, countMax: number): void {
     const last = this.#gaps.at(-1)
     if (last?.to === from) last.to = to
@@ -26,7 +26,7 @@ export class UnackedGaps {
     first.from = position
   }
 
-  /** The offset of the record that follows the first `count` records from the position on. */
+  /** Skips `count` records from `position`, not counting gaps, and returns the offset of the next record. */
   after(position: number, count = 0): number {
     let offset = position + count
     for (const { from, to } of this.#gaps) {

@@ -23,7 +23,7 @@ import { resolvePositions } from './lookup.ts'
 import { deadLetterOwnerOf } from './outflow.ts'
 import { readGroupStatus, unlessGroupDeleted } from './reports.ts'
 
-/** `group` is undefined if it is missing or cannot be reached. */
+/** The health of a webhook. `group`, the status of its consumer group, is undefined if that is missing or unreachable. */
 interface WebhookStatus {
   readonly verdict: GroupVerdict
   readonly group: GroupStatus | undefined
@@ -37,7 +37,7 @@ interface WebhookChange extends Omit<WebhookSpec, 'owner'> {
   readonly config: Partial<GroupConfig>
 }
 
-/** The caller must already be authorized. This broker then knows all earlier changes of webhooks. */
+/** Looks up a webhook's topic linearizably, so this broker then knows all earlier webhook changes. Authorize the caller first. */
 export async function findWebhookRef(
   caller: Caller,
   names: { readonly topic: string; readonly webhook: string },
@@ -59,7 +59,7 @@ export async function putWebhook(
   await ports.webhooks.check(ref, spec, by)
   const existing = await ports.groups.find(group)
   const starts = existing?.positions ?? (await resolvePositions(caller, ref.topic, from ?? 'latest'))
-  // For an existing group, this only compares the mode and the selection.
+  // Only a new group gets initial settings. For an existing one, `create` below just checks that the mode and selection match.
   const initial = existing === undefined ? { ...WEBHOOK_GROUP_CONFIG, ...config } : {}
   const deadLetterOwner = deadLetterOwnerOf(caller, config)
   await ports.groups.create(group, { mode: 'queue', selection, starts, config: initial, deadLetterOwner })
@@ -94,7 +94,7 @@ export async function deleteWebhook(caller: Caller, ref: WebhookRef): Promise<vo
   })
 }
 
-/** The webhooks that the caller may manage, after the `webhookKey` `after`. Charges the caller for a page of `limit` items. */
+/** Lists the webhooks that the caller may manage, starting after the sort key `after`. Charges for a page of `limit` items. */
 export function visibleWebhooks(caller: Caller, topic: string | undefined, after: string, limit: number) {
   const all = caller.ports.webhooks.list()
   caller.meter.payScan(all.length)
@@ -108,7 +108,7 @@ export function visibleWebhooks(caller: Caller, topic: string | undefined, after
   return found
 }
 
-/** Reports errors in the verdict instead of throwing, so that a response with a new secret is never lost. */
+/** The status of a webhook. Expected errors become part of it instead of being thrown, so a response with a new secret is not lost. */
 export async function webhookStatus(caller: Caller, webhook: WebhookInfo): Promise<WebhookStatus> {
   const { ports, meter } = caller
   try {

@@ -14,7 +14,7 @@ import { retryFor, UNREADABLE_MS_MAX } from '../log-reads.ts'
 import { creditBytesOf, granted, type Credit } from '../read/credit.ts'
 import type { ReadProgress } from '../read/subscription.ts'
 
-/** With automatic acks: records that were sent and whose ack is not yet durable. */
+/** With automatic acks, sending pauses when this many sent records have no durable ack yet. */
 const UNACKED_RECORDS_MAX = 1_000
 /** While this many acks wait for the coordinator, the client gets no new records. */
 const PENDING_ACKS_MAX = 2_000
@@ -22,7 +22,7 @@ const PENDING_ACKS_MAX = 2_000
 /** A record as a group subscription sends it. */
 export type GroupRecord = Pick<LeasedRecord, 'partition' | 'record' | 'attempt' | 'term'>
 
-/** The terms on which a client holds records: a `fence` in ordered mode, or else a `delivery` and its time. */
+/** The client's proof that it holds records: a fencing token in ordered mode, or a delivery token and lease time in queue mode. */
 export interface RecordLease {
   readonly source: string
   readonly fence?: number
@@ -44,7 +44,7 @@ export interface WorkerLink {
   readonly isOpen: boolean
   /** The time since the client last sent anything. */
   readonly silentMs: number
-  /** Undefined if records can be sent now. Otherwise ask again when the promise has resolved. */
+  /** Backpressure: returns undefined if records can be sent now. Otherwise wait for the promise, and call it again. */
   room(): Promise<void> | undefined
   /** Sends records of one partition. `onReceived` is called, in order, with those that have reached the client. */
   send(
@@ -55,17 +55,17 @@ export interface WorkerLink {
   report(event: MemberEvent): void
   /** From now on, asks the client for a sign of life and calls `tick` at least every sixth of the lease. */
   keepAlive(leaseMs: number, tick: () => void): void
-  /** Charges the caller for an ack that does not finish records. Only such acks can be repeated without end. */
+  /** Charges the caller for an ack that completes no records, such as a lease extension. A client could repeat those endlessly. */
   payWrite(): void
   /** The subscription has failed. The protocol reports that to the client, and then calls `GroupSubscription.end`. */
   fail(error: unknown): void
-  /** Stops `keepAlive`, and forgets the pending `onReceived`. */
+  /** Stops the keep-alive timer, and drops the callbacks that wait for sent records to reach the client. */
   release(): void
 }
 
 export interface FencedPartition {
   readonly partition: number
-  /** Default: the current fence. */
+  /** The fencing token of the partition's assignment. Default: that of the current assignment. */
   readonly fence?: number | undefined
 }
 
@@ -79,7 +79,7 @@ export interface WorkerAck {
   readonly delivery?: string | undefined
   readonly done?: readonly RecordId[] | undefined
   readonly released?: readonly RecordId[] | undefined
-  /** How long the `released` records wait. */
+  /** How long the `released` records wait before they are delivered again. */
   readonly delayMs?: number | undefined
   readonly extend?: boolean | undefined
 }
@@ -87,7 +87,7 @@ export interface WorkerAck {
 export interface Acked {
   readonly lost: readonly RecordId[]
   readonly leaseMs?: number | undefined
-  /** Queue mode: set for an extension while the group is paused. */
+  /** Set in the reply to a lease extension if the group is paused. Queue mode only. */
   readonly paused?: true | undefined
 }
 
@@ -104,11 +104,11 @@ export interface ModeConsumer {
   join?(): Promise<void>
   /** Sends records until the worker stops. */
   start(): void
-  /** The client is stopping. The worker has already stopped. */
+  /** Called when the client announces that it is stopping. Sending of records has already stopped by then. */
   drain?(): void
   /** Sends no records of these partitions, until the next call. */
   pause?(partitions: readonly number[]): void
-  /** Called at least every sixth of the lease. */
+  /** Runs periodic checks, such as for a silent client. Called at least six times per lease period. */
   tick(): void
   /** Resolves when the ack is durable. */
   ack(ack: WorkerAck): Promise<Acked>
@@ -122,7 +122,7 @@ export interface WorkerTerms {
   readonly isAutoAck: boolean
 }
 
-/** The client of a group subscription as its consumer sees it: its credit, its pending acks, and the terms of its lease. */
+/** The broker's state for one client of a group subscription: its flow-control credit, pending acks and lease settings. */
 export class ConnectedWorker {
   readonly caller: Caller
   readonly link: WorkerLink
@@ -179,7 +179,7 @@ export class ConnectedWorker {
     return undefined
   }
 
-  /** The records belong to one partition and fit the latest allowance. */
+  /** Sends records and deducts them from the client's credit. They must be of one partition, and within the last `allowance`. */
   send(records: readonly GroupRecord[], lease: RecordLease): void {
     const bytes = records.reduce((sum, { record }) => sum + creditBytesOf(record), 0)
     this.#credit = { records: this.#credit.records - records.length, bytes: this.#credit.bytes - bytes }
@@ -235,7 +235,7 @@ export class ConnectedWorker {
   async #autoAck(records: readonly RecordId[], { delivery, fence }: RecordLease): Promise<void> {
     const { partition, offset } = records.at(-1)!
     const positions = [{ partition, fence, nextOffset: offset + 1 }]
-    // This failure counts even while the subscription ends, because its end would promise that the acks are stored.
+    // Report a failed ack even while the subscription is ending, because a clean end would imply that all acks are stored.
     await this.ack(delivery === undefined ? { positions } : { delivery, done: records }).catch(
       (error: unknown) => this.link.fail(error),
     )

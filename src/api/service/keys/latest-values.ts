@@ -22,7 +22,7 @@ export interface LatestValue {
   readonly record: StoredRecord
 }
 
-/** The caller must already be authorized. Errors: 'key-index-required', and those of `findTopic`. */
+/** Finds a topic, and throws 'key-index-required' if it has no key index. The caller must already be authorized. */
 export async function findIndexedTopic(caller: Caller, name: string): Promise<Topic> {
   checkName('topic', name)
   const known = await caller.ports.topics.find(name)
@@ -47,7 +47,7 @@ export async function planValue(
     topic = await findIndexedTopic(caller, name)
   } catch (refusal) {
     if (options.idempotency === undefined || !hasCode(refusal, 'key-index-required')) throw refusal
-    // An earlier attempt may have been stored before the index was turned off.
+    // Plan a write that only looks for a duplicate: an earlier attempt may have been stored before the key index was turned off.
     return {
       ...planAppend(caller, await findTopic(caller, name), { draft, partition: undefined }, options),
       refusal,
@@ -56,7 +56,7 @@ export async function planValue(
   return planAppend(caller, topic, { draft, partition: undefined, expected }, options)
 }
 
-/** Errors: 'key-not-found', and those of `Caller.authorize`, `findIndexedTopic` and `LatestValues.get`. */
+/** Reads the latest record of a key. Throws 'key-not-found' if the key has no value. */
 export async function readLatestValue(
   caller: Caller,
   topicName: string,

@@ -23,7 +23,7 @@ export interface TablePage<Item> {
   readonly items: readonly Item[]
   /** Undefined on the last page. */
   readonly nextPageToken: string | undefined
-  /** Where the changes after the table begin. It is the same on all pages. */
+  /** The cursor from which to follow the changes made after this snapshot of latest values. It is the same on all pages. */
   readonly cursor: string
 }
 
@@ -36,7 +36,7 @@ interface TablePosition {
 
 /**
  * Reads a page of the latest values. All pages show the topic as it was at the first one, so following from the cursor misses no
- * change. Errors: 'invalid-cursor', and those of `requireHistory`, `allowedSelection`, `findIndexedTopic` and `LatestValues.scan`.
+ * change. Errors: 'invalid-cursor', and any from `requireHistory`, `allowedSelection`, `findIndexedTopic` and `LatestValues.scan`.
  */
 export async function readTablePage<Item extends string | Uint8Array>(
   caller: Caller,
@@ -72,7 +72,7 @@ export async function readTablePage<Item extends string | Uint8Array>(
       holder: meter.holder,
     })
     scanned += PARTITION_BYTES + part.scannedBytes
-    // The response is charged when it is sent.
+    // Charge only for bytes that were scanned but not returned. The returned records are charged when the response is sent.
     meter.pay('readBytesPerSecond', Math.max(0, part.scannedBytes - (part.batch?.byteLength ?? 0)))
     await encodingTurn(account, PARTITION_BYTES + part.scannedBytes)
     offset =
@@ -97,7 +97,7 @@ function positionOf(token: string, topic: Topic): TablePosition {
   try {
     if (cursor !== undefined) requireHistory(topic, cursor)
   } catch (error) {
-    // The rest of such a table does not exist, so the reader cannot go on anywhere.
+    // Replace the hint with advice to start over: the rest of this snapshot is gone, so there is no position to continue from.
     if (!hasCode(error, 'history-lost') && !hasCode(error, 'topic-deleted')) throw error
     throw new SynodError(error.code, error.message, { hint })
   }

@@ -32,7 +32,7 @@ export interface PackedBatch {
   readonly partition: number
   /** The size of the batch as the client sent it. */
   readonly byteCount: number
-  /** If so, `unpack` may produce up to `BATCH_BYTES_MAX`. */
+  /** A compressed batch may expand to as much as `BATCH_BYTES_MAX` when it is unpacked. */
   readonly isCompressed: boolean
   readonly isIdempotent: boolean
   /** As in `AppendRequest`, if a topic setting of the protocol refuses the batch. */
@@ -56,8 +56,8 @@ interface BatchRequest {
 }
 
 /**
- * Stores the batches of one connection, whose producer chooses the partitions and sends requests without waiting for responses.
- * Such a producer would lose its order at a rejection, so it is slowed down instead, as long as that helps.
+ * Stores the batches of one connection, whose producer chooses the partitions and sends requests without waiting for responses. Rejecting a
+ * batch would reorder its records, so under load it is slowed down first.
  */
 export class BatchProducer {
   readonly #requests = new OneAtATime()
@@ -65,8 +65,8 @@ export class BatchProducer {
   #onRoom: (() => void) | undefined
 
   /**
-   * Runs `start` after that of every earlier request has finished. It admits one batch after the other, and begins each append
-   * without waiting for it. So appends begin in the order in which they were sent, whatever any of them had to wait for.
+   * Runs the `start` callbacks of requests one at a time. Each must admit its batches in order, and begin each append without awaiting it.
+   * Appends then begin in the order in which they were sent, even if some had to wait for admission.
    */
   inOrder<Result>(caller: Caller, start: (admit: AdmitBatch) => Promise<Result>): Promise<Result> {
     const { timers, produceTimeoutMs } = caller.options
@@ -74,12 +74,12 @@ export class BatchProducer {
     return this.#requests.run(() => start((batch) => this.#admit(request, batch)))
   }
 
-  /** Errors: 'overloaded', 'partition-not-found', and those of `Caller.authorize` and `unpack`. */
+  /** Authorizes and unpacks a batch, and waits for space in the write queue. Errors include 'overloaded' and 'partition-not-found'. */
   async #admit(request: BatchRequest, batch: PackedBatch): Promise<AdmittedBatch> {
     const { caller } = request
     const { topic, partition } = batch
     const { timers } = caller.options
-    // A grant for keys is not enough, because its holder must not choose the partition or a producer id.
+    // Require the right to the whole topic: a caller restricted to some record keys must not choose the partition or a producer id.
     caller.authorize({ rule: 'produce', topic: topic.name })
     rejectInternalTopic(topic.name)
     findPartition(topic, partition)
@@ -120,8 +120,8 @@ export class BatchProducer {
 }
 
 /**
- * A header can take two bytes in a batch, but has four numbers in `fields`. They count only up to the size of the largest batch,
- * because more would leave other callers no capacity in the write queue.
+ * Estimates the memory of an unpacked batch. A header of two bytes needs four numbers in `fields`. That overhead is capped at the maximum
+ * batch size, because more would leave other callers no capacity in the write queue.
  */
 function memoryOf({ bytes, timestamps, fields }: RecordSpans): number {
   const headerNumbers = fields.length - SPAN.headers * timestamps.length
@@ -130,8 +130,8 @@ function memoryOf({ bytes, timestamps, fields }: RecordSpans): number {
 }
 
 /**
- * The caller pays for what a compressed batch grows by, and for the most that it could have grown if it is invalid. `queuedBytes`
- * is what the batch is known to need in the write queue, so a retry unpacks it again only if it then fits.
+ * Unpacks a batch when the scheduler allows, and charges for the bytes that decompression adds (the maximum if it is invalid).
+ * `queuedBytes` is the batch's known size in the write queue, so a retry unpacks it again only if it fits.
  */
 async function unpackInTurn(
   request: BatchRequest,
@@ -159,11 +159,11 @@ async function unpackInTurn(
     throw new SynodError('overloaded', `The request decompresses to more than ${INFLATED_BYTES_MAX} bytes.`, {
       hint: 'Send this batch again in another request.',
     })
-  // The cost of decompression is known only afterwards. Without the queue, a thousand small batches of huge size could share one turn.
+  // Decompress one batch at a time. The cost is known only afterwards, so a thousand small batches could otherwise block the event loop.
   return service.queues.decompressions.run(meter.holder, unpack)
 }
 
-/** Like `checkRecord`, but returns the error: 'record-too-large' or 'key-required' {indexes}. */
+/** Checks the records against the topic's settings. Returns 'record-too-large', or 'key-required' with the offenders' `indexes`. */
 function refusalOf(topic: Topic, { bytes, fields }: RecordSpans): SynodError | undefined {
   const bytesMax = topic.config.recordBytesMax
   const needsKeys = isCompacted(topic.config)

@@ -12,20 +12,20 @@ import { appendParts, receiptOf, type RecordReceipt } from './write.ts'
 
 const PAUSE_MS = 200
 
-/** A record of an ingest. */
+/** One record of an ingest, which is a streaming produce request with one record per line. */
 export interface IngestLine {
   readonly number: number
-  /** Its size in the request. */
+  /** The size of the line in the request body. */
   readonly byteCount: number
   readonly draft: RecordDraft
-  /** As in `AppendRequest`. */
+  /** Set if a topic setting rejects the line. The log then stores nothing, and returns an earlier attempt's receipt or this error. */
   readonly refusal: SynodError | undefined
   receipt?: RecordReceipt | undefined
   /** Set if the append failed or its outcome is unknown. */
   error?: unknown
 }
 
-/** The ingest that a lane belongs to. */
+/** What an `IngestLane`, the writer for one partition, needs from its streaming produce request. */
 export interface LaneOwner {
   readonly caller: Caller
   /** The ingest has an idempotency key, so duplicate lines are compared with the stored records. */
@@ -143,7 +143,7 @@ export class IngestLane {
     }
   }
 
-  /** Producer-Seq and Expected-Offset advance with each group. */
+  /** The options for the next append, with Producer-Seq and Expected-Offset advanced past the records stored so far. */
   #nextOptions(): AppendOptions {
     const { idempotency, expectedOffset, acks } = this.#options
     return {
@@ -167,9 +167,7 @@ export class IngestLane {
     return Math.min(count, Math.max(0, expectedSeq - idempotency.seq))
   }
 
-  /**
-   * Whether the log evicted a key's producer, so that its sequence must restart. Explicit producers do that themselves.
-   */
+  /** Whether the log has evicted the producer id derived from the Idempotency-Key, so that the broker must restart its sequence. */
   #isForgotten(error: unknown): boolean {
     if (!this.#owner.isKeyed || !hasCode(error, 'sequence-gap')) return false
     return error.facts['expectedSeq'] === 0 && this.#storedCount > this.#unnumberedCount

@@ -19,10 +19,10 @@ import {
   type PlacedDraft,
 } from './plan.ts'
 
-/** An ingest takes no further line while this many have no receipt. */
+/** An ingest (a streaming produce request) takes no further line while this many records wait for their receipts. */
 export const INGEST_RECORDS_MAX = 10_000
 
-/** Finds the topic of an ingest. Errors: 'invalid-parameter', and those of `Caller.authorize` and `findOrCreateTopic`. */
+/** Authorizes a streaming produce request, and finds or creates its topic. Throws 'invalid-parameter' for unsupported options. */
 export async function findIngestTopic(
   caller: Caller,
   topicName: string,
@@ -43,8 +43,8 @@ export async function findIngestTopic(
 }
 
 /**
- * Stores an endless sequence of records, called lines, and releases their receipts in the same order, although partitions
- * complete in any order. Its window bounds it instead of write admission. Always call `end`.
+ * A streaming produce request. It stores any number of records, called lines, and returns their receipts in order. It bypasses the write
+ * queue, and is bounded by its own limit on unacknowledged lines. Always call `end`.
  */
 export class Ingest implements LaneOwner {
   readonly caller: Caller
@@ -57,7 +57,7 @@ export class Ingest implements LaneOwner {
   readonly #interrupt: Interrupt
   readonly #unwatchTopic: () => void
   #topic: Topic
-  /** The partition for all lines that may go anywhere. */
+  /** The partition chosen for all lines whose partition is not determined by a key or by the request. */
   #free: number | undefined
   /** From `#head` on, the lines that wait for their own receipt or for an earlier one. */
   #lines: IngestLine[] = []
@@ -68,7 +68,7 @@ export class Ingest implements LaneOwner {
 
   /**
    * `onChange` is called when lines have been stored or have failed, and when the ingest stops.
-   * Errors: 'draining', and those of `Caller.authorizeAgain` and `keyProducerOptions`.
+   * Errors: 'draining', and any from `Caller.authorizeAgain` and `keyProducerOptions`.
    */
   constructor(caller: Caller, topic: Topic, options: AppendOptions, onChange: () => void) {
     if (caller.service.closing.aborted) throw draining()
@@ -81,7 +81,7 @@ export class Ingest implements LaneOwner {
     const rule = this.#isKeyProducer ? 'produce-keys' : 'produce'
     const { signal } = (this.#interrupt = caller.interrupt({ rule, topic: topic.name }))
     signal.addEventListener('abort', () => this.settled(signal.reason))
-    // If the topic is deleted or recreated, the log rejects the append.
+    // Track changes of the topic. A deletion or re-creation needs no handling here, because the log then rejects the append.
     this.#unwatchTopic = caller.ports.topics.watch(topic.name, (changed) => {
       if (changed.id === topic.id) this.#topic = changed
     })
@@ -117,10 +117,7 @@ export class Ingest implements LaneOwner {
     return this.#lines.slice(this.#head)
   }
 
-  /**
-   * Queues a line until `flush`. A line with a `refusal` only looks for the receipt of an earlier attempt, and must be the only
-   * one that waits.
-   */
+  /** Queues a line until `flush`. With `refusal`, it is only checked for being a duplicate, and must be the only queued line. */
   add(
     placed: PlacedDraft,
     { number, byteCount }: Pick<IngestLine, 'number' | 'byteCount'>,
@@ -146,7 +143,7 @@ export class Ingest implements LaneOwner {
     for (const lane of this.#lanes.values()) lane.pump()
   }
 
-  /** Removes the lines that are stored and follow no line without a receipt. */
+  /** Removes and returns the stored lines from the front of the queue, up to the first line that has no receipt yet. */
   takeStored(): readonly IngestLine[] {
     const first = this.#head
     while (this.#lines[this.#head]?.receipt !== undefined)
@@ -195,8 +192,8 @@ export class Ingest implements LaneOwner {
 }
 
 /**
- * An ingest may never end, so it has no fingerprint. Instead its key becomes a producer id, and the lines of each
- * partition get sequence numbers. Clients cannot choose the same id, because it contains a space.
+ * Turns an idempotency key into a producer id, because an endless request has no body hash to deduplicate by. The lines of each partition
+ * then get sequence numbers. Clients cannot choose the same id, because it contains a space.
  */
 function producerOfKey(key: string): Idempotency {
   const id = `ingest ${createHash('sha256').update(key).digest('base64url')}`

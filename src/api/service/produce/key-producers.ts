@@ -15,7 +15,7 @@ export function isKeyProducer({ principal }: Caller, topic: Topic): boolean {
   return !may(principal.grants, 'produce', topic.name)
 }
 
-/** Errors: 'forbidden', 'unauthenticated'. */
+/** Throws 'forbidden' or 'unauthenticated' unless every record has a key that the caller may produce. */
 export function authorizeKeys(caller: Caller, topic: Topic, drafts: readonly RecordDraft[]): void {
   const keys = new Set(drafts.map(({ key }) => key))
   if (keys.has(undefined))
@@ -29,8 +29,8 @@ export function authorizeKeys(caller: Caller, topic: Topic, drafts: readonly Rec
 }
 
 /**
- * A partition has one table of idempotency keys and producer ids. A caller with key grants gets its own namespace there. Otherwise
- * it could fence another caller, or make that one's next record count as a duplicate. Errors: 'forbidden', 'unauthenticated'.
+ * Moves the idempotency key or producer id of a caller that is restricted to some record keys into its own namespace. Otherwise it could
+ * fence another producer, or make its next record count as a duplicate. Errors: 'forbidden', 'unauthenticated'.
  */
 export function keyProducerOptions<
   Options extends {
@@ -62,7 +62,7 @@ export function wholeTopicNeeded({ principal }: Caller, topic: Topic, hint: stri
   return new Refusal(principal, [`produce:${topic.name}`], hint)
 }
 
-/** All tokens of a key have its id, and their subject is optional. A renewed token has the same subject and grants. */
+/** The caller's namespace for idempotency keys. Tokens share their API key's id, so they add subject and grants, which survive renewal. */
 export function idempotencyScope({ id, identity }: Principal): unknown[] {
   if (identity.kind !== 'token') return [id]
   return [id, identity.subject, identity.grants?.filter((grant) => grant.startsWith('produce:')).toSorted()]

@@ -19,7 +19,7 @@ import { draftBytes } from './record-limits.ts'
 
 /** Options that apply to all records of one request. */
 export interface AppendOptions {
-  /** The protocol computes the fingerprint of a key. */
+  /** How retries are deduplicated. With an idempotency key, the protocol handler supplies the hash of the request. */
   readonly idempotency: Idempotency | undefined
   readonly expectedOffset: number | undefined
   readonly acks: 'majority' | 'all'
@@ -30,7 +30,7 @@ export interface AppendOptions {
 export interface PlacedDraft {
   readonly draft: RecordDraft
   readonly partition: number | undefined
-  /** The condition on its key. */
+  /** For a conditional write: the state that the record's key must be in. */
   readonly expected?: Omit<KeyCondition, 'key'> | undefined
 }
 
@@ -57,7 +57,7 @@ export interface AppendPlan {
 /**
  * Checks the records against their topic, and groups them by partition. A single record comes without a list, and its errors name
  * no index. Errors: 'record-too-large', 'partition-not-found'; 'invalid-parameter' if Producer-Seq or Expected-Offset spans
- * several partitions; those of `checkKeyProducer` and `keyProducerOptions`.
+ * several partitions; any from `checkKeyProducer` and `keyProducerOptions`.
  */
 export function planAppend(
   caller: Caller,
@@ -76,8 +76,8 @@ export function planAppend(
 }
 
 /**
- * The topic without the settings that refuse records, which may have changed since an earlier attempt of a write. With it, the records
- * go to the same partitions as then, where an append with a `refusal` finds their receipts.
+ * A copy of the topic without the settings that reject records. A retry that the current settings reject is planned with it, so that it
+ * reaches the same partitions as the first attempt, and can find that attempt's receipts.
  */
 export function withoutRecordRules(topic: Topic): Topic {
   const { partitioner } = topic.config
@@ -137,7 +137,7 @@ function planParts(
   return { topic, options, parts: [...parts.values()], isPinned: free === undefined }
 }
 
-/** Each record with a condition has a key. Errors: 'key-index-required', 'batch-too-large'. */
+/** Collects the conditions of conditional writes, whose records all have keys. Errors: 'key-index-required', 'batch-too-large'. */
 function conditionsOf(topic: Topic, records: readonly PlacedDraft[]): KeyCondition[] {
   if (!hasKeyIndex(topic.config)) throw keyIndexRequired(topic)
   const conditions = records.flatMap(({ draft, expected }) =>
@@ -150,7 +150,7 @@ function conditionsOf(topic: Topic, records: readonly PlacedDraft[]): KeyConditi
 }
 
 /**
- * Uses the first that exists: the explicit partition, the record's key, the request's idempotency key or producer id (so that a
+ * Chooses a partition from the first of: the explicit partition, the record's key, the request's idempotency key or producer id (so that a
  * retry reaches the same partition). Undefined if any partition will do. Errors: 'partition-not-found', 'key-misplaced',
  * 'invalid-parameter'.
  */

@@ -23,12 +23,12 @@ import { findTopic } from '../topics.ts'
 import { isKeyProducer, idempotencyScope } from './key-producers.ts'
 import { planAppend, type AppendOptions, type PlacedDraft } from './plan.ts'
 
-// The rules for callers of `Schedules`. A caller that may produce a record may schedule it. Only a reader gets it back.
+// Access rules for schedules. A caller that may produce a record may schedule it, but needs `read` to see the record again.
 
 /** Finding the due times of a cron expression costs about as much as this many requests. */
 const CRON_COST = 10
 
-/** A waiting record is appended even if these settings have changed since it was scheduled, so its copy need not meet them. */
+/** Topic settings that accept any record. Restored schedules use them, since the originals would also fire despite changed settings. */
 const ANY_RECORD = { recordBytesMax: Infinity, cleanup: 'delete', keyIndex: false } as const
 
 export interface ScheduleRequest extends ScheduleTiming {
@@ -38,20 +38,20 @@ export interface ScheduleRequest extends ScheduleTiming {
   readonly options: AppendOptions
   /** The schedule is a restored copy, which may wait for a topic that is being restored. */
   readonly isRestored?: boolean
-  /** The key that owned the original. Only an administrator can make that key the owner of the copy. */
+  /** For a restored schedule: the API key that owned the original. It becomes the owner again only if the caller is an administrator. */
   readonly ownerKeyId?: string | undefined
 }
 
 /**
  * Checks the record as a produce does, and stores its schedule. Call it within a `ProduceRequest`.
- * Errors: 'invalid-parameter', and those of `Caller.authorize`, `planAppend`, `requireWritableTopic` and `Schedules.put`.
+ * Errors: 'invalid-parameter', and any from `Caller.authorize`, `planAppend`, `requireWritableTopic` and `Schedules.put`.
  */
 export async function scheduleRecord(
   caller: Caller,
   topic: Topic,
   { name: given, placed, options, isRestored, ownerKeyId, ...timing }: ScheduleRequest,
 ): Promise<ScheduleChange & { readonly name: string }> {
-  // Names are shared by the whole topic, so a grant for keys cannot choose one.
+  // Schedule names are shared by the whole topic, so a caller restricted to some record keys may not choose one.
   caller.authorize({ rule: given === undefined ? 'produce-keys' : 'produce', topic: topic.name })
   const { idempotency, expectedOffset, acks } = options
   if (idempotency?.kind === 'producer' || expectedOffset !== undefined || acks === 'all')
@@ -95,7 +95,7 @@ export async function scheduleRecord(
   return { ...change, name }
 }
 
-/** Cancels or moves a schedule. A grant for keys reaches only the schedules of its keys. */
+/** Cancels a schedule or changes its due time. A caller restricted to some record keys can change only schedules with those keys. */
 export async function changeSchedule(
   caller: Caller,
   change: 'cancel' | DueTime,
@@ -109,7 +109,7 @@ export async function changeSchedule(
     : undefined
   const { ports, meter } = caller
   if (change === 'cancel') return ports.schedules.cancel(topic, { name, keys }, meter.holder)
-  // The firing is charged to the owner. A caller could otherwise get around its own limit with another owner's schedule.
+  // Charge the caller for moving a schedule earlier. Firing is charged to the owner, so the caller could otherwise evade its own limit.
   meter.check('produceBytesPerSecond')
   const moved = await ports.schedules.move(topic, { name, keys, ...change }, meter.holder)
   meter.pay('produceBytesPerSecond', moved.hastenedBytes ?? 0)
@@ -132,14 +132,14 @@ export async function listSchedules(
   if (needsRecords) caller.authorize({ rule: 'read', topic: topicName })
   const topic = await findTopic(caller, topicName)
   const page = await caller.ports.schedules.list(topic, query, caller.meter.holder)
-  // A page of changes costs a read of the log, however few of them belong to this topic.
+  // A page of recently changed schedules is charged in full: it costs a read of the log, however few belong to this topic.
   caller.meter.payScan(query.from[0] === CHANGES_DUE_MS ? CHANGES_PER_PAGE : page.items.length)
   return { ...page, items: page.items.map((schedule) => shown(caller, topic, schedule)) }
 }
 
 function shown(caller: Caller, topic: Topic, schedule: Schedule): ShownSchedule {
   caller.authorize({ rule: 'see-topic', topic: topic.name })
-  // The broker has loaded the record either way.
+  // Charge for the record even if the caller may not see it, because the broker has loaded it.
   caller.meter.pay('readBytesPerSecond', Buffer.byteLength(schedule.record, 'base64'))
   return may(caller.principal.grants, 'read', topic.name) ? schedule : { ...schedule, record: undefined }
 }

@@ -13,7 +13,7 @@ import { offsetAfterTrim, retryFor } from '../log-reads.ts'
 
 /** Records scanned in each backward step. */
 const STEP_RECORDS = 10_000
-/** Small, since each partition of an ingest may hold one such page. */
+/** The size limit of one read. It is small, because a streaming produce may hold one result for each partition. */
 const PAGE_BYTES_MAX = 256 * 1024
 /** The scan must see every acknowledged record. */
 const FRESHNESS: Freshness = { consistency: 'linearizable' }
@@ -54,7 +54,7 @@ export class StoredLines {
   /**
    * Returns the record, or undefined if it has been trimmed, or if compaction has taken it out of its batch. All numbers below
    * `storedBelow` must be stored. `seq` is one of them, and must not decrease between calls.
-   * Errors: those of `Log.read`, after retrying for `retryForMs`.
+   * Errors: any from `Log.read`, after retrying for `retryForMs`.
    */
   async find(seq: number, storedBelow: number): Promise<StoredRecord | undefined> {
     for (;;) {
@@ -77,7 +77,7 @@ export class StoredLines {
     const ask = (kind: 'earliest' | 'end') =>
       this.#retrying(() => log.resolve(topic, partition, { kind }, FRESHNESS))
     const logStart = await ask('earliest')
-    // An open transaction may hold back the producer's records.
+    // Search from the true end of the log, because an open transaction may keep the producer's records above the high watermark.
     const logEnd = await ask('end')
     let endOffset = logEnd
     let found: OwnBatch | undefined
@@ -158,7 +158,7 @@ export class StoredLines {
 /** Whether the draft would be stored as this record. A draft without a timestamp matches any time. */
 export function isSameRecord(draft: RecordDraft, stored: StoredRecord): boolean {
   const own = withoutInherited(draft).headers
-  // Further headers must be of the kind that the first attempt may have inherited.
+  // Ignore extra context headers, such as a trace id, which the stored record may have inherited from the first attempt's request.
   const storedOwn = stored.headers.filter(([name], index) => index < own.length || !isContextHeader(name))
   return (
     draft.form === stored.form &&
@@ -170,7 +170,7 @@ export function isSameRecord(draft: RecordDraft, stored: StoredRecord): boolean 
   )
 }
 
-/** Ignores the case of names, as the log does when it detects duplicates. */
+/** Serializes headers for comparison. It ignores the case of names, as the log does when it detects duplicates. */
 function comparableHeaders(headers: readonly RecordHeader[]): string {
   return headers.map(([name, value]) => `${name.toLowerCase()}=${hexOf(value)}`).join()
 }

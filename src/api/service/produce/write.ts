@@ -9,7 +9,7 @@ import type { AppendPlan, PlacedDraft, PlanPart } from './plan.ts'
 /** How long the service waits beyond the log's own timeout. */
 export const DEADLINE_GRACE_MS = 1_000
 
-/** The outcome of one part of a plan. Without a receipt, the error says whether the records may be stored anyway. */
+/** The result of appending to one partition. Without a receipt, the error says whether the records may be stored anyway. */
 export type PartOutcome =
   | { readonly part: PlanPart; readonly receipt: AppendReceipt }
   | { readonly part: PlanPart; readonly receipt: undefined; readonly error: unknown }
@@ -28,12 +28,12 @@ export function checkWriteRoom({ service, meter }: Caller, byteCount: number): v
   service.admission.check(meter.writer, byteCount)
 }
 
-/** Charges the caller of a write for bytes that were not in its body. Call it at most once. Errors: 'overloaded'. */
+/** Lets an admitted write be charged for bytes beyond its request body. Call `grow` at most once; it may throw 'overloaded'. */
 export interface GrowingWrite {
   grow(byteCount: number): void
 }
 
-/** Counts a write other than a produce against the write queue's limit. Errors: 'overloaded', and those of `write`. */
+/** Runs a write other than a produce, and counts it against the write queue's limit. Throws 'overloaded' if the queue is full. */
 export async function whileWriting<Result>(
   { service, meter }: Caller,
   byteCount: number,
@@ -54,7 +54,7 @@ export class ProduceRequest implements GrowingWrite {
   readonly #leave: () => void
   #leaveMore: (() => void) | undefined
 
-  /** `byteCount` is the size of the request. Errors: 'overloaded', and those of `Caller.authorize`. */
+  /** Authorizes the request, and reserves its size, `byteCount`, in the write queue. Throws 'overloaded' if that is full. */
   constructor(caller: Caller, topicName: string, byteCount: number) {
     this.#caller = caller
     this.#need = { rule: 'produce-keys', topic: topicName }
@@ -68,18 +68,18 @@ export class ProduceRequest implements GrowingWrite {
     this.reserve(this.#byteCount + byteCount)
   }
 
-  /** Like `grow`, for bytes already charged: raises the request's size in the write queue. Errors: 'overloaded'. */
+  /** Raises the request's size in the write queue, without charging the caller's rate limit again. Errors: 'overloaded'. */
   reserve(totalBytes: number): void {
     const { service, meter } = this.#caller
     this.#leaveMore = service.admission.raise(meter.writer, this.#byteCount, totalBytes)
   }
 
-  /** Like `findOrCreateTopic`. */
+  /** Finds the request's topic, or creates it if automatic creation is on and the caller may do so. */
   findTopic(records: readonly Pick<PlacedDraft, 'partition'>[]): Topic | Promise<Topic> {
     return findOrCreateTopic(this.#caller, this.#need.topic, records)
   }
 
-  /** Resolves with one outcome for each part, in order. */
+  /** Appends the planned records. Resolves with one outcome per partition, in the order of `plan.parts`. */
   append(plan: AppendPlan): Promise<readonly PartOutcome[]> {
     this.#caller.meter.payPartitions(plan.parts[0]!.conditions?.length ?? plan.parts.length)
     return appendParts(this.#caller, plan)
@@ -92,8 +92,8 @@ export class ProduceRequest implements GrowingWrite {
 }
 
 /**
- * Appends to all partitions concurrently, without admission. A part fails as `Log.append` does, and with 'outcome-unknown' if the
- * log misses its own timeout. Errors: those of `Caller.authorize`, because finding the topic may have taken a while.
+ * Appends to all partitions concurrently, without checking the write queue. A partition's outcome is 'outcome-unknown' if the log misses
+ * its own timeout. Authorizes the caller again first, because finding the topic may have taken a while.
  */
 export function appendParts(
   caller: Caller,
@@ -147,7 +147,7 @@ export function appendParts(
   })
 }
 
-/** The receipt of the record at `index` in a part. */
+/** Derives the receipt of the record at `index` from the receipt of its partition's whole batch. */
 export function receiptOf(
   { partition, drafts }: PlanPart,
   { baseOffset, appendedAtMs, duplicate }: AppendReceipt,
@@ -163,7 +163,7 @@ export function lateAppend(partition: number, timeoutMs: number): SynodError {
 
 function failed(part: PlanPart, error: unknown): PartOutcome {
   if (!hasCode(error, 'idempotency-key-reused')) return { part, receipt: undefined, error }
-  // A worker whose output is already stored under its key builds its receipt from this fact.
+  // Add the partition to the error. A worker whose output is already stored under this idempotency key needs it to build a receipt.
   const more = { hint: error.hint, facts: { ...error.facts, partition: part.partition } }
   return { part, receipt: undefined, error: new SynodError(error.code, error.message, more) }
 }

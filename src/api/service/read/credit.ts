@@ -2,7 +2,7 @@ import { invariant } from '../../../base/invariant.ts'
 import type { StoredRecord } from '../../../services/log/port/record.ts'
 
 /**
- * The records that a subscriber accepts, and the bytes of their keys and values. The remaining `bytes` are negative after an
+ * Flow control: how many more records, and bytes of keys and values, a subscriber accepts. The remaining `bytes` are negative after an
  * oversized record, and later grants repay that first.
  */
 export interface Credit {
@@ -10,12 +10,12 @@ export interface Credit {
   readonly bytes: number
 }
 
-/** Practically unlimited, and still exact. */
+/** The highest flow-control credit: practically unlimited, but still an exact integer. */
 export const CREDIT_MAX = Number.MAX_SAFE_INTEGER
 
 export const NO_CREDIT: Credit = { records: 0, bytes: 0 }
 
-/** Adds a grant, saturating at CREDIT_MAX. */
+/** Adds the credit that a subscriber has just granted to its remaining credit, up to CREDIT_MAX. */
 export function granted(credit: Credit, grant: Credit): Credit {
   invariant(isCount(grant.records) && isCount(grant.bytes), 'A grant consists of non-negative integers.')
   return {

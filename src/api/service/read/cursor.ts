@@ -6,7 +6,7 @@ import { invariant } from '../../../base/invariant.ts'
 
 /** A reader's position in a topic. */
 export interface Cursor {
-  /** The id of a term that has the records before the positions. In another history, these offsets have other records. */
+  /** The id of a topic term that contains the records read so far. It reveals whether a recovery or restore has replaced them. */
   readonly term: string
   /** If true, partitions that are added later are read too, from their first record. */
   readonly isWholeTopic: boolean
@@ -16,7 +16,7 @@ export interface Cursor {
   readonly firstPartition: number
 }
 
-/** 1,000 partitions fit as long as their ends are within 2^48 records of each other. */
+/** The maximum length of an encoded cursor. 1,000 partitions fit if their offsets are within 2^48 of each other. */
 export const CURSOR_TEXT_MAX = 8_192
 
 const VERSION = 1
@@ -87,7 +87,7 @@ function decode(bytes: Buffer): Cursor | undefined {
   const content = bytes.subarray(0, end)
   const idEnd = 3 + (content[2] ?? 0)
   if (content[0] !== VERSION || idEnd === 3 || idEnd + 5 > end) return undefined
-  // Invalid UTF-8 would decode to a longer id.
+  // Reject a term id that is not valid UTF-8, because replacement characters would make it longer when it is decoded.
   if (!isUtf8(content.subarray(3, idEnd))) return undefined
   const isWholeTopic = content[1] === WHOLE
   const count = content.readUInt16BE(idEnd)

@@ -1,6 +1,6 @@
 import { invariant } from '../../../base/invariant.ts'
 
-/** The budget for cached encodings. It is separate, because an encoding can be several times larger than its batch. */
+/** The memory for caching batches as encoded for clients. It has its own budget, as an encoding can be several times the batch's size. */
 export const KEPT_BYTES_MAX = 16 * 1024 * 1024
 
 /** Evicts the oldest encodings when the budget is exceeded. */
@@ -31,5 +31,5 @@ class EncodingBudget {
 
 const FORGOTTEN = { byteLength: 0, forget: () => undefined }
 
-/** All protocols share it. */
+/** The process-wide memory budget for cached encodings of batches, shared by all protocols. */
 export const ENCODING_BUDGET = new EncodingBudget()

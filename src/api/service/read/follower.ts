@@ -23,9 +23,9 @@ const EARLY_MS = 1_000
 /** Concurrent reads of partitions that are behind. */
 const CATCH_UP_READS_MAX = 4
 const RECORDS_MAX = 10_000
-/** After scanning this much without a match, a reader pays for it and learns its new position. */
+/** A filtered read returns after scanning this many bytes without a match, so that the reader is charged and its position advances. */
 const SCAN_BYTES_MAX = 4 * 1024 * 1024
-/** A reader's slot in the pool covers a chunk of this size, so that a live record costs no bookkeeping. */
+/** Chunks up to this size are covered by a reader's fixed memory charge, which saves bookkeeping for each live record. */
 const FREE_CHUNK_BYTES = 2_048
 
 export interface FollowOptions {
@@ -35,10 +35,10 @@ export interface FollowOptions {
   readonly ends: ReadonlyMap<number, number> | undefined
   /** Limits each chunk (except for its first batch), and the total of chunks that are ready but not yet taken. */
   readonly bytesMax: number
-  /** Limits the next chunk, even inside a batch, so that the partitions take shorter turns. */
+  /** Returns the most records for the next chunk, which may end inside a batch. Smaller chunks alternate faster between partitions. */
   readonly turnRecords?: (() => number) | undefined
   readonly selection?: Selection | undefined
-  /** Scans pause while the caller is over its read limit. They may send nothing, so no socket would slow them. */
+  /** Pauses filtered reads while the caller is over its read limit. They may send nothing, so backpressure would not slow them. */
   readonly meter?: Pick<Meter, 'payOff'> | undefined
   readonly timers: Timers
   /** Fail if no partition is readable for this long. If undefined, retry forever. */
@@ -47,7 +47,7 @@ export interface FollowOptions {
   readonly topics: Pick<Topics, 'watch'>
   /** Without `ends`, partitions that are added later are read too. */
   readonly isWholeTopic: boolean
-  /** A group has chosen the positions, and moves them back if records are lost. Any other reader fails with 'history-lost'. */
+  /** Set for a consumer group, which rewinds its positions itself if a recovery loses records. Other readers get 'history-lost'. */
   readonly isAssigned?: boolean | undefined
 }
 
@@ -79,7 +79,7 @@ export class TopicFollower {
   readonly #highWatermarks = new Map<number, number>()
   readonly #cursors: ReadCursor[] = []
   readonly #failing = new Set<ReadCursor>()
-  /** When all open cursors began failing while the consumer was waiting. */
+  /** The time since which reads of all unfinished partitions have been failing, while the consumer was waiting. */
   #unreadableSinceMs: number | undefined
   #topic: Topic
   #placeCount: number
@@ -168,7 +168,7 @@ export class TopicFollower {
     this.#wakeUp()
   }
 
-  /** Errors: 'overloaded'. */
+  /** Reserves this reader's share of the broker's reader pool. Stops and throws 'overloaded' if that is refused. */
   #takePlaces(): void {
     this.#places?.release()
     try {
@@ -208,9 +208,8 @@ export class TopicFollower {
   }
 
   /**
-   * All partitions at their tail wait concurrently. Partitions that are behind share a few read slots and do not wait,
-   * so an idle one cannot block the others. A single partition waits too, unless its reader has a selection: that one
-   * should learn how far its scan has come before it waits for a match.
+   * Starts a long poll for each caught-up partition. Partitions that are behind share a few read slots and do not wait, so an idle one
+   * cannot block the others. A reader's only partition always waits, unless it is filtered: the scan's progress is reported first.
    */
   #startReads(): void {
     for (const cursor of this.#atTail.splice(0)) void this.#read(cursor, true)
@@ -227,7 +226,7 @@ export class TopicFollower {
     const turnRecords = this.#options.turnRecords?.() ?? Infinity
     if (!waits) this.#catchUpReads++
     try {
-      // Reads of empty partitions never wait for I/O, so starting thousands of them would not let the event loop turn.
+      // Pace each partition's first read. Empty partitions need no I/O, so thousands of such reads would block the event loop.
       const isFirst = !waits && !this.#highWatermarks.has(cursor.partition)
       const turn = isFirst ? READER_SCHEDULER.enter(PARTITION_BYTES, this.#options.account.turn) : undefined
       if (turn !== undefined) await turn
@@ -248,7 +247,7 @@ export class TopicFollower {
         ...(selection && { selection, scanBytesMax: SCAN_BYTES_MAX }),
       })
       if (this.#isStopped || this.#hasLostHistory) return
-      // A read that began in an earlier term may have passed over lost records.
+      // Read again if the topic began a new term meanwhile, because the result may cover records that the recovery has lost.
       if (latestTerm(topic) !== latestTerm(this.#topic)) this.#behind.push(cursor)
       else this.#keep(cursor, result, { waits, startedAtMs, turnRecords })
     } catch (error) {
@@ -301,7 +300,7 @@ export class TopicFollower {
     else this.#backOff(cursor, retryDelayMs(cursor.failures))
   }
 
-  /** Never gives up while at least one partition is readable or waiting at its tail. */
+  /** Whether all partitions have been unreadable for `retryForMs`. A partition that waits for new records counts as readable. */
   #isGivenUp(): boolean {
     const { retryForMs, timers } = this.#options
     if (retryForMs === undefined || this.#failing.size < this.#openCount) return false
@@ -329,7 +328,7 @@ export class TopicFollower {
     this.#wakeUp()
   }
 
-  /** A broker learns of a term before any record is written in it, so all that was read until now is from the earlier terms. */
+  /** Drops buffered chunks and checks for lost records when a term begins. No record of the new term can have been read yet. */
   #enterTerm(topic: Topic): void {
     for (const { cursor, chunk } of this.#ready.splice(0)) {
       this.#drop(chunk)
@@ -346,7 +345,7 @@ export class TopicFollower {
     this.#failure = { error }
   }
 
-  /** A new partition starts empty, so reading it from offset 0 skips nothing, however late it is discovered. */
+  /** Starts reading newly added partitions. They began empty, so offset 0 skips nothing, however late they are discovered. */
   #grow(): void {
     const { isWholeTopic, ends, selection } = this.#options
     if (!isWholeTopic || ends !== undefined) return

@@ -7,7 +7,7 @@ import { encodeCursor, type Cursor } from './cursor.ts'
 
 type Place = Omit<Cursor, 'term'>
 
-/** The cursor names the oldest possible term, so that it is valid in every copy of the topic that has the preceding records. */
+/** Encodes a cursor. It names the oldest possible term, so it is valid in every copy of the topic that has the preceding records. */
 export function cursorAt(topic: History, { isWholeTopic, positions, firstPartition }: Place): string {
   return encodeCursor({ term: termBefore(topic, positions), isWholeTopic, positions, firstPartition })
 }
@@ -54,10 +54,7 @@ export function requireHistory(topic: Pick<Topic, 'id' | 'terms' | 'name' | 'con
     )
 }
 
-/**
- * The error for a reader that has read lost records, or that has to read up to `ends` that are lost. Undefined if all of them have
- * survived.
- */
+/** Returns a 'history-lost' error if a recovery or restore has lost any record before the cursor, or before `ends` if given. */
 export function lostHistory(
   topic: Pick<Topic, 'id' | 'terms' | 'name'>,
   { term, ...place }: Cursor,

@@ -11,10 +11,10 @@ import {
 } from '../../../services/log/port/selection.ts'
 import type { Caller, Need } from '../caller.ts'
 
-// The rules for a caller that may read only some keys of a topic. Its grants become the selection of its read, and what a
-// read needs follows from its selection. So a read that has lost its selection on the way needs the whole topic.
+// The rules for a caller that may read only some keys of a topic. Its grants become the read's selection, and later checks derive the
+// required right from that selection. If a bug dropped the selection, the read would be denied, and leak nothing.
 
-/** The right that a read needs before its selection is known. It allows no record yet. */
+/** The preliminary check of a read, before its selection is known: the caller must be allowed to read at least some keys. */
 export function someKeysNeed(topicName: string): Need {
   return { rule: 'read-keys', topic: topicName }
 }
@@ -32,10 +32,7 @@ export function isKeyReader({ principal }: Caller, topicName: string): boolean {
   return !may(principal.grants, 'read', topicName)
 }
 
-/**
- * Checks the selection that a caller has sent. If it has key grants and names no keys, it gets those of its grants.
- * Errors: 'invalid-parameter', and those of `Caller.authorize`.
- */
+/** Validates and authorizes a selection. If a caller that may read only some keys names none, it selects all those keys. */
 export function allowedSelection(
   caller: Caller,
   topicName: string,

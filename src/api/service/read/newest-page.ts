@@ -37,7 +37,7 @@ class Lane {
     this.floor = floor
   }
 
-  /** The partition's next record is not known yet. */
+  /** Whether the buffer is empty although the partition may have older records, so that it must be read again. */
   get isDry(): boolean {
     return this.waiting.length === 0 && (this.latest === undefined || this.readTo > this.floor)
   }
@@ -60,9 +60,9 @@ class Lane {
 }
 
 /**
- * Reads the records before the target's start, the newest first. It merges the partitions by append time. Once the page has scanned
- * all that it may, it goes on without the partitions whose next record it has not found. `until` is for a target of one partition,
- * and so are the fields that a `TopicPage` lacks. Errors: 'invalid-parameter', 'upgrade-unfinished', and those of `readTopicPage`.
+ * Reads the records before the target's start, newest first, merging partitions by append time. Once the scan budget is spent, it uses only
+ * buffered records. `until`, and the offsets in the result, apply only to a read of a single partition. Errors: 'invalid-parameter',
+ * 'upgrade-unfinished', and any from `readTopicPage`.
  */
 export async function readNewestPage<Item extends Encoded>(
   caller: Caller,
@@ -105,7 +105,7 @@ export async function readNewestPage<Item extends Encoded>(
       const dry = scan.isSpent ? [] : lanes.filter((lane) => lane.isDry)
       if (dry.length > 0) {
         const some = dry.sort((a, b) => a.readCount - b.readCount).slice(0, CONCURRENT_READS_MAX)
-        // All reads must have ended before their claims are released.
+        // Wait for all reads even if one fails, because their reserved memory may be released only after they have ended.
         for (const outcome of await Promise.allSettled(some.map((lane) => refill(lane, some.length))))
           if (outcome.status === 'rejected') throw outcome.reason
         continue
@@ -138,7 +138,7 @@ export async function readNewestPage<Item extends Encoded>(
   }
 }
 
-/** The lanes of a page, in the order in which they are first read. */
+/** Creates the read state of each partition of the page, in the order in which the partitions are first read. */
 async function lanesOf(
   caller: Caller,
   target: ReadTarget,

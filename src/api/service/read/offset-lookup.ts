@@ -4,7 +4,7 @@ import type { Caller } from '../caller.ts'
 import { ONE_BATCH } from '../log-reads.ts'
 import { readNeed } from './key-readers.ts'
 
-/** An end that is too low would look like a truncation to the caller, and only a confirmed leader knows the end. */
+/** Offset lookups are linearizable, because a stale end offset would look like a log truncation to the client. */
 const CONFIRMED = { consistency: 'linearizable' } as const
 
 /** Where an existing partition begins or ends. */

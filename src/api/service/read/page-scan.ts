@@ -2,7 +2,7 @@ import type { Timers } from '../../../base/time/clock.ts'
 import type { ReadResult } from '../../../services/log/port/log.ts'
 import { SCAN_LIMITS } from '../../../services/log/port/selection.ts'
 
-/** Keeps all scans of one page within the bounds of a single scan. */
+/** The scan budget of one filtered page. All its partitions together get the byte and time limits of a single scan. */
 export class PageScan {
   /** The records that were looked at. */
   records = 0

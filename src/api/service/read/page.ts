@@ -36,7 +36,7 @@ export interface PageRequest<Item extends Encoded> extends PageBounds {
   /** Aborts when the client has gone. It is needed only for a wait. */
   readonly left: AbortSignal | undefined
   readonly freshnessOf: FreshnessOf
-  /** A page that is ordered by the time of the append also passes that time. */
+  /** Encodes a record for the response. `appendedAtMs` is passed only for pages that are ordered by append time. */
   readonly encode: (partition: number, record: StoredRecord, appendedAtMs?: number) => Item
 }
 
@@ -95,7 +95,7 @@ export class PageItems<Item extends Encoded> {
 }
 
 /**
- * Reads one record, and the batch that holds it. Errors: 'offset-trimmed', 'offset-out-of-range', 'record-removed', and those of `Caller.authorize`
+ * Reads one record, and the batch that holds it. Errors: 'offset-trimmed', 'offset-out-of-range', 'record-removed', and any from `Caller.authorize`
  * and `Log.read`.
  */
 export async function readRecord(
@@ -115,7 +115,7 @@ export async function readRecord(
   if (result.nextOffset <= offset && freshness?.consistency !== 'linearizable')
     result = await caller.log.read({ ...request, freshness: { consistency: 'linearizable' } })
   const isHeldBack = () => result.nextOffset <= offset && offset < readableEnd(result, true)
-  // The record's producer may have the receipt already, and most transactions end within milliseconds.
+  // Wait briefly if an open transaction hides the record: its producer may have the receipt, and most transactions end in milliseconds.
   if (isHeldBack())
     result = await caller.log.read({
       ...request,
@@ -128,7 +128,7 @@ export async function readRecord(
   const isSelected =
     record?.offset === offset && (selection === undefined || matcherOf(selection).matches(record))
   if (batch !== undefined && isSelected) return { record, batch }
-  // A caller with key grants gets the same response for a record of another key and for a gap.
+  // A caller that may read only some keys gets the same error for another key's record as for a removed record.
   const foreign = isKeyReader(caller, topic.name) ? 'has a key that you may not read, or ' : ''
   if (result.nextOffset > offset)
     throw new SynodError(
@@ -153,7 +153,7 @@ export async function readRecord(
 
 /**
  * Reads a page of one partition with a single call to the log. `until` is an exclusive end, in any form of `from`.
- * Errors: 'overloaded', ClientGone, and those of `Caller.authorize`, `parseFrom` and `Log.read`.
+ * Errors: 'overloaded', ClientGone, and any from `Caller.authorize`, `parseFrom` and `Log.read`.
  */
 export async function readPartitionPage<Item extends Encoded>(
   caller: Caller,
@@ -235,7 +235,7 @@ export interface PartitionRead {
   readonly result: ReadResult
 }
 
-/** Adds the records that fit, in the caller's turn, and returns the next offset. `extraBytes` makes that turn longer. */
+/** Waits for the read scheduler, adds the records that fit, and returns the next offset. `extraBytes` adds to the scheduling cost. */
 export async function fillFrom<Item extends Encoded>(
   caller: Caller,
   page: PageItems<Item>,
@@ -259,7 +259,7 @@ export async function fillFrom<Item extends Encoded>(
   return upTo(result.nextOffset)
 }
 
-/** The signal aborts when the client leaves, the caller loses its right, or the broker shuts down. */
+/** Runs `wait` with a signal that aborts when the client leaves, the caller loses its right, or the broker shuts down. */
 export async function whileWaiting<Result>(
   caller: Caller,
   need: Need,

@@ -13,10 +13,10 @@ import { PARTITION_BYTES, READER_SCHEDULER } from './scheduler.ts'
 const POLL_BYTES_MAX = 2 * PAGE_BYTES.max
 /** After this time an idle partition is read again, which notices a trim or a lost leader. */
 const WATCH_MS = 10_000
-/** Looking at an idle partition takes about as long as sending this many bytes. */
+/** The scheduling cost of checking an idle partition, which takes about as long as sending this many bytes. */
 const IDLE_PARTITION_BYTES = 64
 const BATCH_OVERHEAD_BYTES = 256
-/** A read can return thousands of batches of one record. */
+/** How many batches are encoded before yielding to other readers. A read can return thousands of single-record batches. */
 const BATCHES_PER_TURN = 256
 
 /** A partition that exists, and the offset from which to read it. */
@@ -36,9 +36,9 @@ export interface PollRequest {
   readonly bytesMin: number
   readonly waitMs: number
   readonly isUncommitted: boolean
-  /** Ends the wait. */
+  /** Aborts when the client has gone, which ends the wait for records. */
   readonly left: AbortSignal
-  /** The batch's records from the offset on. */
+  /** Encodes the batch's records from `fromOffset` on, in the protocol's format. */
   encode(batch: CommittedBatch, fromOffset: number): readonly Uint8Array[]
 }
 
@@ -57,15 +57,15 @@ export interface PollResult {
   error?: unknown
 }
 
-/** A read whose batches are charged to the caller. They are left out if the response or the pool is full. */
+/** A read result whose memory is charged to the caller. `isLeftOut`: its batches were dropped, as the response or memory pool is full. */
 type HeldRead = ReadResult & { readonly isLeftOut?: true }
 
 /** A connection's cached state for one offset of one partition. */
 interface Position {
   bounds?: LogBounds
-  /** Set while the log is known to have nothing new here. It cancels the read that waits for that to change. */
+  /** Cancels the background read that waits for new records here. While it is set, the partition is known to be idle. */
   watch?: AbortController | undefined
-  /** The error of that read, until a poll reports it. */
+  /** The error of the background read that waited for new records, kept until a poll reports it. */
   error?: unknown
   /** The number of the latest poll that asked for this position. */
   pollNumber: number
@@ -76,7 +76,7 @@ interface Poll extends PollRequest {
   readonly caller: Caller
   readonly claim: Claim
   byteCount: number
-  /** Stored bytes that the poll has read and does not return. The protocol pays only for what it sends. */
+  /** Bytes that were read but not returned. They are charged separately, as the protocol handler charges only for what it sends. */
   unusedBytes: number
   hasRecords: boolean
   /** The poll has finished waiting. */
@@ -181,7 +181,7 @@ export class PollReader {
           await this.#take(poll, result, read.value)
         } catch (error) {
           poll.isReady = true
-          // The records so far are good. The next poll meets the error again if it lasts.
+          // Report the error only if the partition has made no progress in this poll. If it lasts, the next poll meets it again.
           if (result.nextOffset === result.wanted.fromOffset) fail(result, error)
         }
       }
@@ -217,7 +217,7 @@ export class PollReader {
       waitMs: 0,
       signal: undefined,
       isUncommitted: poll.isUncommitted,
-      // The leader has all that it has acknowledged. This saves a read barrier for each poll behind an open transaction.
+      // On the leader, which has every acknowledged record, this saves a leadership check for each poll behind an open transaction.
       isFollowing: mayWait(poll) && log.leaderOf(topic, partition) === ports.cluster.broker,
     })
     for (const batch of read.batches) poll.unusedBytes += batch.byteLength
@@ -231,7 +231,7 @@ export class PollReader {
     const position = this.#positionOf(poll, result)
     result.bounds = position.bounds = { logStart, highWatermark, logEnd }
     if (read.nextOffset <= result.nextOffset) {
-      // Otherwise the caller would wait here for records that only the other brokers get.
+      // Fail if this replica is cut off from the leader. The client would otherwise wait for records that only other brokers get.
       if (read.isLeaderless === true || read.isPartial === true) throw leaderlessPartition(result.wanted)
       if (mayWait(poll) && position.watch === undefined) this.#watch(poll, result, position)
       return
@@ -244,7 +244,7 @@ export class PollReader {
     const isWhole = await addBatches(poll, result, read.batches)
     if (isWhole && read.nextOffset > result.nextOffset) {
       result.nextOffset = read.nextOffset
-      // Getting past a gap is progress too.
+      // Count a skipped offset gap as one byte towards `bytesMin`, because the client's position has advanced.
       poll.byteCount++
     }
     poll.isReady ||= !isWhole
@@ -315,7 +315,7 @@ export class PollReader {
   }
 }
 
-/** A caller that does not wait expects to see every record that this broker has acknowledged, which a watch may learn of later. */
+/** Whether the poll may wait. If not, it must read even idle partitions, since their background reads may lag behind a produce's ack. */
 function mayWait({ waitMs, bytesMin }: Poll): boolean {
   return waitMs > 0 && bytesMin > 0
 }
@@ -355,7 +355,7 @@ function weightOf(batches: readonly CommittedBatch[]): number {
   return batches.reduce((sum, batch) => sum + batch.byteLength + BATCH_OVERHEAD_BYTES, 0)
 }
 
-/** Calls `check` once for each run of partitions of one topic. If it throws, they fail and return no records. False if any did. */
+/** Calls `check` once for consecutive partitions of the same topic, and fails them if it throws. Returns false if any check threw. */
 function eachTopic(results: readonly PollResult[], check: (topic: Topic) => void): boolean {
   let last: { readonly topic: Topic; error?: unknown } | undefined
   let isAllowed = true

@@ -15,7 +15,7 @@ const STEP = {
   signal: undefined,
 }
 
-/** Converts the positions of one request to offsets. The last N records are the last N that match, and that compaction has left. */
+/** Converts a request's start positions to offsets. "The last N" counts only records that match and have survived compaction. */
 export class PositionSearch {
   readonly #caller: Caller
   readonly #topic: Topic
@@ -28,7 +28,7 @@ export class PositionSearch {
     this.#selection = selection
   }
 
-  /** Errors: 'search-too-long', ClientGone, and those of `Log.resolve` and `Log.read`. */
+  /** Resolves a start position to an offset. Throws 'search-too-long' if the last N matches are too far back, or ClientGone. */
   offsetOf(partition: number, position: StartPosition, freshness: Freshness | undefined): Promise<number> {
     const isSparse = this.#selection !== undefined || isCompacted(this.#topic.config)
     return position.kind === 'last' && isSparse
@@ -40,7 +40,7 @@ export class PositionSearch {
     const { log, meter, account } = this.#caller
     const [topic, selection] = [this.#topic, this.#selection]
     let fromOffset = await log.resolve(topic, partition, { kind: 'latest' }, freshness)
-    // The reader starts at the oldest match, so it does not scan again what lies before that.
+    // The offset of the oldest match so far. The reader starts there, so it does not rescan the non-matching records before it.
     let oldest = fromOffset
     for (let left = count; ;) {
       const step = { ...STEP, recordsMax: Math.min(left, STEP.recordsMax), isBackward: true }

@@ -3,7 +3,7 @@ import type { ConnectionAccount } from '../resources/connection-account.ts'
 
 /** Bytes for all readers per event loop iteration. This is about a millisecond of work, so produces barely wait. */
 const ITERATION_BYTES_MAX = 128 * 1024
-/** Starting to read a partition takes about as long as sending this many bytes. */
+/** The scheduling cost of starting to read a partition, which takes about as long as sending this many bytes. */
 export const PARTITION_BYTES = 4 * 1024
 
 /**

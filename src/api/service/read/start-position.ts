@@ -26,7 +26,7 @@ const TIME = /^(\d{4})-(\d{2})-(\d{2})[Tt](\d{2}):(\d{2}):(\d{2})(?:\.(\d{1,9}))
 
 /**
  * Parses the `from` parameter strictly, because a guessed position would silently skip or repeat records.
- * Errors: 'invalid-offset', 'invalid-cursor', and those of `requireHistory`.
+ * Errors: 'invalid-offset', 'invalid-cursor', and any from `requireHistory`.
  */
 export function parseFrom(text: string | undefined, context: FromContext): StartPlan {
   invariant(context.partitions.length > 0, 'A topic has at least one partition.')
@@ -91,8 +91,8 @@ function parsePositions(word: string, context: FromContext): StartPlan {
 }
 
 /**
- * A cursor of the whole topic lacks only partitions that were added later, so these start at 0. For any other cursor, a
- * missing partition is an error: no position would be safe.
+ * Converts a cursor to start positions. A cursor of the whole topic lacks only partitions that were added later, so these start at 0. For
+ * any other cursor, a missing partition is an error: no position would be safe.
  */
 function cursorPositions(cursor: Cursor, { topic, partitions }: FromContext): StartPlan {
   requireHistory(topic, cursor)
@@ -135,7 +135,7 @@ function fromParts(match: RegExpExecArray): number {
   return date.getTime() - zoneMinutes * 60_000 + Number(fraction.slice(0, 3)) + roundUp
 }
 
-/** A '+' that was not percent-encoded arrives as a space. */
+/** Parses a time zone offset. A leading space counts as '+', because that is how an unencoded '+' in a URL arrives. */
 function zoneOffsetMinutes(zone: string): number {
   if (zone === 'Z' || zone === 'z') return 0
   const hours = Number(zone.slice(1, 3))

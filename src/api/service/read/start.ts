@@ -13,7 +13,7 @@ import { PositionSearch } from './position-search.ts'
 import { PARTITION_BYTES, READER_SCHEDULER } from './scheduler.ts'
 import { cursorIn, fromCursor, isCursor, parseFrom, type StartPlan } from './start-position.ts'
 
-/** As long as a write waits for a leader. After that, the client gets an error and can try another broker. */
+/** How long to retry resolving a start position: as long as a write waits for a leader. The client can then try another broker. */
 const RETRY_FOR_MS = 1_500
 /** Limits concurrent lookups, because a topic can have a thousand partitions. */
 const CONCURRENT_LOOKUPS_MAX = 32
@@ -25,20 +25,20 @@ export interface TargetRequest {
   readonly topicName: string
   /** Default: all partitions. */
   readonly partitions: readonly number[] | undefined
-  /** See `parseFrom`. */
+  /** The start position as the client wrote it, such as `earliest`, `-10`, `0@17,1@12`, `time:…` or `cursor:…`. */
   readonly from: string | undefined
   readonly fallback: 'earliest' | 'latest'
   /** The selection as the caller sent it. */
   readonly selection?: Selection | undefined
 }
 
-/** The source of a page or a subscription. */
+/** What a page or a subscription reads: the topic, the start position in each partition, and the selection. */
 export interface ReadTarget {
   readonly topic: Topic
   readonly plan: StartPlan
   /** True if the request named no partition. Partitions that are added later are then read too. */
   readonly isWholeTopic: boolean
-  /** The cursor that the plan comes from, if any. */
+  /** The cursor that the start positions come from, if any. */
   readonly cursor: Cursor | undefined
   /** Every read of this target returns only the records that match. */
   readonly selection?: Selection | undefined
@@ -56,7 +56,7 @@ export interface ReadStart extends Pick<ReadTarget, 'topic' | 'isWholeTopic' | '
   readonly reset?: ReadReset | undefined
 }
 
-/** Errors: 'partition-not-found', and those of `allowedSelection`, `findTopic` and `parseFrom`. */
+/** Authorizes a read, finds its topic, and parses its selection and start position. An unknown partition is 'partition-not-found'. */
 export async function findTarget(caller: Caller, request: TargetRequest): Promise<ReadTarget> {
   const { topicName, from, fallback } = request
   const selection = allowedSelection(caller, topicName, request.selection)
@@ -78,7 +78,7 @@ export async function findTarget(caller: Caller, request: TargetRequest): Promis
 /**
  * Resolves each start position to an offset. Call it before the response begins, so that 'latest' is fixed before the client sees
  * that it is subscribed. Errors: 'offset-trimmed', 'offset-out-of-range', 'topic-deleted', 'no-leader', 'replica-behind',
- * 'overloaded', 'search-too-long', and those of `Caller.authorize`.
+ * 'overloaded', 'search-too-long', and any from `Caller.authorize`.
  */
 export async function resolveStart(
   caller: Caller,
@@ -149,10 +149,7 @@ export async function resumeOrRestart(
   }
 }
 
-/**
- * The offset of each position, for a caller that has been authorized. A page validates explicit offsets by reading them, so it
- * needs no `checksOffsets`.
- */
+/** Resolves start positions to offsets, for an authorized caller. Pages turn off `checksOffsets`, as their own read validates them. */
 export async function resolvePlan(
   caller: Caller,
   { topic, plan, selection }: Pick<ReadTarget, 'topic' | 'plan' | 'selection'>,

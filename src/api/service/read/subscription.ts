@@ -75,12 +75,12 @@ export class TopicSubscription {
     return this.#follower.highWatermarks
   }
 
-  /** The next records of any partition, or undefined at the end or after `stop`. Errors: see `TopicFollower` and `skipTrimmed`. */
+  /** The next records of any partition, or undefined at the end or after `stop`. After 'offset-trimmed', `skipTrimmed` can continue. */
   next(): Promise<Chunk | undefined> {
     return this.#follower.next()
   }
 
-  /** Reports that the subscriber has been sent all its records in this range. Only `positions`, `cursor` and `skipTrimmed` depend on it. */
+  /** Moves the subscriber's position in a partition forward. Call it once the records in this range have been sent. */
   advance(partition: number, fromOffset: number, nextOffset: number): void {
     const expected = this.#positions.get(partition) ?? 0
     invariant(fromOffset === expected, 'Records of a partition are sent without gap or repetition.')

@@ -61,7 +61,7 @@ export async function readTopicPage<Item extends Encoded>(
   }
 }
 
-/** The partitions of a whole topic, and where a page goes on in each. */
+/** The state of a page between two passes over the topic's partitions, including the next offset of each. */
 interface Round {
   readonly topic: Topic
   readonly selection: Selection | undefined
@@ -74,7 +74,7 @@ interface Round {
   readonly hasMore?: boolean
 }
 
-/** Each scan gets only a share of the page's bounds, so a page with a selection reads more rounds until they are used up. */
+/** Fills a page. With a selection, each partition gets only part of the scan budget per pass, so passes repeat until it is spent. */
 async function readRounds<Item extends Encoded>(
   caller: Caller,
   first: Round,

@@ -7,12 +7,12 @@ import type { Caller } from '../caller.ts'
 import { READER_SCHEDULER } from './scheduler.ts'
 
 export const PATTERN_TOPICS_MAX = 1_000
-/** The delay before changes are checked, so that a burst of them produces only one list. */
+/** The interval between checks for changed topics, so that a burst of changes produces only one new list. */
 const CHECK_MS = 500
-/** A list of 1,000 long names takes as much memory as this many readers of a partition. */
+/** The units of the reader pool charged per pattern: a list of 1,000 long names takes the memory of this many partition readers. */
 const READER_PLACES = 10
 const PAGE_TOPICS = 500
-/** Checking the grants for a topic takes about as long as sending this many bytes. */
+/** The scheduling cost of checking the grants for one topic, which takes about as long as sending this many bytes. */
 const TOPIC_BYTES = 100
 
 /**
@@ -54,7 +54,7 @@ async function readableTopics(caller: Caller, pattern: string): Promise<string[]
   const covering = [`read:${pattern}`]
   const isWanted = (topic: string) =>
     may(covering, 'read', topic) && permits(caller.principal.grants, 'read-keys', { topic })
-  // Lists leave out internal topics.
+  // Add the audit topic separately, because `topics.list` leaves out internal topics.
   const names = ports.topics.known(AUDIT_TOPIC) !== undefined && isWanted(AUDIT_TOPIC) ? [AUDIT_TOPIC] : []
   let scannedCount = 0
   for (let after: string | undefined = ''; after !== undefined;) {

@@ -7,11 +7,11 @@ const RETRY_AFTER_MS = 1_000
 const STRICT_SHARE = 1 / 4
 const STRICT_MS = 5_000
 /**
- * The bytes of other callers in the same group count with this weight. A single caller gets the whole limit. Callers that flood
- * stop while there is still capacity for one that has less queued, and a group stays below 1.5 times the limit.
+ * How much the queued bytes of other callers with the same key or issuer count against a caller's limit. A lone caller gets the whole
+ * limit, a flooding caller is stopped before a modest one, and all of them together stay below 1.5 times the limit.
  */
 const SAME_GROUP_WEIGHT = 2 / 3
-/** Lower, so that a group with any number of callers, such as the anonymous ones, leaves a tenth of the limit to others. */
+/** The weight of bytes queued by other keys and issuers. It is low enough that any one of them leaves others a tenth of the limit. */
 const OTHER_GROUPS_WEIGHT = 3 / 5
 
 type Writer = Pick<Holder, 'group' | 'caller'>
@@ -28,7 +28,7 @@ export class Admission {
   readonly #nowMs: () => number
   readonly #bytesByCaller = new Map<string, number>()
   readonly #bytesByGroup = new Map<string, number>()
-  /** When each caller's strict period ends, earliest first. */
+  /** For each caller whose limit is temporarily reduced, the time at which that ends. Earliest first. */
   readonly #strictUntilMs = new Map<string, number>()
   #bytes = 0
   #count = 0
@@ -38,7 +38,7 @@ export class Admission {
     this.#nowMs = nowMs
   }
 
-  /** A request larger than the limit is admitted if it is the only one. Errors: 'overloaded'. */
+  /** Throws 'overloaded' if the write does not fit. A request larger than the limit is admitted if it is the only one. */
   check({ group, caller }: Writer, byteCount: number): void {
     const strictBytesMax = this.#bytesMax * STRICT_SHARE
     if (this.#bytes === 0 || this.#bytes + byteCount <= strictBytesMax) return
@@ -49,7 +49,7 @@ export class Admission {
       (groupBytes - ownBytes) * SAME_GROUP_WEIGHT + (this.#bytes - groupBytes) * OTHER_GROUPS_WEIGHT
     const weighted = ownBytes + byteCount + othersBytes
     if (weighted <= (isStrict ? strictBytesMax : this.#bytesMax)) return
-    // Rejections do not extend the strict period, so producers that fit the full limit get it back.
+    // Further rejections do not prolong the reduced limit, so a producer that fits the full limit gets it back.
     const isOneOfMany = ownBytes > 0 && byteCount <= strictBytesMax
     if (!isStrict && isOneOfMany) this.#strictUntilMs.set(caller, this.#nowMs() + STRICT_MS)
     throw new SynodError('overloaded', `The write queue is full (${this.#bytes} bytes).`, {

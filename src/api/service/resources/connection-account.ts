@@ -8,21 +8,18 @@ import type { Pools } from './pools.ts'
 
 const BUFFER_BYTES_MAX = 1024 * 1024
 const CROWDED_BUFFER_BYTES_MAX = 64 * 1024
-/** The bookkeeping of Node and of this class for one buffered write. */
+/** The estimated memory overhead of one buffered socket write, in Node and in this class. */
 const WRITE_OVERHEAD_BYTES = 200
 
-/**
- * The connections that hold each batch or buffer. Only the first is charged, so a record that waits for 1,000 slow subscribers
- * counts once.
- */
+/** The connections that hold each batch or buffer. Only the first is charged, so a record buffered for 1,000 clients counts once. */
 const sharers = new WeakMap<
   object,
   { readonly byteCount: number; readonly accounts: Set<ConnectionAccount> }
 >()
 
-/** Charges what one client connection holds to its caller, and ends the connection if a pool evicts any of it. */
+/** Charges a connection's memory and other resources to its caller, and ends the connection if a full pool takes any of them back. */
 export class ConnectionAccount {
-  /** A WebSocket replaces it, to send a close code first. */
+  /** Ends the connection when a full pool evicts it. A WebSocket replaces this callback, to send a close code first. */
   onEvicted: (error: SynodError) => void
   readonly #socket: Socket
   readonly #pools: Pools
@@ -32,7 +29,7 @@ export class ConnectionAccount {
   #holder: Holder
   /** How many times this connection holds each object. */
   #held: Map<object, number> | undefined
-  /** The writes since the socket was last empty: their buffers, their size, and the memory that they share with no other. */
+  /** The buffers written since the socket last drained. The next two fields are their size, and the part not shared with other sockets. */
   #unsent: object[] = []
   #unsentBytes = 0
   #ownBytes = 0
@@ -65,7 +62,7 @@ export class ConnectionAccount {
     return turnOf(this.#holder)
   }
 
-  /** Bytes that `wrote` has charged. They count until the socket is empty, so a writer must wait for that at some point. */
+  /** The bytes buffered since the socket last drained. They stay charged until it drains, so a writer must eventually wait for that. */
   get unsentBytes(): number {
     return this.#unsentBytes
   }
@@ -76,31 +73,31 @@ export class ConnectionAccount {
     return used > capacity / 2 ? CROWDED_BUFFER_BYTES_MAX : BUFFER_BYTES_MAX
   }
 
-  /** A connection belongs to the caller of its latest request. Until the first, it belongs to its address. */
+  /** Charges the connection to the caller of its latest request. Before the first request, it is charged to its IP address. */
   identify(holder: Holder): void {
     this.#holder = holder
     this.#place.moveTo(holder)
     this.#backlog.moveTo(holder)
   }
 
-  /** An empty claim whose eviction ends this connection. */
+  /** Creates an empty reservation in a resource pool. If the pool later evicts it, this connection is ended. */
   claim(pool: keyof Pools): Claim {
     return this.#pools[pool].claim(this.#holder, this.#evict)
   }
 
-  /** Like `claim`, but holding `amount`. Errors: 'overloaded'. */
+  /** Reserves `amount` in a resource pool, or throws 'overloaded'. If the pool later evicts it, this connection is ended. */
   take(pool: keyof Pools, amount: number): Claim {
     return this.#pools[pool].take(this.#holder, amount, this.#evict)
   }
 
-  /** Adds to a claim of this connection, or ends the connection if the pool refuses. */
+  /** Enlarges one of this connection's reservations, or ends the connection if the pool refuses. */
   grow(claim: Claim, amount: number): void {
     if (this.#isEnded) return
     claim.moveTo(this.#holder)
     if (!claim.take(amount)) this.#evict(claim.pool.overloaded())
   }
 
-  /** Charges an object that waits for this client, until `drop` is called the same number of times. */
+  /** Charges the memory of a batch or buffer that is queued for this client, until `drop` is called the same number of times. */
   hold(object: object, byteCount: number): void {
     if (this.#isEnded) return
     const held = (this.#held ??= new Map())
@@ -120,7 +117,7 @@ export class ConnectionAccount {
     else this.#forget(object)
   }
 
-  /** Call it after each write. It costs one comparison while the client keeps up. */
+  /** Charges written data that the socket has to buffer. Call it after each write; it costs one comparison while the client keeps up. */
   wrote(data: Uint8Array | string): void {
     if (!this.#socket.writableNeedDrain) return
     if (this.#unsentBytes === 0) this.#socket.prependOnceListener('drain', () => this.#onDrain())
@@ -129,7 +126,7 @@ export class ConnectionAccount {
     this.#ownBytes += ownBytes
     this.grow(this.#backlog, ownBytes)
     if (typeof data === 'string') return
-    // A view keeps its whole buffer in memory.
+    // Charge for the whole underlying buffer, because a view keeps all of it in memory.
     this.#unsent.push(data.buffer)
     this.hold(data.buffer, data.buffer.byteLength)
   }

@@ -6,7 +6,7 @@ import type { Ports } from '../ports.ts'
 
 /** How long before its credentials expire a request is warned. With short-lived credentials, the warning comes halfway. */
 const EXPIRING_MS = 60_000
-/** Closing 20,000 sockets takes seconds. Without breaks, the other brokers would take this one for dead. */
+/** How long checks run before yielding the event loop. Closing 20,000 sockets takes seconds, and peers would think this broker dead. */
 const SLICE_MS = 25
 
 /** A request that outlives the check at its start: a WebSocket, a stream, an ingest or a long poll. */
@@ -22,7 +22,7 @@ interface Entry {
   isRemoved: boolean
 }
 
-/** The long requests of one principal. All tokens of a key share its group. */
+/** The long-running requests of one principal. Requests made with a token are listed under the API key that issued it. */
 interface Group {
   /** The key as of the latest check. Undefined for principals without a key. */
   key: Key | undefined
@@ -36,7 +36,7 @@ interface Group {
 export class LongRequests {
   readonly #ports: Pick<Ports, 'access'>
   readonly #groups = new Map<string, Group>()
-  /** The requests that wait for their check. */
+  /** The requests whose credentials are due to be checked again. */
   readonly #due = new Map<LongRequest, Entry>()
   #checking: Promise<void> | undefined
   #unsubscribe: (() => void) | undefined
@@ -46,14 +46,14 @@ export class LongRequests {
     this.#ports = ports
   }
 
-  /** While this number stays the same, so do all rights, except for expiry. Errors: 'no-leader' while the broker starts. */
+  /** Counts changes of credentials. While it stays the same, so do all rights, except for expiry. Throws 'no-leader' during startup. */
   get changeCount(): number {
-    // The port does not exist yet when the service is created.
+    // Subscribe on first use, because `ports.access` does not exist yet when this object is created.
     this.#unsubscribe ??= this.#ports.access.onChange((hasNewSecrets) => this.#checkAll(hasNewSecrets))
     return this.#changeCount
   }
 
-  /** `principal` must be current. Returns a function that removes the request. */
+  /** Registers a request, whose `principal` must be up to date. Returns a function that removes the request. */
   add({ id, identity, expiresAtMs }: Principal, request: LongRequest): () => void {
     const group = this.#groups.get(id) ?? {
       key: 'keyId' in identity ? this.#ports.access.key(identity.keyId) : undefined,
@@ -89,14 +89,14 @@ export class LongRequests {
     for (const group of this.#groups.values()) {
       const before = group.key
       group.key = before === undefined ? undefined : this.#ports.access.key(before.id)
-      // A change replaces the key's entry, so thousands of sockets of other keys cost nothing.
+      // Skip the requests of unchanged API keys. A change replaces the key's object, so comparing identity is enough.
       if (before !== undefined && group.key === before && !hasNewSecrets) continue
       for (const [request, entry] of group.entries) this.#due.set(request, entry)
     }
     return this.#checkDue()
   }
 
-  /** Returns a promise unless all checks are done at once. */
+  /** Rechecks the credentials of the queued requests. Returns a promise only if that takes more than one time slice. */
   #checkDue(): Promise<void> | undefined {
     if (this.#checking === undefined && !this.#checkSlice()) this.#checking = this.#checkRest()
     return this.#checking
@@ -108,7 +108,7 @@ export class LongRequests {
     this.#checking = undefined
   }
 
-  /** Returns whether it has finished. */
+  /** Checks queued requests for up to `SLICE_MS`. Returns true if none is left. */
   #checkSlice(): boolean {
     const endMs = performance.now() + SLICE_MS
     for (const [request, entry] of this.#due) {

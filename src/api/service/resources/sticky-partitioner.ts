@@ -1,12 +1,12 @@
 import type { Topic } from '../../../base/topic.ts'
 
-/** Under load, dozens of requests arrive within this time. */
+/** How long concurrent requests without a key share one partition. Under load, dozens arrive within this time. */
 const STICKY_MS = 4
 
 /**
- * Chooses the partition for records without a key. Concurrent requests within a few milliseconds get the same
- * partition, so they share log entries, messages and fsyncs. Sequential requests rotate through all partitions.
- * Each topic has its own turn: with a shared one, a producer that alternates between two topics would skip partitions.
+ * Chooses the partition for records without a key. Concurrent requests within a few milliseconds get the same partition, so they share log
+ * entries, messages and fsyncs. Sequential requests rotate through all partitions. Each topic has its own rotation: with a shared one, a
+ * producer that alternates between two topics would skip partitions.
  */
 export class StickyPartitioner {
   readonly #isIdle: () => boolean

@@ -16,7 +16,7 @@ export async function listUnfinished(
   limit: number,
 ): Promise<UnfinishedTransaction[]> {
   const { ports, meter } = caller
-  // Otherwise the list would tell who writes to a topic that the caller may not see.
+  // Filtering by topic requires the right to see it. Otherwise the list would reveal the writers of a hidden topic.
   if (query.topic !== undefined) caller.authorize({ rule: 'see-topic', topic: query.topic })
   const found: UnfinishedTransaction[] = []
   for await (const part of ports.transactions.unfinished(query, meter.holder)) {
@@ -29,7 +29,7 @@ export async function listUnfinished(
   return found.slice(0, limit).map((each) => visiblePart(caller, each))
 }
 
-/** Errors: 'not-found', 'forbidden', 'transaction-ended' if it commits, and those of `Transactions.abort`. */
+/** Aborts an open transaction. Errors include 'not-found', 'forbidden', and 'transaction-ended' if it is already committing. */
 export async function abortTransaction(caller: Caller, ref: TransactionRef): Promise<UnfinishedTransaction> {
   const { ports, meter } = caller
   const found = await ports.transactions.find(ref, meter.holder)
@@ -45,7 +45,7 @@ export async function abortTransaction(caller: Caller, ref: TransactionRef): Pro
   })
 }
 
-/** A caller that manages a topic can close it, so it may also end a transaction that holds the topic or one of its groups back. */
+/** Whether the caller may see or abort the transaction. Managing one of its topics is enough, as that even allows closing the topic. */
 function isResponsible(
   { principal, ports }: Caller,
   { id, owner, partitions, groups }: UnfinishedTransaction,

@@ -8,12 +8,12 @@ import type {
 } from '../../../services/transactions/port/transactions.ts'
 
 /**
- * Under protocol 1 a producer adds participants itself, and one epoch has many transactions. Under protocol 2 (KIP-890) a
- * write adds its participant, and each transaction has an epoch of its own.
+ * The version of Kafka's transaction protocol. Under protocol 1 a producer adds participants itself, and one epoch has many transactions.
+ * Under protocol 2 (KIP-890) a write adds its participant, and each transaction has an epoch of its own.
  */
 export type TransactionProtocol = 1 | 2
 
-/** A connection usually serves one producer. */
+/** The most transactional ids whose latest transaction one connection remembers. A connection usually serves one producer. */
 const SERIALS_MAX = 16
 
 interface Enlisted {
@@ -25,13 +25,13 @@ interface Enlisted {
 /** What one connection knows about the transactions of its producers. Its calls must not overlap. */
 export class ProducerSession {
   /**
-   * The latest transaction that it has seen of each id. Under protocol 1 nothing in a request to end names the transaction, so
-   * a late one would end the next. But a client that gives up on a request also leaves its connection, which keeps the old serial.
+   * The serial number of the latest transaction on this connection, by transactional id. Before KIP-890, EndTxn names no transaction, so a
+   * late one could end the next. A client that gives up on a request reconnects, so the late one finds the old serial.
    */
   readonly #serials = new Map<string, number>()
   #enlisted: Enlisted | undefined
 
-  /** Adds participants explicitly, under protocol 1. */
+  /** Adds participants to the transaction at the producer's request, as Kafka's protocol before KIP-890 requires. */
   async add(
     port: Transactions,
     producer: TransactionalProducer,
@@ -48,7 +48,7 @@ export class ProducerSession {
     protocol: TransactionProtocol,
     groups: readonly OffsetsTarget[] = [],
   ): Promise<TransactionRef> {
-    // With a cached serial, a write could be acknowledged as part of a transaction that has already ended.
+    // Before KIP-890, always ask the coordinator. With a cached answer, a write could be acknowledged in a transaction that has ended.
     if (protocol === 1) return port.verify(producer, participants, groups)
     const known =
       this.#enlisted && isSameProducer(this.#enlisted.producer, producer) ? this.#enlisted : undefined
@@ -66,12 +66,12 @@ export class ProducerSession {
     return transaction
   }
 
-  /** A participant has rejected a write with 'transaction-ended'. If the client retries, the coordinator says why. */
+  /** Clears the cached transaction after a write got 'transaction-ended', so that a retry asks the coordinator and learns why. */
   forgetEnlisted(): void {
     this.#enlisted = undefined
   }
 
-  /** Ends the transaction. After an error with the fact `isStale`, close the connection. */
+  /** Commits or aborts the transaction. If this throws an error with `facts.isStale`, the connection must be closed. */
   async end(
     port: Transactions,
     producer: TransactionalProducer,

@@ -16,14 +16,14 @@ import { withVisibleTopics } from './open-transactions.ts'
 
 // The rules for producers that keep a transaction open across requests. The coordinator checks who owns an id.
 
-/** Authorizes the use of an id that is free, or the caller's own. Errors: 'invalid-parameter', and those of `Caller.authorize`. */
+/** Checks that the transactional id is valid ('invalid-parameter'), and that the caller may use it unless another caller owns it. */
 export function authorizeTransactionalId(caller: Caller, id: string): void {
   caller.authorize({ rule: 'known' })
   if (!mayUseTransactionalId(caller.principal.grants, id)) caller.authorize({ rule: 'transact', group: id })
   checkTransactionalId(id)
 }
 
-/** The caller must already have passed `authorizeTransactionalId`. */
+/** Gives a transactional producer its id and epoch. The caller must already have passed `authorizeTransactionalId`. */
 export async function initProducer(
   { ports, principal, meter }: Caller,
   request: Pick<InitRequest, 'id' | 'timeoutMs' | 'previous'>,
@@ -43,7 +43,7 @@ export function transactionalProducer(
   return { id, producerId, epoch, owner, holder: caller.meter.holder }
 }
 
-/** A marker takes an offset even in a partition that got no records, so a caller may enlist only what it may write. */
+/** Authorizes adding a partition to a transaction. That needs `produce`, as the commit marker takes an offset even without records. */
 export function partitionParticipant(caller: Caller, topic: Topic, partition: number): GroupId {
   caller.authorize({ rule: 'produce', topic: topic.name })
   rejectInternalTopic(topic.name)

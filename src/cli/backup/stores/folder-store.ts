@@ -45,7 +45,7 @@ export class FolderStore implements BackupStore {
     })
   }
 
-  /** Another backup may delete files meanwhile. */
+  /** Lists files recursively, and skips any that a concurrent backup deletes meanwhile. */
   async #filesBelow(folder: string): Promise<StoredFile[]> {
     const files: StoredFile[][] = []
     for (const entry of (await readdir(join(this.target, folder)).catch(unlessMissing)) ?? []) {

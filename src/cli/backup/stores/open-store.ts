@@ -4,7 +4,7 @@ import { FolderStore } from './folder-store.ts'
 import { S3Store } from './s3-store.ts'
 import type { BackupStore } from './store.ts'
 
-/** Errors: `usage`. */
+/** Opens a backup target, which is a folder or an s3:// URL. Anything else fails with exit code `usage`. */
 export function storeAt(target: string, retry: RetryPolicy): BackupStore {
   if (target.startsWith('s3://')) return new S3Store(target, retry)
   // An unset variable of a script, or another kind of URL, must not become a local folder.

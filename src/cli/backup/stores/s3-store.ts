@@ -27,13 +27,13 @@ export class S3Store implements BackupStore {
   readonly #retry: RetryPolicy
   readonly #region: string
   readonly #bucketUrl: string
-  /** Empty, or with a slash at the end. */
+  /** The prefix of all object keys. It is empty, or ends with a slash. */
   readonly #prefix: string
   /** Caches the credentials, and renews those of a role before they expire. */
   #provider: ReturnType<typeof defaultProvider> | undefined
   #hadCredentials = false
 
-  /** Errors: `usage`. */
+  /** Fails with exit code `usage` if the URL is malformed or the AWS credentials are missing. */
   constructor(target: string, retry: RetryPolicy) {
     const [bucket = '', ...folders] = target.slice('s3://'.length).split('/')
     if (!/^\w[\w.-]+$/.test(bucket) || folders.includes('.') || folders.includes('..'))
@@ -103,7 +103,7 @@ export class S3Store implements BackupStore {
     // The server checks the body against this hash.
     const hash = createHash('sha256').update(body ?? '')
     const init = { method, body: body ?? null, headers: { 'x-amz-content-sha256': hash.digest('hex') } }
-    // The library's own retries do not cover broken connections.
+    // Retry here, because the retries of aws4fetch do not cover broken connections.
     return keepTrying(this.#retry, async () => {
       const request = await (await this.#signer()).sign(`${this.#bucketUrl}/${path}`, init)
       const { status, bytes } = await exchange(request)
@@ -140,7 +140,7 @@ async function exchange(request: Request): Promise<{ status: number; bytes: Buff
 
 function bucketUrl(bucket: string, region: string): string {
   const endpoint = variable('AWS_ENDPOINT_URL_S3') ?? variable('AWS_ENDPOINT_URL')
-  // Amazon's certificates do not cover a host name with further dots.
+  // Use a path-style URL for a bucket with dots in its name, because Amazon's certificates would not cover it as a host name.
   if (endpoint === undefined)
     return bucket.includes('.')
       ? `https://s3.${region}.amazonaws.com/${bucket}`

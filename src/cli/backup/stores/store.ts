@@ -1,4 +1,4 @@
-/** No file of a backup is larger. A manifest of this size names a million blocks. */
+/** The size limit of any backup file. A manifest of this size lists a million data files. */
 export const FILE_BYTES_MAX = 256 * 1024 * 1024
 
 export interface StoredFile {

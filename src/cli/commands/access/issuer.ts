@@ -11,7 +11,7 @@ import { warnOfEndedWork } from './owned-work.ts'
 import { hasNoOtherCredentials, relativeText, warnIfBehind, warningText } from './shared.ts'
 
 const ISSUER = '/v1/issuers/{issuer}'
-/** Responses have these fields besides the settings. */
+/** The fields of an issuer in API responses that are not settings, and so are left out of a settings file. */
 const REPORTED = ['name', 'keyStatus', 'brokersBehind', 'ended']
 const SET_HELP = `
 The file is YAML or JSON. For example:
@@ -107,7 +107,7 @@ function readSettings(file: string): object {
   const text = readNamedFile(file, file)
   try {
     const settings: unknown = parse(text, (field, value: unknown) => {
-      // The API takes null for an omitted field, and a rule without a value matches every value.
+      // Reject an empty `value`: the API would treat it as omitted, and a rule without a value matches everything.
       if (field === 'value' && value === null)
         throw new Error('a `value` is empty. Put it in quotes if it begins with #')
       return value

@@ -53,7 +53,7 @@ export function limitsText(limits: Readonly<Record<string, number>>): string {
     .join('  ')
 }
 
-/** '2030-01-31 12:00 UTC (in 90 days)'. */
+/** Formats a time like '2030-01-31 12:00 UTC (in 90 days)'. */
 export function momentText(time: string): string {
   return `${time.slice(0, 16).replace('T', ' ')} UTC (${relativeText(time)})`
 }
@@ -64,7 +64,7 @@ export function relativeText(time: string): string {
   return aheadMs > 0 ? `in ${durationText(aheadMs)}` : `${durationText(-aheadMs)} ago`
 }
 
-/** Includes the entry `anonymous`. */
+/** Lists all API keys, including the pseudo-key `anonymous`, which holds the grants of callers without credentials. */
 export async function listKeys({ api }: ClusterClient): Promise<Schemas['Key'][]> {
   const keys: Schemas['Key'][] = []
   const load = (page: object) => dataOf(api.GET('/v1/keys', { params: { query: { limit: 1_000, ...page } } }))

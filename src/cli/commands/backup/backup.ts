@@ -206,7 +206,7 @@ function renaming(text: string, before: ReadonlyMap<string, string> = new Map())
   return new Map(before).set(old, name)
 }
 
-/** A time without a zone would mean different things on different machines. */
+/** Parses an age such as 2h, or a time. The time must have a zone, or it would mean different things on different machines. */
 function pastTime(text: string): string {
   const agoMs = /[a-z]$/.test(text) ? parseDuration(text) : undefined
   const isTime = /^\d{4}-\d\d-\d\dT.*(?:Z|[+-]\d\d:\d\d)$/.test(text)

@@ -72,7 +72,7 @@ export async function restoreBackup(target: string, options: RestoreOptions, out
   const keepsOwners = caller.grants.includes('admin') && (await knowsOwners(job, backup, wanted))
   const restoring = { ...job, reporter: run, keepsOwners }
   const outcome = await run.withProgress(restoreTopics(restoring, plan))
-  // The first key closes an open cluster, so the same command could no longer continue.
+  // Skip the keys if a topic should be retried. With its first key the cluster requires credentials, so the same command would fail.
   if (outcome.failed.some(({ error }) => isWorthRetrying(error))) return print(outcome, NO_ACCESS)
   const access = await restoreAccess(restoring, wanted).catch((error: unknown) => {
     const again = sh`synod backup restore ${target} --backup ${backup.id} --only-keys`
@@ -85,7 +85,7 @@ export async function restoreBackup(target: string, options: RestoreOptions, out
   print(outcome, access)
 }
 
-/** Errors: `refused` if the user wants a topic that the backup could not save. */
+/** Fails with exit code `refused` if the user wants a topic that the backup could not save. */
 function checkOmitted({ omitted = [] }: Manifest, { topics, onlyKeys }: RestoreOptions): void {
   const names = omitted.map(({ name }) => name).filter((name) => isTopicChosen(name, topics))
   if (names.length > 0 && onlyKeys !== true)
@@ -108,7 +108,7 @@ async function knowsOwners({ cluster }: BackupJob, backup: Manifest, wanted: Sav
   return false
 }
 
-/** The exit code says "try again" only if that may restore all topics. */
+/** Combines the errors of the failed topics. The exit code says "try again" only if all of them are temporary. */
 function failureOf(failed: readonly FailedTopic[], plan: RestorePlan, options: RestoreOptions): CommandError {
   const namesByReason = new Map<string, string[]>()
   for (const { name, error } of failed)
@@ -151,7 +151,7 @@ function accessNames({ keys, issuers }: SavedAccess): (readonly [id: string, nam
   ]
 }
 
-/** A key that was revoked after the backup must not return unnoticed, so the user must choose. Errors: `usage`. */
+/** The keys and issuers that --keys selects. The user must choose, so that a key revoked since the backup cannot return unnoticed. */
 function chosenAccess(
   run: BackupRun,
   backup: Manifest,
@@ -191,7 +191,7 @@ function checkAdministrator({ grants }: { readonly grants: readonly string[] }):
     })
 }
 
-/** `--until` chooses a later backup, which lacks what was deleted in between. That may be the very accident to undo. */
+/** Warns of records deleted since the previous backup. `--until` picks a later backup, which may lack just what the user wants back. */
 async function warnOfLaterLosses(
   run: BackupRun,
   backups: readonly BackupSummary[],
@@ -211,7 +211,7 @@ async function warnOfLaterLosses(
     )
 }
 
-/** Retention routinely trims topics between backups, so such a trim counts as a loss only if none of the earlier records is left. */
+/** Whether a topic lost records between two backups. With retention, trims are routine, and count only if no earlier record is left. */
 function hasLost({ partitions }: SavedTopic, later: SavedTopic | undefined): boolean {
   if (later === undefined) return true
   const expires = (later.config.retentionMs ?? later.config.retentionBytes) !== null

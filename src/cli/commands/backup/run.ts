@@ -79,7 +79,7 @@ export class BackupRun implements BackupReporter {
     this.warn(sentence.replaceAll('\n', ' '))
   }
 
-  /** Concurrent requests report the same outage, which is printed once. */
+  /** Prints a message unless it repeats the last one, because concurrent requests all report the same outage. */
   note(text: string): void {
     if (text === this.#lastNote) return
     this.#lastNote = text

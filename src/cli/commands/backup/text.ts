@@ -14,7 +14,7 @@ import { fieldsText, momentText, relativeText } from '../access/shared.ts'
 type Counts = Omit<TopicContents, 'bytes'>
 
 const PROBLEMS_SHOWN = 10
-/** The lists of a topic, by the singular of their name. */
+/** For each kind of item saved with a topic, the field that holds its count. */
 const LISTS = { group: 'groupCount', schedule: 'scheduleCount', webhook: 'webhookCount' } as const
 
 const elapsedText = (ms: number): string => (ms < 10_000 ? `${(ms / 1_000).toFixed(1)} s` : durationText(ms))
@@ -23,7 +23,7 @@ function sumOf<Field extends string>(rows: readonly Record<Field, number>[], fie
   return rows.reduce((sum, row) => sum + row[field], 0)
 }
 
-/** '2 topics, 1,200 records, 1 group'. */
+/** Summarizes a backup's contents, such as '2 topics, 1,200 records, 1 group'. */
 function contentsText(topics: readonly Counts[], keyCount: number, issuerCount: number): string {
   const others = [
     ...Object.entries(LISTS).map(([word, field]) => [sumOf(topics, field), word] as const),
@@ -37,7 +37,7 @@ function contentsText(topics: readonly Counts[], keyCount: number, issuerCount: 
   ].join(', ')
 }
 
-/** Leaves out the columns of lists that no topic has. */
+/** Formats a table of topics. The columns for groups, schedules and webhooks appear only if some topic has any. */
 function topicsTable<Topic extends Counts>(
   topics: readonly Topic[],
   title: string,
@@ -78,7 +78,7 @@ export function createdText(created: CreatedBackup, target: string, elapsedMs: n
 }
 
 export function backupsText(backups: readonly BackupSummary[]): string {
-  // Clusters can have the same name.
+  // If the backups are of several clusters, show their ids too, because clusters can have the same name.
   const areSeveral = backups.some(({ cluster }) => cluster.id !== backups[0]!.cluster.id)
   return table(
     ['backup', 'taken', 'cluster', 'topics', 'records', 'keys', 'size'],
@@ -125,7 +125,7 @@ function damageText({ id, blockCount, bytes, damage }: BackupVerdict): string {
   ].join('\n')
 }
 
-/** `isRevoked` takes the id of a key, or the name of an issuer. */
+/** Formats tables of the saved keys and issuers. `isRevoked` takes the id of a key, or the name of an issuer. */
 export function accessText(
   { keys, issuers }: SavedAccess,
   isRevoked: (id: string) => boolean = () => false,

@@ -149,7 +149,7 @@ async function set(run: GroupRun, config: object): Promise<void> {
 async function setPaused(run: GroupRun, paused: boolean): Promise<void> {
   const group = await change(run, { paused })
   if (!paused) return print(run, group, `Resumed ${title(run)}.`)
-  // Only the status knows whether the group has members that ignore a pause.
+  // Fetch the group's status, whose message says whether any members ignore the pause.
   const verdict = (await getGroup(run.cluster, run).catch(() => undefined))?.verdict
   const effect = verdict?.state === 'paused' ? `\n${verdict.message}` : ''
   print(run, group, `Paused ${title(run)}. Workers finish their running jobs, and start no more.${effect}`)

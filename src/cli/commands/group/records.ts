@@ -15,7 +15,7 @@ import { confirmationNeeded } from '../../client/deletions.ts'
 import { GROUP_ROUTE, print, title, type AddSubcommand, type GroupRun } from './subcommands.ts'
 import { numberText, reasonText } from './text.ts'
 
-/** People say "running", and the API says "leased". */
+/** Maps the values of --state to the API's names. The command says "running" where the API says "leased". */
 const STATES = { running: 'leased', leased: 'leased', waiting: 'waiting', parked: 'parked' } as const
 const WORDS = { leased: 'running', waiting: 'waiting', parked: 'parked' } as const
 
@@ -173,7 +173,7 @@ async function act(run: GroupRun<Selection>, action: RecordAction, records: stri
   if (missed > 0) run.output.note(`${plural(missed, 'record was', 'records were')} not ${states}.`)
 }
 
-/** Errors: `usage` if the command would dismiss a record that the user has named neither by its id nor by its exact error. */
+/** Throws an error that asks for --yes if a record would be dismissed that the user has named neither by id nor by exact error. */
 async function checkDismissal(run: GroupRun<Selection>): Promise<void> {
   const counts = new Map<string | undefined, number>()
   for await (const item of unfinished(run, 'parked')) {

@@ -29,7 +29,7 @@ So the command stops at a dead letter whose key has changed since, unless you pa
 You can interrupt and repeat the command: each dead letter is copied once. The group
 redrive.TOPIC.GROUP of the dead-letter topic remembers the progress.`
 
-/** `line` is the record's JSON, so that its value stays exact. */
+/** A dead letter. `line` is its JSON source text, so that its value is copied exactly. */
 type Letter = Schemas['LeasedRecord'] & { readonly line: string }
 
 type Redrive = GroupRun<{ from?: string; outdated?: 'skip' | 'copy' }>
@@ -64,7 +64,7 @@ async function copyAll(run: Redrive, progress: NamedGroup): Promise<void> {
   const params = { path: groupPath(progress) }
   const status = () => getGroup(cluster, progress)
   await cluster.api.PUT(GROUP_ROUTE, { params, body: { config: { leaseMs: LEASE_MS } } })
-  // A record that fails again becomes a new dead letter. It is left for the next run, or this one would never end.
+  // Stop at the current end of the dead-letter topic. Records that fail again are added to it, so this could otherwise loop forever.
   const ends = (await status()).partitions.map(({ highWatermark }) => highWatermark ?? Infinity)
   const isDue = ({ partition, offset }: Pick<Letter, 'partition' | 'offset'>) =>
     offset < (ends[partition] ?? 0)
@@ -106,7 +106,7 @@ async function copyAll(run: Redrive, progress: NamedGroup): Promise<void> {
         done.push(`${letter.partition}@${letter.offset}`)
       }
     } catch (error) {
-      // The next run would otherwise wait for this lease.
+      // Acknowledge what was copied and release the rest, so that the next redrive need not wait for the lease to expire.
       await settle(run.cluster).catch(() => undefined)
       throw error
     }
@@ -172,7 +172,7 @@ async function fetchLetters({ api }: ClusterClient, progress: NamedGroup) {
   }
 }
 
-/** Returns how many records it stored: none for the dead letter of another group, or for one that is stored already. */
+/** Copies a dead letter back to its topic. Returns 1, or 0 if it belongs to another group or was copied before. */
 async function copyBack(
   { cluster, topic, name, outdated }: Redrive,
   letter: Letter,
@@ -184,7 +184,7 @@ async function copyBack(
   const members = memberSources(letter.line).set('headers', JSON.stringify(headers))
   const isGuarded =
     hasKeyIndex(config) && outdated !== 'copy' && (letter.key ?? letter.keyBase64) !== undefined
-  // A retry must reach the same partition, even if partitions were added to the topic meanwhile.
+  // Use the original record's partition, so that a retry reaches the same one even if partitions were added meanwhile.
   const record = batchRecordJson(
     members,
     Number(partition) % partitions.length,

@@ -12,7 +12,7 @@ type GroupStatus = Schemas['GroupStatus']
 
 const COLORS = { ok: (text: string) => text, warning: outColors.yellow, problem: outColors.red }
 
-/** Sorts by state here, because a group could move between the pages of a list that the broker sorts so. */
+/** Formats a table of groups, sorted by state. If the broker sorted them, a group that changes state could move between pages. */
 export function groupListText(groups: readonly Schemas['GroupSummary'][]): string {
   const rank = ({ verdict }: Schemas['GroupSummary']) => GROUP_STATE_NAMES.indexOf(verdict.state)
   const rows = groups
@@ -63,7 +63,7 @@ export function statusText(group: GroupStatus, deadLetters = ''): string {
   return sections.filter((section) => section !== '').join('\n\n')
 }
 
-/** `order` applies only to queues. */
+/** Formats a group's settings. The setting `order` is shown only in queue mode, where it applies. */
 export function configText({ mode, config }: Pick<GroupStatus, 'mode' | 'config'>): string {
   const { order: _, ...others } = config
   return settingsText(mode === 'queue' ? config : others)
@@ -106,7 +106,7 @@ export function verdictText(verdict: GroupStatus['verdict']): string {
   return `${COLORS[verdict.level](outColors.bold(`${groupStateText(verdict)}.`))} ${printable(verdict.message)}`
 }
 
-/** The verdict, the records behind it, and the commands that help. */
+/** Yields lines on the group's health, its slow or stuck records, and the commands that help. */
 function* stateLines(group: GroupStatus): Generator<string> {
   const { topic, name, verdict, longestRunning, paused, waiting, parked, partitions } = group
   yield verdictText(verdict)
@@ -125,7 +125,7 @@ function* stateLines(group: GroupStatus): Generator<string> {
     yield sh`To see why records wait or are parked: synod group errors ${topic} ${name}`
 }
 
-/** A reason comes from a worker, so it must not reach the terminal as it is. */
+/** Makes a failure reason safe to print on one line. It comes from a worker, and may contain control characters. */
 export function reasonText(reason: string): string {
   return printable(reason).replaceAll(/[\n\t]/g, ' ')
 }

@@ -25,7 +25,7 @@ type PutOptions = SelectionOptions &
   Pick<Schemas['WebhookSpec'], 'from' | 'config'> & { header?: Record<string, string> }
 
 const ROUTE = '/v1/topics/{topic}/webhooks/{webhook}'
-/** Other users of the machine can see the arguments of a command, but not its variables. */
+/** The secret is passed in an environment variable, because other users of the machine can see a command's arguments. */
 const SECRET_VARIABLE = 'SYNOD_WEBHOOK_SECRET'
 const SECRET_HELP = `\nTo choose the secret yourself, set ${SECRET_VARIABLE}.`
 const GROUP_HELP = sh`
@@ -120,7 +120,7 @@ async function list(
         )
   const webhooks: Webhook[] = []
   for await (const { items } of pages(load)) webhooks.push(...items)
-  // The path of a URL is often long, and sometimes a credential.
+  // Show only the origin of each URL, because the path is often long, and sometimes a credential.
   const rows = webhooks.map((each) => [
     each.topic,
     each.name,

@@ -127,7 +127,7 @@ function rowOf(source: string): string[] {
   ]
 }
 
-/** A JSON value is taken from the source, because parsing rounds long numbers. A caller that may not read gets none. */
+/** A schedule's fields as text. A JSON value keeps its source, as parsing rounds long numbers. It is absent without the grant `read`. */
 function textsOf(source: string) {
   const { name, at, cron, timeZone, headers, partition, owner, problem, ...record } = JSON.parse(
     source,

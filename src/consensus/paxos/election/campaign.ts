@@ -106,12 +106,12 @@ function leadWithQuorum(core: Core, candidacy: Candidacy): void {
   let adopted: readonly Entry[] = []
   if (bestPromise !== undefined) {
     keep = sameBallot(bestPromise.accepted, core.acceptedBallot) ? core.log.lastSlot : core.log.commit
-    // The commit index never decreases, so a suffix that starts at the Prepare's commit index leaves no gap.
+    // Give up if the promise's entries would leave a gap in the log. Entries from the Prepare's commit index never do: it cannot decrease.
     if (keep < bestPromise.base) return giveUp(core, candidacy)
     adopted = bestPromise.suffix.slice(keep - bestPromise.base)
     const first = adopted[0]
     const isContinued = first === undefined || core.log.linksAt(keep, first)
-    // Since its Prepare, the candidate has learned what a higher ballot chose. So the promises are outdated.
+    // Give up if the promises are outdated: since its Prepare, the candidate has learned entries that a higher ballot chose.
     if (!isContinued && core.log.commit > candidacy.commit) return giveUp(core, candidacy)
     invariant(isContinued, 'P2c: the best log of a quorum continues the kept part of the local log.')
   }
@@ -171,8 +171,8 @@ function giveUp(core: Core, candidacy: Candidacy): void {
 }
 
 /**
- * After a `tooFar` promise, the candidate waits for the other voters only until the next retransmission. Otherwise two
- * such candidates could preempt each other forever before either one pulls (core seed 251599).
+ * Resends Prepares, or ends the candidacy. A candidate that a voter found too far behind gives up instead of resending. Otherwise two such
+ * candidates could preempt each other forever before either one catches up (core simulator seed 251599).
  */
 export function candidateTick(core: Core, candidacy: Candidacy): void {
   if (core.nowMs >= candidacy.deadlineMs) return giveUp(core, candidacy)

@@ -60,7 +60,7 @@ export function isEligible(core: Core): boolean {
   )
 }
 
-/** A damaged replica leaves leading to others. A sole voter leads as long as its uncommitted entries are intact. */
+/** Whether the log is intact enough to lead. Any damage rules that out, but a sole voter needs only its uncommitted entries. */
 function isIntact({ log, voters }: Core): boolean {
   return log.damage.count === 0 || (voters.length === 1 && !log.isAbstaining)
 }

@@ -118,7 +118,7 @@ export function onPreVote(core: Core, from: BrokerId, message: PreVote): void {
     return
   }
   const peer = core.leadership === undefined ? undefined : findPeer(core.leadership, from)
-  // A leader responds with Learn only. A rejection would make the sender think that it no longer leads (seed 249352).
+  // A leader responds with Learn, not a rejection, which the sender would take as a sign that it has stepped down (simulator seed 249352).
   if (core.leadership !== undefined && peer !== undefined) return sendLearn(core, core.leadership, peer)
   core.send(from, { kind: 'preVoteRejected', ...response, promised: core.promised }, core.promisePersist)
 }
@@ -140,7 +140,7 @@ export function onPreVoteRejected(core: Core, from: BrokerId, message: PreVoteRe
   const { preVoteRound } = core
   if (preVoteRound === undefined || !isAnswer(core, from, message)) return
   preVoteRound.rejected.add(from)
-  // The others have a leader that does not reach this replica, so it catches up from this voter.
+  // Repeated rejections mean that the other voters have a leader that cannot reach this replica. Catch up from this voter if it is ahead.
   const isBehind = message.commit > core.log.commit && preVoteRound.attempt > 1
   if (core.voters.length - preVoteRound.rejected.size < core.majority) failPreVote(core)
   if (isBehind && core.pull === undefined) {

@@ -54,8 +54,8 @@ export function stepDown(core: Core): void {
 }
 
 /**
- * Steps down for a higher ballot. A voter without a link to its owner hears nothing of it, and would keep following
- * this replica instead of pulling the new entries.
+ * Steps down for a higher ballot. A leader sends Resign to the voters that have no link to its successor. They would not hear of the new
+ * ballot, and would keep following this replica instead of pulling the new entries.
  */
 export function yieldTo(core: Core, { broker: successor }: Ballot): void {
   const ballot = core.leadership?.ballot
@@ -67,7 +67,7 @@ export function yieldTo(core: Core, { broker: successor }: Ballot): void {
   stepDown(core)
 }
 
-/** An idle leader is silent, so call this on any sign that it no longer leads (docs/protocol-leaders.md#leader-election). */
+/** Stops following the leader. Call on any sign that it no longer leads: silence would not show that, as idle leaders are silent. */
 export function forgetLeader(core: Core, graceMs = 0): void {
   invariant(core.role === 'follower', 'Only a follower forgets its leader.')
   core.leader = undefined

@@ -29,7 +29,7 @@ function leaveVoters(core: Core): void {
   forgetLeader(core)
 }
 
-/** The leader's messages were dropped while this replica was silenced, so ask for a Prepare instead of waiting. */
+/** Asks the last known leader for a Prepare right away, because its messages were dropped while this replica could not vote. */
 function askToBePrepared(core: Core): void {
   const { promised } = core
   const { broker } = promised

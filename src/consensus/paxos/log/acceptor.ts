@@ -10,16 +10,13 @@ import { isFar, noteRound } from '../election/rounds.ts'
 import type { Entry } from '../state.ts'
 import { pullMore } from './synchronize.ts'
 
-/**
- * Phase 1b: promises to reject lower ballots, and sends the entries that the candidate lacks
- * (docs/protocol.md#prepare).
- */
+/** Phase 1b: promises to reject lower ballots, and sends the entries that the candidate lacks (docs/protocol.md#prepare). */
 export function onPrepare(core: Core, from: BrokerId, message: Prepare): void {
   core.noteCommit(from, message.commit)
   if (!isOurs(core, from, message.ballot, message.commit)) return
   const order = compareBallots(message.ballot, core.promised)
   if (order < 0) return nack(core, from)
-  // Noted in memory only. A far-ahead ballot is promised only if the sender keeps repeating it.
+  // A ballot that is implausibly far ahead is only noted in memory. It is promised only if the sender keeps repeating it.
   if (isFar(core, message.ballot)) return noteRound(core, message.ballot)
   if (order > 0) {
     const former = core.promised.broker
@@ -60,7 +57,7 @@ function sendPromise(core: Core, to: BrokerId, candidate: Prepare): void {
   emitPromise(core, to, { ballot: candidate.ballot, lastSlot, base, suffix, nonVoting: tooFar, tooFar })
 }
 
-/** This promise does not count. It makes the leader synchronize this replica from its commit index. */
+/** Sends a promise that does not count towards a majority. It makes the leader resend the log from this replica's commit index. */
 function sendNonVotingPromise(core: Core, to: BrokerId, ballot: Ballot): void {
   const { lastSlot } = core.log
   emitPromise(core, to, { ballot, lastSlot, base: lastSlot, suffix: [], nonVoting: true, tooFar: false })
@@ -72,8 +69,8 @@ function emitPromise(core: Core, to: BrokerId, fields: Omit<Promised, 'kind' | '
 }
 
 /**
- * P1a: rejects a ballot below the promise, and asks the sender of a higher one for a Prepare. An equal ballot passes,
- * and its sender is the current leader.
+ * Whether a message's ballot is the promised one, in which case its sender is followed as the leader. A lower ballot gets a Nack (Lamport's
+ * P1a), and the sender of a higher one is asked for a Prepare.
  */
 export function passesGate(core: Core, from: BrokerId, ballot: Ballot, commit: number): boolean {
   if (!isOurs(core, from, ballot, commit)) return false
@@ -84,7 +81,7 @@ export function passesGate(core: Core, from: BrokerId, ballot: Ballot, commit: n
   return order === 0
 }
 
-/** `passesGate` for a message that carries the leader's commit index, and its entries up to `end`. */
+/** Whether the message comes from the current leader. If so, notes its commit index and `end`, the last slot that it carries. */
 export function hearsLeader(
   core: Core,
   from: BrokerId,
@@ -155,7 +152,7 @@ function acceptPart(core: Core, from: BrokerId, { ballot, previous, entries, com
     const added = previous === log.lastSlot ? entries : entries.slice(log.lastSlot - previous)
     if (!linkUp(core, log.lastSlot, added)) return
     const writes = core.append(added)
-    // Store the commit index with the entries. A restart then finds no more undecided entries than a leader allows.
+    // Store the commit index with the entries, so that the undecided entries found after a restart stay within the leader's limit.
     log.noteKnown(Math.min(commit, end))
     core.persist(writes)
   }
@@ -173,9 +170,9 @@ function linkUp(core: Core, before: Slot, added: readonly Entry[]): boolean {
 }
 
 /**
- * `lastSlot` must not exceed the end of the message being answered: entries above it may have been learned instead of
- * accepted. Sends nothing if that message ended the configuration. An abstaining replica asks the leader to resend from
- * its commit index instead, which repairs the damage (docs/protocol-disks.md#repair).
+ * Acknowledges the slots up to `lastSlot`, which must not exceed the end of the message being answered: later entries may have been learned
+ * instead of accepted. Sends nothing if that message ended the configuration. A replica with a damaged uncommitted entry instead asks the
+ * leader to resend from its commit index, which repairs the damage (docs/protocol-disks.md#repair).
  */
 function sendAccepted(core: Core, to: BrokerId, ballot: Ballot, lastSlot: Slot): void {
   if (!sameBallot(core.acceptedBallot, ballot)) return

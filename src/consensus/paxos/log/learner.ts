@@ -44,9 +44,7 @@ export function learnChosen(core: Core, upTo: number, evidence: Ballot | 'chunk'
   return true
 }
 
-/**
- * Must run before the entries are applied, so that no restart finds a stop-sign applied under the old configuration.
- */
+/** Activates the next configuration if a stop-sign was chosen. Call before applying, so no restart finds it applied but not active. */
 function activateIfStopSign(core: Core, chosen: readonly Entry[]): void {
   const last = chosen[chosen.length - 1]
   const next = last === undefined ? undefined : configurationOf(last)
@@ -147,7 +145,7 @@ function scheduleTailRelease(core: Core): void {
     core.releaseTailAtMs = core.nowMs + core.tuning.retransmitMs
 }
 
-/** The deadline is renewed here instead of at each commit, which keeps commits cheap. */
+/** Drops chosen entries from memory once the group is idle. Renewing the deadline here, not at each commit, keeps commits cheap. */
 export function releaseTailTick(core: Core): void {
   if (core.nowMs < core.releaseTailAtMs) return
   core.releaseTailAtMs = NEVER
@@ -162,7 +160,7 @@ export function releaseTailTick(core: Core): void {
  * the next part if the requester is already receiving this checkpoint, otherwise the first.
  */
 export function serveChosen(core: Core, to: BrokerId, request: SyncRequest): void {
-  // Stay silent, so that the requester tries another replica. Damage further up only shortens the chunk.
+  // If the first requested entry is damaged, stay silent so that the requester tries another replica. Later damage only shortens the chunk.
   if (core.log.damage.at(request.fromSlot) !== undefined) return
   const { commit } = core.log
   const { fromSlot, resetSlot, part } = request

@@ -142,7 +142,7 @@ function ownState(core: Core): VoterProgress['state'] {
   return core.leader === undefined ? 'preparing' : 'synced'
 }
 
-/** A leader reports all voters and learners. Other replicas report only themselves. */
+/** Replication progress and lag. A leader reports all voters and learners; other replicas report only themselves. */
 export function describeProgress(core: Core): readonly VoterProgress[] {
   const { leadership, log } = core
   const known = core.leader === undefined ? log.commit : Math.max(core.knownCommit(core.leader), log.commit)

@@ -72,7 +72,7 @@ function reject(core: Core, proposals: readonly Proposal[], reason: RefusalReaso
   for (const { token } of proposals) core.effects.push({ kind: 'refused', token, reason })
 }
 
-/** These limits bound the size of an AcceptSync. A single entry always fits. */
+/** Whether the proposal fits the limits on uncommitted entries, which bound an AcceptSync's size. A single entry always fits. */
 function hasRoom(core: Core, proposal: Proposal): boolean {
   const { log, tuning } = core
   const count = log.lastSlot - log.commit

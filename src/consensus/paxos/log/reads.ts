@@ -4,10 +4,10 @@ import type { ReadAck, ReadProbe } from '../messages.ts'
 import { passesGate } from './acceptor.ts'
 import type { Leadership } from '../volatile.ts'
 
-/** Further reads are rejected. */
+/** The most linearizable reads that can wait at a leader. Further reads are rejected. */
 export const WAITING_READS_MAX = 4096
 
-/** A new leader's commit index may be outdated until its adopted log is chosen (docs/protocol-leaders.md#reads). */
+/** Whether this leader has committed the log it adopted. Until then its commit index may be stale (docs/protocol-leaders.md#reads). */
 export function hasPassedBarrier(core: Core): boolean {
   return core.leadership !== undefined && core.log.commit >= core.leadership.adopted
 }
@@ -30,7 +30,7 @@ function reject(core: Core, token: number): void {
   core.effects.push({ kind: 'readRefused', token })
 }
 
-/** Sends one probe for all waiting reads. Its id is new, so late responses to earlier probes do not count. */
+/** Asks the voters to confirm this leader, once for all waiting reads. The id is new, so responses to earlier probes do not count. */
 function probe(core: Core, leadership: Leadership): void {
   const { reads } = leadership
   core.readCounter++

@@ -9,7 +9,7 @@ import { entryBytes } from './replica-log.ts'
 import { reconsider, stepDown } from '../election/role.ts'
 import type { Leadership, Peer } from '../volatile.ts'
 
-/** An Accept exceeds this only if it carries a single entry. */
+/** The size limit of an Accept message. Only an Accept with a single entry can exceed it. */
 const ACCEPT_BYTES_MAX = 1024 * 1024
 
 /** Commits the highest slot that a quorum has durably accepted at this ballot (docs/protocol.md#accept). */
@@ -41,9 +41,8 @@ export function countAccepted(core: Core, leadership: Leadership): void {
 }
 
 /**
- * Keeps the chosen entries that live followers still need. For a follower that is rejoining, keeps up to a whole
- * window. A busy group can outrun the usual tail during Prepare and AcceptSync, and the follower would then have to
- * pull again and again.
+ * Drops chosen entries from memory, except those that live followers need. While a follower rejoins, keeps up to `windowBytesMax`: a busy
+ * group can exceed the usual limit during Prepare and AcceptSync, and the follower would have to catch up again and again.
  */
 function shrinkTail(core: Core, leadership: Leadership): void {
   const { tailBytesMax, windowBytesMax } = core.tuning
@@ -59,7 +58,7 @@ function shrinkTail(core: Core, leadership: Leadership): void {
   core.log.dropChosen(needed, bytesMax)
 }
 
-/** Sends Accepts to a synced follower until its window is full. The remaining entries are batched later. */
+/** Sends Accepts to a synced follower, up to the limits on unacknowledged messages and bytes. The rest is batched later. */
 export function pump(core: Core, leadership: Leadership, peer: Peer): void {
   const { log, tuning } = core
   while (
@@ -110,7 +109,7 @@ export function rewind(peer: Peer): void {
   peer.inflightBytes = 0
 }
 
-/** Synchronizes the sender of a promise, including late and non-voting ones. */
+/** Brings the sender of a promise up to date with the leader's log, even if the promise came late or did not count. */
 export function onPromiseToLeader(
   core: Core,
   leadership: Leadership,
@@ -139,7 +138,7 @@ function syncBase(leadership: Leadership, promise: Promised): Slot {
   return Math.max(promise.commit, Math.min(promise.lastSlot, leadership.bestLastSlot)) as Slot
 }
 
-/** Sends AcceptSync from the peer's base, or SyncRequired if that is too far back. */
+/** Sends the log above the last slot at which the peer matches (AcceptSync). A peer too far behind must pull instead (SyncRequired). */
 function sendSync(core: Core, leadership: Leadership, peer: Peer): void {
   const { log } = core
   const { base } = peer
@@ -187,7 +186,7 @@ function prepareAgain(core: Core, leadership: Leadership, peer: Peer): void {
   core.send(peer.broker, { kind: 'prepare', ballot, accepted: core.acceptedBallot, lastSlot, commit }, 0)
 }
 
-/** The sender does not hold this ballot's log yet, or has finished pulling. */
+/** Repeats phase 1 for a voter that asks for it, because it does not hold this ballot's log yet or has finished catching up. */
 export function onPrepareRequest(core: Core, from: BrokerId, ballot: Leadership['ballot']): void {
   const { leadership } = core
   if (leadership === undefined || !sameBallot(ballot, leadership.ballot)) return
@@ -293,7 +292,7 @@ function goIdle(core: Core, leadership: Leadership): void {
   releaseTail(core, leadership)
 }
 
-/** A voter that returns later gets the missing entries from the store. */
+/** Drops all chosen entries from memory. A voter that returns later gets the missing entries from the store. */
 function releaseTail(core: Core, leadership: Leadership): void {
   leadership.lastBatch = undefined
   leadership.commitTimes = leadership.commitTimes.slice(-1)

@@ -62,9 +62,8 @@ export function onSyncRequired(core: Core, from: BrokerId, commit: number): void
 }
 
 /**
- * A consistency check found a higher commit index on another broker. Only an idle follower pulls: an active one hears
- * from its leader anyway. The sender need not be a known voter, because those may all have been removed (core seed
- * 378324).
+ * Catches up after a consistency check found a higher commit index elsewhere. Only idle followers do: active ones hear from their leader.
+ * The sender need not be a known voter, because those may all have been removed (core simulator seed 378324).
  */
 export function onCommitHint(core: Core, from: BrokerId, commit: Slot): void {
   core.noteCommit(from, commit)
@@ -73,7 +72,7 @@ export function onCommitHint(core: Core, from: BrokerId, commit: Slot): void {
   pullMore(core, from, commit)
 }
 
-/** Handles both requested and unsolicited chunks. */
+/** Stores the chosen entries that another replica sent, whether or not they were requested, and asks for more if needed. */
 export function onSyncChunk(core: Core, from: BrokerId, chunk: SyncChunk): void {
   core.noteCommit(from, chunk.commit)
   const { log, configuration } = core
@@ -98,7 +97,7 @@ export function onSyncChunk(core: Core, from: BrokerId, chunk: SyncChunk): void 
 
 /** Finishes the pull, or sends its next request. */
 function continuePull(core: Core, from: BrokerId, hasAdvanced: boolean): void {
-  // One extra request reports a learner's position, or that a new voter has activated the configuration.
+  // Send one more request even if caught up. It reports a learner's position, or that a new voter has activated the configuration.
   const mustReport = hasAdvanced && (core.isLearner || core.activation !== undefined)
   if (!mustReport && finishIfCaughtUp(core)) return
   const { pull } = core
@@ -108,10 +107,7 @@ function continuePull(core: Core, from: BrokerId, hasAdvanced: boolean): void {
   request(core)
 }
 
-/**
- * Receives one part of a checkpoint, because the sender has trimmed the requested entries
- * (docs/protocol.md#synchronize).
- */
+/** Receives one part of a checkpoint, because the sender has trimmed the requested entries (docs/protocol.md#synchronize). */
 export function onSyncReset(core: Core, from: BrokerId, message: SyncReset): void {
   core.noteCommit(from, message.checkpoint.slot - 1)
   if (isBelowCommit(core, message)) return onResetBelow(core, from, message)

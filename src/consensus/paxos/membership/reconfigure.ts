@@ -60,7 +60,7 @@ function sameVoters(a: readonly ReplicaId[], b: readonly ReplicaId[]): boolean {
   return a.length === b.length && a.every((voter) => b.some((other) => sameReplica(voter, other)))
 }
 
-/** The old majority must choose the stop-sign, and the new one must activate it. The caller checks the added voters. */
+/** Whether both the old and the new voters have a majority in sync. Added voters count as in sync: the caller has checked them. */
 function haveMajorities(core: Core, leadership: Leadership, voters: readonly ReplicaId[]): boolean {
   if (countInSync(core, leadership) < core.majority) return false
   const ready = voters.filter(
@@ -89,7 +89,7 @@ export function beginConfiguration(core: Core): void {
 
 function isFirst(core: Core, { formerLeader, formerVoters }: Activation): boolean {
   if (formerLeader !== undefined && core.voters.includes(formerLeader)) return formerLeader === core.self
-  // A replica that is only catching up with an old change knows no previous leader.
+  // A replica that knows no previous leader is only catching up with an old change, so it does not campaign first.
   if (formerLeader === undefined) return false
   const first = core.voters.find(
     (voter) => formerVoters.includes(voter) && (voter === core.self || mayLead(core, voter)),

@@ -6,14 +6,14 @@ import { learnChosen } from '../log/learner.ts'
 import { ENTRY_KIND, type EntryKind } from '../state.ts'
 import { encodeStopSign } from './stop-sign.ts'
 
-/** The last slot that `onChooseTail` commits. A final stop-sign would start a configuration. */
+/** The last slot that `onChooseTail` commits. It excludes a final stop-sign, because committing that would start a configuration. */
 export function tailEnd({ log }: Core): number {
   return log.endsWithStopSign ? log.lastSlot - 1 : log.lastSlot
 }
 
-/** Applies the undecided entries, so that the host can see where the log ends before it grows again. */
+/** Begins an unsafe recovery: commits and applies the undecided entries, so the host can see where the log ends before it grows. */
 export function onChooseTail(core: Core): void {
-  // An earlier attempt has taken over already.
+  // Nothing to do if an earlier attempt has already made this replica the only voter.
   if (core.voters.length === 1 && core.isVoter) return
   stepDown(core)
   core.endPull()
@@ -31,7 +31,7 @@ export function onTakeOver(core: Core, number: number, body: Uint8Array | undefi
   stepDown(core)
   core.endPull()
   learnChosen(core, log.lastSlot, 'held')
-  // The log ended with the stop-sign of an attempt that a crash interrupted.
+  // Done if the log already ended with the stop-sign, written by an earlier attempt that a crash interrupted.
   if (core.configuration.number >= number) return
   // No leader ever had this ballot, and it is above all that the lost voters may have used.
   const origin = { config: number - 1, round: 1, broker: core.self }

@@ -21,7 +21,7 @@ export function repairFrom(core: Core, entries: readonly Entry[]): boolean {
   return hasRepaired
 }
 
-/** Tracks the write, because the store keeps reporting the damage until it is durable. */
+/** Persists a repaired entry. Remembers the pending write, because the store keeps reporting the damage until it is durable. */
 export function writeRepair(core: Core, entry: Entry): void {
   const persistId = core.persist([{ kind: 'repair', entry }])
   core.repairs = core.repairs.filter((repair) => repair.persistId > core.durablePersist)

@@ -13,7 +13,7 @@ import { beginAt, receiveRepairPart } from '../trim/trim.ts'
 /** How many entries are requested at a time. */
 const REPAIRS_MAX = 16
 
-/** Damage takes precedence over lag. */
+/** The status to report. A replica that is both damaged and catching up reports the damage. */
 export function statusOf(core: Core): ReplicaStatus {
   const { log, status } = core
   if (log.damage.count === 0) return status
@@ -23,7 +23,7 @@ export function statusOf(core: Core): ReplicaStatus {
 /** Rewrites the damaged entries that are still in memory, and requests the others from peers. */
 export function onDamaged(core: Core, entries: readonly DamagedEntry[], isStateLost: boolean): void {
   const { log } = core
-  // The state record is still in memory.
+  // If the stored ballots and configuration were lost, write them again from memory.
   if (isStateLost) core.persistState()
   for (const entry of entries) markDamaged(core, entry)
   if (log.damage.count === 0 || core.repairAtMs !== NEVER) return
@@ -35,13 +35,13 @@ function markDamaged(core: Core, entry: DamagedEntry): void {
   const isHeld = entry.slot >= core.logStart.slot && entry.slot <= log.lastSlot
   if (!isHeld || log.damage.at(entry.slot) !== undefined || isBeingRepaired(core, entry.slot)) return
   if (entry.slot <= log.start) {
-    // The damaged entry is being overwritten, and no other replica may have it.
+    // Skip the repair if a pending write replaces the damaged entry. It may be an entry that no other replica has.
     if (core.isBeingWritten(entry.slot)) return
     if (log.damage.count < DAMAGED_CHOSEN_MAX) log.damage.add(entry)
     return
   }
   const intact = log.at(entry.slot)
-  // If the chain differs, the damaged entry is already being replaced.
+  // Rewrite the entry from memory. If the chain values differ, another entry is already replacing the damaged one.
   if (intact.chain === entry.chain) writeRepair(core, intact)
 }
 
@@ -57,8 +57,8 @@ export function repairTick(core: Core): void {
 }
 
 /**
- * Includes non-voters, because a former voter may hold the only copy. They are asked even if they seem dead, because
- * this replica gets no updates about their links.
+ * The next broker to ask for copies of damaged entries. Includes non-voters, because a former voter may hold the only copy. They are asked
+ * even if they seem dead, because this replica gets no updates about their links.
  */
 function nextSource(core: Core): BrokerId | undefined {
   const { voters, self, links } = core
@@ -112,12 +112,12 @@ export function onRepairResponse(core: Core, { entry }: RepairResponse): void {
 }
 
 /**
- * The peer has trimmed the damaged entry. This replica applied the same TRIM entry, but a crash lost the resulting
- * state record. So trim again, no further than the peer did. If the crash also lost the checkpoint, request the peer's.
+ * Handles a peer's response that it has trimmed the damaged entry. This replica applied the same TRIM entry, but a crash lost the new log
+ * start. So trim again, no further than the peer did. If the crash also lost the checkpoint, request the peer's.
  */
 export function onRepairTrimmed(core: Core, from: BrokerId, { logStart }: RepairTrimmed): void {
   const { log, checkpoints } = core
-  // Checkpoints above the commit index, which a restart can leave, are not usable here. Pulling covers those slots.
+  // If damage remains, trim to a checkpoint within the commit index. A restart can leave higher ones, but catch-up covers their slots.
   if (log.damage.count === 0) return
   const base = checkpoints.findLast(({ slot }) => slot <= logStart && slot - 1 <= log.commit)
   if (base === undefined) return askForCheckpoint(core, from, logStart)

@@ -13,7 +13,7 @@ import type { IncomingCheckpoint, OpenMark } from '../volatile.ts'
 export const CHECKPOINTS_MAX = 3
 /** Without new records, the log must grow by this much to justify another checkpoint. */
 const IDLE_BYTES_MIN = 1024 * 1024
-/** 192 MiB of rows, more than any topic can have. A larger state machine gets no checkpoint and keeps its log. */
+/** The most parts of a checkpoint: 192 MiB, more than any topic needs. A larger state machine gets no checkpoint and keeps its log. */
 export const CHECKPOINT_PARTS_MAX = 768
 /** How many marks can wait for their checkpoints, which take time to build. Beyond this, the oldest are dropped. */
 export const OPEN_MARKS_MAX = 64
@@ -39,11 +39,11 @@ export function noteMarks(core: Core, entries: readonly Entry[]): void {
 export function onCheckpointed(core: Core, event: Extract<PaxosEvent, { kind: 'checkpointed' }>): void {
   const mark = takeOpenMark(core, event.slot)
   const { parts, machine } = event
-  // The mark is unknown if a SyncReset has superseded it. A fenced store must stay unchanged.
+  // Skip the checkpoint if one received from a peer has superseded it, if it is too large, or if the store is fenced and must not change.
   if (mark === undefined || parts.length > CHECKPOINT_PARTS_MAX || core.storeStatus?.isFenced === true) return
   const slot = (mark.slot + 1) as Slot
   const newest = core.checkpoints.at(-1) ?? core.logStart
-  // After a restart, a mark may be applied again although the state record already reflects it.
+  // Skip a mark that a stored checkpoint already covers. A restart can apply a mark again.
   if (slot <= newest.slot) return
   const { chain, configuration } = mark
   const own: Checkpoint = { ...machine, slot, chain, configuration, partCount: parts.length }
@@ -56,7 +56,7 @@ export function onCheckpointed(core: Core, event: Extract<PaxosEvent, { kind: 'c
   } else if (base !== undefined) core.persistState()
 }
 
-/** Starts the log at a checkpoint that no mark made. A trim or a reset may have passed it meanwhile. */
+/** Trims the log to a checkpoint that the host rebuilt by replaying entries, unless the log start has passed it meanwhile. */
 export function onReplayed(core: Core, checkpoint: Checkpoint, parts: readonly Uint8Array[]): void {
   const isPassed = checkpoint.slot <= core.logStart.slot
   if (isPassed || parts.length > CHECKPOINT_PARTS_MAX || core.storeStatus?.isFenced === true) return
@@ -89,7 +89,7 @@ export function isFurther(
   return there.offset > before.offset || there.logBytes - before.logBytes >= IDLE_BYTES_MIN
 }
 
-/** Moves the log start. The caller persists the state record. */
+/** Moves the log start to the checkpoint `base`, in memory only. The caller persists the change. */
 export function beginAt(core: Core, base: Checkpoint): void {
   core.logStart = base
   core.log.damage.dropBelow(base.slot)
@@ -102,7 +102,7 @@ function takeOpenMark(core: Core, slot: Slot): OpenMark | undefined {
   return openMarks.splice(0, index + 1)[index]
 }
 
-/** One persist per part keeps journal records small. The parts take effect only with the state record. */
+/** Writes each part in its own persist, to keep journal records small. A final write of the replica's state puts them into effect. */
 function persistCheckpoint(core: Core, { slot }: Checkpoint, parts: readonly Uint8Array[]): void {
   parts.forEach((bytes, part) => core.persist([{ kind: 'rows', slot, part, bytes }]))
   core.persistState()
@@ -149,7 +149,7 @@ export function receiveRepairPart(
   return 'complete'
 }
 
-/** Undefined if this is not the expected part. */
+/** Adds a part to the checkpoint that is being received. Returns undefined if it is not the next expected part. */
 function addPart(
   core: Core,
   from: BrokerId,
@@ -204,7 +204,7 @@ function installCheckpoint(core: Core, { checkpoint, parts }: IncomingCheckpoint
   const wasLeading = core.role !== 'follower'
   const { configuration } = checkpoint
   const isLater = configuration.number > core.configuration.number
-  // Another leader has chosen these slots.
+  // A leader or candidate steps down: the checkpoint shows that another leader has chosen these slots.
   if (wasLeading) stepDown(core)
   const last = (checkpoint.slot - 1) as Slot
   const keepsTail = !isLater && core.rules.judgeReset(log, checkpoint) === 'keep-tail'

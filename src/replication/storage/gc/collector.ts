@@ -10,9 +10,9 @@ import { TABLE_BYTES, type Reclaimer } from './reclaimer.ts'
 /** Minimum size of a journal record: its key plus the header of a value with one entry. */
 const RECORD_BYTES_MIN = 80
 /**
- * Every window costs a flush of LevelDB's write buffer. To keep up with writes, a window therefore grows to an eighth
- * of the new garbage, up to eight times its normal size. Garbage left by earlier passes does not count: it is spread
- * thinly among live records, which would hide the dense ranges in a large window.
+ * A "window" is a range of the journal that is compacted at once, and each costs a flush of LevelDB's write buffer. To keep up with writes,
+ * a window grows to an eighth of the new garbage, up to eight times its normal size. Garbage left by earlier passes does not count: it is
+ * spread thinly among live records, which would hide the dense ranges in a large window.
  */
 const WINDOW_SHARE = 1 / 8
 const WINDOW_GROWTH_MAX = 8
@@ -28,9 +28,9 @@ export interface CollectorOptions {
   readonly countGroups: () => { readonly groupCount: number; readonly lastLsn: number }
   readonly durableLsn: () => number
   readonly writer: JournalWriter
-  /** Called after a change to the index's pending layer. */
+  /** Called after the collector has buffered changes to the index, so that they get flushed. */
   readonly onChange: () => void
-  /** A pass failed. Collection stops until the next restart, because the garbage rows may be wrong. */
+  /** Called when a pass fails. Collection then stops until a restart, because the index's list of garbage may be wrong. */
   readonly onStopped: (error: unknown) => void
 }
 
@@ -39,7 +39,7 @@ interface Window {
   readonly toLsn: number
   /** LSNs of the garbage records, ascending. */
   readonly lsns: readonly number[]
-  /** Keys of the garbage rows in the index, including damaged rows. */
+  /** Keys of the index rows that mark these records as garbage, including damaged rows. */
   readonly rowKeys: readonly Uint8Array[]
   readonly garbageBytes: number
   /** Size of the LSN range on disk, including garbage. */
@@ -47,15 +47,14 @@ interface Window {
 }
 
 /**
- * Deletes superseded journal records (rule J3 in ../DESIGN.md) and reclaims their disk space.
- * A deleted key takes up space until LevelDB rewrites its file. The collector works on one window of the journal at a
- * time, so that writes never stall for long. It frees a window if enough of it is garbage, and deletes the garbage rows
- * last, so that the work is repeated after a crash.
- * It persists a floor before it deletes a record, so a missing LSN above the floor always means damage (J4). The floor
- * never exceeds the LSN that the index has in synced tables, and stays below the newest record.
+ * Deletes superseded journal records and reclaims their disk space (rules J3 and J4 in ../DESIGN.md). A deleted key takes up space until
+ * LevelDB rewrites its file. The collector works on one LSN range ("window") at a time, so that writes never stall for long. It frees a
+ * window if enough of it is garbage, and deletes the index rows that list the garbage last, so that the work is repeated after a crash.
+ * Before deleting, it persists the "floor", the highest LSN that may be missing, so a gap above that always means damage. The floor never
+ * exceeds the LSN that the index has in synced tables, and stays below the newest record.
  */
 export class GarbageCollector {
-  /** Some superseded records may have no garbage row, because of a power failure or a damaged row. A purge resets it. */
+  /** The index may not list all superseded journal records, after a power failure or a damaged row. A requested purge finds them. */
   mayHaveLeaks = true
   readonly #journal: KeyValue
   readonly #index: LogIndex
@@ -93,7 +92,7 @@ export class GarbageCollector {
     if (this.#freedGroups.length < FREED_GROUPS_MAX) this.#freedGroups.push(group)
   }
 
-  /** Resolves when the current window is finished. */
+  /** Stops collecting. Resolves when the journal range that is being compacted is finished. */
   async stop(): Promise<void> {
     this.#reclaimer.stop()
     await this.#running
@@ -129,7 +128,7 @@ export class GarbageCollector {
     this.#left = left
   }
 
-  /** Frees all records that have a garbage row, however sparse they are. Returns the live bytes that this has rewritten. */
+  /** Frees all records that the index lists as garbage, however sparse they are. Returns the live bytes that this has rewritten. */
   async freeAll(): Promise<number> {
     const floorLsn = await this.#prepare()
     let liveBytes = 0
@@ -146,13 +145,13 @@ export class GarbageCollector {
     return liveBytes
   }
 
-  /** Returns the highest LSN that may be deleted. */
+  /** Flushes the index and the journal to disk before a pass. Returns the highest LSN that may be deleted. */
   #prepare(): Promise<number> {
     return this.#reclaimer.inTurn(async () => {
       await this.#index.settle()
       await this.#compactFreedGroups()
       const floorLsn = Math.min(this.#index.settled.lsn, this.#options.durableLsn() - 1)
-      // Values must be in tables before their deletes are written, or the deletes free nothing.
+      // Flush first: LevelDB frees a value's space only if the value was in a table file before its delete was written.
       await this.#reclaimer.flush(this.#journal)
       return floorLsn
     })
@@ -181,7 +180,7 @@ export class GarbageCollector {
     )
   }
 
-  /** Returns the window that starts with the first garbage record at or after `fromLsn`. */
+  /** Returns the next journal range to consider for compaction. It starts with the first garbage record at or after `fromLsn`. */
   async #nextWindow(fromLsn: number, floorLsn: number, windowBytes: number): Promise<Window | undefined> {
     const { sweepCountMax, sweepWindowCountMax } = this.#options.tuning
     const first = (await this.#garbage(fromLsn, floorLsn, 1))[0]
@@ -210,7 +209,7 @@ export class GarbageCollector {
       from = page.length < sweepCountMax ? toLsn + 1 : numberOf(page.at(-1)?.key ?? recordKey(toLsn)) + 1
       if (rowKeys.length >= sweepWindowCountMax) toLsn = from - 1
     }
-    // The window ended early. Measure it again, or its share of garbage would always seem too low.
+    // If the limit on records shortened the range, measure it again. Otherwise its share of garbage would always seem too low.
     if (toLsn < measuredLsn) bytes = await this.#bytesOf(start, toLsn)
     return { fromLsn: start, toLsn, lsns, rowKeys, garbageBytes, bytes }
   }

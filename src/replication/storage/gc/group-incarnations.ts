@@ -14,28 +14,28 @@ export const PERMANENT = 0
  * incarnations in the upper 24. They treat incarnations as unrelated groups, so their data cannot mix.
  */
 export class GroupIncarnations {
-  /** The number of each group's newest incarnation. No entry for a group in its first incarnation. */
+  /** The id under which each group's newest replica is stored. No entry if the group was never recreated on this broker. */
   readonly #newest = new Map<GroupId, GroupId>()
-  /** For each ended incarnation: PERMANENT, or the configuration above which the next incarnation may vote. */
+  /** For the storage id of each deleted replica: PERMANENT, or the configuration above which the next replica may vote. */
   readonly #ended = new Map<GroupId, number>()
 
-  /** The number of the group's newest incarnation. */
+  /** The id under which the group's newest replica is stored. It changes each time the replica is deleted and recreated. */
   numberOf(group: GroupId): GroupId {
     return this.#newest.get(group) ?? group
   }
 
-  /** Registers an incarnation that recovery found. */
+  /** Registers the storage id of a replica that recovery found. */
   found(number: GroupId): void {
     const group = groupOfIncarnation(number)
     if (number > this.numberOf(group)) this.#newest.set(group, number)
   }
 
-  /** Ends an incarnation. With PERMANENT, the group can never have another one. */
+  /** Marks the replica with this storage id as deleted. With PERMANENT, the group can never have another one here. */
   end(number: GroupId, minConfiguration: number): void {
     this.#ended.set(number, minConfiguration)
   }
 
-  /** Whether the group's newest incarnation has ended. */
+  /** Whether the group's newest replica on this broker has been deleted. */
   hasEnded(group: GroupId): boolean {
     return this.#ended.has(this.numberOf(group))
   }
@@ -49,7 +49,7 @@ export class GroupIncarnations {
     return this.#ended.get(this.numberOf(group)) ?? 0
   }
 
-  /** Returns the number of the current incarnation. Starts a new one if the newest has ended. */
+  /** Returns the storage id to write the group's data under. Allocates a new one if the previous replica was deleted. */
   begin(group: GroupId): GroupId {
     invariant(group <= GROUP_ID_MAX, 'A group id must not exceed the maximum.', group)
     if (!this.hasEnded(group)) return this.numberOf(group)
@@ -65,7 +65,7 @@ export class GroupIncarnations {
   }
 }
 
-/** The group id of an incarnation number. */
+/** Extracts the group id from a replica's storage id, which also counts how often the replica was recreated. */
 export function groupOfIncarnation(number: GroupId): GroupId {
   return (number % INCARNATION_STEP) as GroupId
 }

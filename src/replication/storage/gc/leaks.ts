@@ -7,8 +7,8 @@ import type { Pair } from '../key-value.ts'
 import { deletedKey, garbageKey, numberOf, runKey } from '../keys.ts'
 
 /**
- * Marks as garbage those of these journal records that are superseded although the index does not say so. A power failure
- * leaves such records behind. A missing index row proves nothing, so each needs a later record that supersedes it (J3).
+ * Marks journal records as garbage if they are superseded but the index does not say so, as happens after a power failure. A missing index
+ * row is no proof, so a record is marked only if a later journal record supersedes it (rule J3 in ../DESIGN.md).
  */
 export async function markLeaks(index: LogIndex, page: readonly Pair[]): Promise<void> {
   const records = page.flatMap(({ key, value }) => {
@@ -41,7 +41,7 @@ async function isSuperseded(
     const row = await index.base.get(key)
     return row !== undefined && (readDeleted(key, row)?.lsn ?? 0) > lsn
   }
-  // Every truncation and every trim comes with a state record.
+  // Every truncation and trim writes the group's `StateRecord`, so only records older than the latest one can be superseded.
   if (lsn >= log.stateLsn) return false
   if (record.kind === 'rows') return record.slot < firstSlotOf(log)
   const first = Math.max(firstOf(record), firstSlotOf(log))

@@ -19,7 +19,7 @@ import type { Sweeper } from './sweeper.ts'
 const BYTES_PER_MS = 1024
 /** The longest pause between automatic purges, even if that exceeds the rate above. */
 const REST_MS_MAX = 24 * 3_600_000
-/** A requested purge waits for three times as long as the last one took, up to this. */
+/** The longest pause between two requested purges. Normally the pause is three times as long as the last purge took. */
 const REQUEST_REST_MS_MAX = 60_000
 const SCAN_PAGE = { countMax: 1_024, bytesMax: 4 * 1024 * 1024 }
 
@@ -53,13 +53,13 @@ export class Purger {
     this.#rest = new BackgroundPace({ schedule: parts.schedule, oldestPendingMs: () => 0 })
   }
 
-  /** Call it when a group was deleted or trimmed, or may have been before the start. */
+  /** Schedules an automatic purge. Call it when a group was deleted or trimmed, and at startup if one may have been. */
   notice(): void {
     this.#noticedAtMs = Math.min(this.#noticedAtMs, this.#parts.nowMs())
     if (!this.#isScheduled) this.#startWhenDue()
   }
 
-  /** See `LogStore.purge`. */
+  /** Resolves when no file holds the entries that were deleted, trimmed or replaced before the call. Concurrent calls share the work. */
   readonly purge = sharedRun(async () => {
     const { nowMs, collector } = this.#parts
     await this.#rest.pause(this.#restsUntilMs.requested - nowMs())
@@ -69,7 +69,7 @@ export class Purger {
     this.#restsUntilMs.requested = nowMs() + Math.min(3 * (nowMs() - startedAtMs), REQUEST_REST_MS_MAX)
   })
 
-  /** Resolves when the current step is finished. */
+  /** Stops purging. Resolves when the current step is finished. */
   async stop(): Promise<void> {
     this.#rest.stop()
     this.#parts.reclaimer.stop()
@@ -98,7 +98,7 @@ export class Purger {
   async #run(findsLeaks: boolean): Promise<void> {
     const { index, writer, sweeper, collector, reclaimer, nowMs } = this.#parts
     this.#checkRunning()
-    // A failed writer drops its callbacks, but counts as drained.
+    // Wait for the queued writes. `drained` ends the wait if the writer fails and drops its callbacks.
     await Promise.race([new Promise<void>((resolve) => writer.afterPending(resolve)), writer.drained()])
     this.#noticedAtMs = Infinity
     const trimmed = Array.from(index.groups.values(), (log) => ({ log, firstSlot: firstSlotOf(log) })).filter(
@@ -116,7 +116,7 @@ export class Purger {
       this.#checkRunning()
       remnants.push(...(await findRemnants(index.base, log, firstSlot)))
     }
-    // A trim during this purge may have made a remnant garbage.
+    // Flush again: a trim during this purge may have turned a partly trimmed journal record into garbage.
     await this.#flushIndex()
     const rewrittenBytes = (await collector.freeAll()) + remnants.length * TABLE_BYTES
     this.#restsUntilMs.timed = nowMs() + Math.min(rewrittenBytes / BYTES_PER_MS, REST_MS_MAX)
@@ -136,7 +136,7 @@ export class Purger {
     await this.#parts.flusher.flushNow()
   }
 
-  /** Reads the whole journal. Where records are missing, their compaction may have been lost too. */
+  /** Scans the whole journal for unlisted garbage. Ranges with gaps are compacted again, as a crash may have prevented that. */
   async #findLeaks(): Promise<void> {
     const { journal, index, collector, reclaimer } = this.#parts
     const below = recordKey(index.recordedLsn + 1)
@@ -157,7 +157,10 @@ export class Purger {
     collector.mayHaveLeaks = false
   }
 
-  /** Takes turns with the collector, or it could write a record back that was just deleted. Returns the LSNs of damaged records. */
+  /**
+   * Zeroes the dead entries in journal records that must stay, and returns the LSNs of damaged records. It never overlaps with the garbage
+   * collector, or it could write back a record that was just deleted.
+   */
   async #blank(remnants: readonly Remnant[]): Promise<number[]> {
     const { journal, writer, reclaimer } = this.#parts
     const damaged: number[] = []
@@ -172,15 +175,15 @@ export class Purger {
         else if (!value.equals(old)) await reclaimer.supersede(() => writer.put(key, value))
       })
     }
-    // This includes records that were blanked before a crash.
+    // Compact all these records, even unchanged ones: they may have been zeroed just before a crash.
     for (const range of await reclaimer.join(remnants.map(({ lsn }) => ({ fromLsn: lsn, toLsn: lsn }))))
       if (!reclaimer.isStopped) await reclaimer.inTurn(() => reclaimer.reclaim(range))
     return damaged
   }
 
   /**
-   * The rows of state machines hold names that callers chose. A table that comes straight from LevelDB's buffer may have a row
-   * and its deletion. Every such table spans the unused key, so deleting that key makes LevelDB rewrite them.
+   * Removes deleted state machine rows from the files, because they hold names that clients chose. A freshly flushed LevelDB table may hold
+   * both a row and its deletion. Every such table spans the key `unused`, so deleting that key makes LevelDB rewrite them.
    */
   async #dropOldFiles(): Promise<void> {
     const { journal, index, reclaimer } = this.#parts

@@ -19,7 +19,7 @@ export class Reclaimer extends BackgroundPace {
   readonly #journal: KeyValue
   readonly #nowMs: () => number
   readonly #turns = new OneAtATime()
-  /** The ranges that were compacted only once. */
+  /** The ranges that were compacted only once. `confirm` compacts them again, because one compaction can miss a table. */
   #unconfirmed: LsnRange[] = []
 
   constructor(journal: KeyValue, options: BackgroundPaceOptions & { readonly nowMs: () => number }) {
@@ -28,7 +28,7 @@ export class Reclaimer extends BackgroundPace {
     this.#nowMs = options.nowMs
   }
 
-  /** The collector and a purge take turns, so that neither holds the other up for long. Only a step may pause. */
+  /** Runs steps of garbage collection and of purges one at a time, so neither blocks the other for long. Pause only inside a step. */
   inTurn<Result>(step: () => Promise<Result>): Promise<Result> {
     return this.#turns.run(step)
   }
@@ -51,8 +51,8 @@ export class Reclaimer extends BackgroundPace {
   }
 
   /**
-   * Runs `write`, which deletes or overwrites journal records. During a read, LevelDB may put the old value and the new one into
-   * a table of the lowest level. Only another write makes it rewrite that table.
+   * Runs `write`, which deletes or overwrites journal records, and repeats it if a read may have overlapped. During a read, LevelDB may put
+   * the old and the new value into a table of the lowest level, and only another write makes it rewrite that table.
    */
   async supersede(write: () => Promise<void>): Promise<void> {
     await write()

@@ -7,7 +7,7 @@ import { DamagedIndexError } from '../storage-errors.ts'
 
 const PAGE_COUNT = 64
 
-/** A journal record that must stay although some of its entries are dead, because the log begins in the middle of its run. */
+/** A journal record that must stay although some of its entries are dead, because the log was trimmed in the middle of it. */
 export interface Remnant {
   readonly lsn: number
   /** The slots that may still be read. There may be none. */
@@ -15,7 +15,7 @@ export interface Remnant {
   readonly lastLive: number
 }
 
-/** Call it when the group has been swept up to `firstSlot`. Errors: DamagedIndexError. */
+/** Finds a group's partly trimmed journal records. Call it after the rows below `firstSlot` were freed. Throws DamagedIndexError. */
 export async function findRemnants(base: KeyValue, log: GroupLog, firstSlot: number): Promise<Remnant[]> {
   const { group } = log
   const runs: EntryRun[] = []

@@ -40,10 +40,10 @@ export class Scrub {
     return this.#running
   }
 
-  /** Resolves when the current page is finished. */
+  /** Stops the scrub. Resolves when the read in progress is finished. */
   async stop(): Promise<void> {
     this.#pace.stop()
-    // The caller of `run` receives the error.
+    // Ignore a failure here, because the caller of `run` receives it.
     await this.#running?.catch(() => {})
   }
 
@@ -66,7 +66,7 @@ export class Scrub {
     return result
   }
 
-  /** Stops if the group is deleted during the pass. Continues at the new log start if it is trimmed. */
+  /** Verifies one group, page by page. Stops if the group is deleted meanwhile, and skips to the new log start if it is trimmed. */
   async *#pages(number: GroupId): AsyncGenerator<ScrubResult> {
     const { index, reader } = this.#options
     const group = groupOfIncarnation(number)
@@ -111,7 +111,7 @@ export class Scrub {
     }
   }
 
-  /** Whether this incarnation has ended. The index may still list it, and a newer one may exist. */
+  /** Whether the replica with this storage id was deleted. The index may still list it, and the group may have a newer replica. */
   #isGone(number: GroupId): boolean {
     const { index, incarnations } = this.#options
     const group = groupOfIncarnation(number)

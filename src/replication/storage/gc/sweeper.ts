@@ -10,16 +10,16 @@ import { freeTrimmed, type Budget } from './trimmer.ts'
 const COMPACTED_ROW_COUNT_MIN = 4_096
 /** Rows freed per row written. Greater than one, so that a backlog shrinks under load. */
 const FREED_PER_WRITTEN = 2
-/** Maximum step size as a multiple of the minimum. Deletes wait in memory, and too many would block the journal. */
+/** How far the rows freed per step can grow, as a multiple of the minimum. Too many buffered deletes would block the journal. */
 const STEP_GROWTH_MAX = 32
 /** Rows read per database call, so that the writer never stalls. */
 const PAGE_COUNT_MAX = 1_000
-/** Sweeping a group mostly waits for the database. A hundred groups took seconds when swept sequentially. */
+/** How many groups are cleaned up at once. Each mostly waits for the database: one by one, a hundred groups took seconds. */
 const CONCURRENT_SWEEPS = 16
 
 interface UnfreedGroup {
   readonly row: DeletedRow
-  /** Rows found since startup. */
+  /** How many index rows of the deleted group were found since startup. */
   rowCount: number
 }
 
@@ -68,7 +68,7 @@ export class Sweeper {
     await sweepEach([...this.#index.trimmed], budget, (group) => this.#freeTrimmed(base, group, budget))
   }
 
-  /** Sweeps these trimmed groups and all deleted ones to their end. `step` must write the index and call `Sweeper.step`. */
+  /** Frees all dead rows of these trimmed groups and of all deleted ones. `step` must write the index and call `Sweeper.step`. */
   async sweepAll(trimmed: readonly GroupId[], step: () => Promise<void>): Promise<void> {
     for (const group of trimmed) this.#index.trimmed.add(group)
     this.#awaited = new Set([...trimmed, ...this.#unfreed.keys()])
@@ -104,7 +104,7 @@ export class Sweeper {
     await this.#collector.stop()
   }
 
-  /** Returns true if the group has no rows left. */
+  /** Deletes a deleted group's index rows, as far as the budget allows. Returns true if none are left. */
   async #freeRows(base: KeyValue, group: GroupId, unfreed: UnfreedGroup, budget: Budget): Promise<boolean> {
     const { pending } = this.#index
     const { RUN, REPAIRED, LOCATION, MACHINE, CHECKPOINT } = INDEX_TAG
@@ -127,8 +127,8 @@ export class Sweeper {
   }
 
   /**
-   * The group had no rows at startup. That state is durable, so later startups can skip the group. The deletion record
-   * stays in the journal permanently: without it, a leaked older record could bring the group back in a rebuild.
+   * Lets later startups skip a deleted group. Called only if it had no rows at startup, so that their removal is durable. The deletion
+   * record stays in the journal permanently: without it, a leftover older record could bring the group back in a rebuild.
    */
   #markFreed(group: GroupId, row: DeletedRow): void {
     const key = deletedKey(group)

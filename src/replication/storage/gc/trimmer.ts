@@ -15,9 +15,8 @@ export interface Budget {
 }
 
 /**
- * Frees a group's runs and batch locations below the log start, and checkpoints that its state record no longer lists.
- * Their journal records become garbage, because that state record supersedes them (J3). Returns false if the budget ran
- * out first. Must not run while an index batch is being written.
+ * Frees a group's index rows below the log start, and those of checkpoints that it no longer keeps. Marks their journal records as garbage.
+ * Returns false if the budget ran out first. Must not run while an index batch is being written.
  */
 export async function freeTrimmed(
   base: KeyValue,
@@ -42,7 +41,7 @@ interface Sweep {
   readonly budget: Budget
 }
 
-/** Keeps parts that are newer than the state record: the one that lists them has not been written yet. */
+/** Frees checkpoint parts that the group's `StateRecord` does not list. Parts written after it stay: the next one will list them. */
 async function freeParts(
   base: KeyValue,
   index: LogIndex,
@@ -62,7 +61,7 @@ async function freeParts(
   }
 }
 
-/** Keeps a run that shares its journal record with the current state record. */
+/** Frees the index rows of trimmed entries, unless their journal record also holds the group's current ballots and configuration. */
 async function freeRuns(
   base: KeyValue,
   index: LogIndex,
@@ -101,7 +100,7 @@ async function freeLocations(base: KeyValue, log: GroupLog, { operations, budget
   }
   for await (const page of scanPages(base, range)) {
     for (const { key, value } of page) {
-      // The last row may extend past the log start.
+      // Keep a row that extends past the log start, as the last one may.
       if (locationsEnd(readLocationRow(key, value) ?? []) > firstOffset) continue
       if (budget.left <= 0) return false
       budget.left--

@@ -8,7 +8,7 @@ const PART_BYTES_MAX = 256 * 1024
 const VERSION = 1
 const ROW_HEAD_BYTES = 6
 
-/** Both lengths come before both byte strings. */
+/** The binary form of a row: key length, value length, key, value. */
 const ROW: Layout<Row> = {
   write(writer, { key, value }) {
     invariant(value !== undefined, 'A checkpoint must not contain deleted rows.')

@@ -16,13 +16,13 @@ import type { BatchLocation } from '../log-store.ts'
 
 const NOTHING_APPLIED: AppliedProgress = { slot: 0, nextOffset: 0, lastAppendedAtMs: 0, logBytes: 0 }
 
-/** The store's in-memory state of one group. The state record is shared with the Paxos core. */
+/** The store's in-memory state of one group. Its `state` object is shared with the Paxos core. */
 export interface GroupLog {
   readonly group: GroupId
   /** LSN of the group's first record. */
   readonly firstLsn: number
   lastLsn: number
-  /** Undefined only during journal replay. */
+  /** The group's latest ballots, configuration and checkpoints. Undefined only during journal replay. */
   state: StateRecord | undefined
   stateLsn: number
   stateRunFirst: number
@@ -66,9 +66,9 @@ export function groupLogOf(group: GroupId, head: Head): GroupLog {
 }
 
 /**
- * Applies a journal record to a group, both at run time and during replay (J5). An entry replaces all entries at its
- * slot and above. A state record truncates the log to `lastSlot`. The log then ends at the persist's last entry or, if
- * there is none, at the state record's `lastSlot`. A repair changes only the location of one entry.
+ * Applies a journal record to a group, both at run time and during replay (rule J5 in ../DESIGN.md). An entry replaces all entries at its
+ * slot and above. A `StateRecord` (the group's Paxos state) truncates the log to its `lastSlot`. The log then ends at the persist's last
+ * entry or, if there is none, at that `lastSlot`. A repair changes only the location of one entry.
  */
 export function changeGroup(log: GroupLog, changes: GroupChanges, persist: IndexedPersist): void {
   const { lsn, state, run, part } = persist
@@ -99,7 +99,7 @@ export function changeGroup(log: GroupLog, changes: GroupChanges, persist: Index
     log.lastSlot = state.lastSlot
     log.chain = undefined
   }
-  // A log that is reset at its own last slot may have had a different entry there.
+  // An emptied log takes its checkpoint's chain value even if `lastSlot` is unchanged: it may have had a different entry there.
   if (run === undefined && state !== undefined && log.lastSlot === emptyThrough(state))
     log.chain = state.logStart.chain
   log.bytes += persist.bytes
@@ -141,7 +141,7 @@ export function emptyThrough(state: StateRecord): number {
   return state.logStart.slot - 1
 }
 
-/** Slot of the newest checkpoint in a state record. */
+/** Slot of the group's newest checkpoint, or of the log start if it has no later one. */
 export function newestCheckpoint({ logStart, checkpoints }: StateRecord): number {
   return checkpoints.at(-1)?.slot ?? logStart.slot
 }
@@ -152,26 +152,26 @@ const ROW_BYTES = 48
 /** Approximate memory size of a pending batch location. */
 const LOCATION_BYTES = 64
 
-/** Approximate size of a journal value that holds only a state record. */
+/** Approximate size of a journal value that holds only a group's ballots and configuration, and no entries. */
 export const STATE_VALUE_BYTES = 256
 
 /** The changes to one group within one index batch. */
 export class GroupChanges {
   isHeadChanged = false
-  /** Live runs, ascending. A run that is truncated within the same batch never reaches the database. */
+  /** The new entries in slot order, one item per journal record. Items truncated within this batch never reach the database. */
   readonly runs: EntryRun[] = []
-  /** Runs of older batches are dead from this slot on, if their LSN is below `cutLsn`. */
+  /** The log was truncated from this slot on. That invalidates entries of earlier index batches whose LSN is below `cutLsn`. */
   cutFrom = Infinity
   cutLsn = 0
   readonly droppedRuns: EntryRun[] = []
-  /** `runFirst` is the first slot of the run in the same journal record, or 0 if there is none. */
+  /** Journal records whose Paxos state was replaced by a newer one. `runFirst` is the slot of the record's first entry, or 0. */
   readonly supersededStates: { readonly lsn: number; readonly runFirst: number }[] = []
-  /** Keyed by slot. Undefined deletes the repair. */
+  /** Where repaired entries are in the journal, by slot. Undefined deletes the slot's repair. */
   readonly repairs = new Map<number, EntryRun | undefined>()
   locations: BatchLocation[] = []
   readonly parts: CheckpointPart[] = []
   applied: AppliedProgress | undefined
-  /** Keyed by the row's key as latin1. An undefined value deletes the row. */
+  /** Changed rows of the state machine, by their key as latin1. An undefined value deletes the row. */
   readonly machineRows = new Map<
     string,
     { readonly key: Uint8Array; readonly value: Uint8Array | undefined }
@@ -199,7 +199,7 @@ export class GroupChanges {
     this.cutLsn = Math.max(this.cutLsn, lsn)
   }
 
-  /** `older` is an earlier repair of the same slot. */
+  /** Records where a repaired entry is stored. It replaces `older`, an earlier repair of the same slot. */
   addRepair(run: EntryRun, older: EntryRun | undefined): void {
     if (older !== undefined) this.dropRepair(older)
     this.repairs.set(run.first, run)

@@ -13,9 +13,8 @@ export interface IndexFlusherOptions {
 }
 
 /**
- * Decides when the index is written: after a delay, or immediately if many changes are pending. The sweeper runs one
- * step after each batch. A failed index write is fatal, like a failed journal write, because LevelDB's state is then
- * unknown.
+ * Decides when the index is written: after a delay, or at once if many changes are pending. After each batch, the `Sweeper` frees some dead
+ * rows. A failed index write is fatal, like a failed journal write, because LevelDB's state is then unknown.
  */
 export class IndexFlusher {
   readonly #index: LogIndex
@@ -41,7 +40,7 @@ export class IndexFlusher {
     this.noticeChange()
   }
 
-  /** Call it after a change to the pending layer. */
+  /** Schedules a write of the index. Call it after buffering a change. */
   noticeChange(): void {
     if (this.#isStopped || this.#sweeper === undefined) return
     if (this.#index.pending.bytes >= this.#options.tuning.indexBatchBytes) return this.#run()
@@ -61,7 +60,7 @@ export class IndexFlusher {
     }
   }
 
-  /** Writes all that is pending now, and runs a step of the sweeper. */
+  /** Writes all buffered index changes now, and then frees some rows of deleted and trimmed groups. */
   async flushNow(): Promise<void> {
     await this.#running
     if (this.#isStopped) throw storeStopped()

@@ -39,12 +39,12 @@ import {
 
 const PAGE = 1_000
 
-/** A copy of a group's state at the time its layer was frozen. The original keeps changing while the batch is built. */
+/** A copy of a group's state from the moment when an index flush began. The original keeps changing while the batch is built. */
 export type FrozenLog = Readonly<GroupLog>
 
 /**
- * Converts a frozen layer into the operations of one index batch, deletes first. Truncated rows are found only here,
- * because that requires database reads. Lookups work without it (../read/run-reader.ts).
+ * Converts buffered index changes into the operations of one database batch, deletes first. The rows of truncated entries are found only
+ * here, because that requires database reads. Until then, lookups skip them (../read/run-reader.ts).
  */
 export async function resolveLayer(
   base: KeyValue,
@@ -98,7 +98,7 @@ function putRows(group: GroupId, changes: GroupChanges, number: number, puts: Wr
   }
 }
 
-/** The sweeper frees the group's remaining rows later. */
+/** Marks a group as deleted, and its buffered journal records as garbage. The `Sweeper` frees its remaining rows later. */
 function dropGroup(
   layer: IndexLayer,
   group: GroupId,
@@ -125,9 +125,9 @@ interface Dropping {
 }
 
 /**
- * Drops data that this batch replaces. A checkpoint part is written again if a crash prevented its state record, which
- * makes the older copy garbage. A reset deletes the state machine's whole table in this batch, so that old and new rows
- * never mix. Resets are rare, and the table's size is bounded.
+ * Drops data that this batch replaces. A checkpoint part is written again if a crash interrupted the checkpoint, which makes the older copy
+ * garbage. Restoring a checkpoint deletes the state machine's whole table in this batch, so that old and new rows never mix. That is rare,
+ * and the table's size is bounded.
  */
 async function dropReplaced(base: KeyValue, { layer, group, changes, operations }: Dropping): Promise<void> {
   const keys = changes.parts.map(({ slot, part }) => checkpointKey(group, slot, part))
@@ -147,7 +147,7 @@ async function dropReplaced(base: KeyValue, { layer, group, changes, operations 
   }
 }
 
-/** A journal record is garbage if it holds neither a live run nor the current state record (J3). */
+/** Deletes truncated entries' rows. Marks journal records as garbage if they hold neither live entries nor the current Paxos state. */
 async function dropDead(base: KeyValue, dropping: Dropping): Promise<void> {
   const { layer, group, changes, log, operations } = dropping
   const live = new Set(changes.runs.map((run) => run.lsn))
@@ -194,9 +194,7 @@ async function headPut(base: KeyValue, changes: GroupChanges, log: FrozenLog): P
   return { type: 'put', key, value: encodeHead(key, { ...log, state, chain }) }
 }
 
-/**
- * Returns 0 if the index does not cover the last slot yet. That happens while replaying a garbage-collected journal.
- */
+/** The chain value at the last slot. 0 if the index lacks that slot yet, as happens while replaying a garbage-collected journal. */
 async function chainAtEnd(base: KeyValue, changes: GroupChanges, log: FrozenLog): Promise<number> {
   const { state, lastSlot, group } = log
   if (state !== undefined && lastSlot === emptyThrough(state)) return state.logStart.chain
@@ -206,7 +204,7 @@ async function chainAtEnd(base: KeyValue, changes: GroupChanges, log: FrozenLog)
     : 0
 }
 
-/** The run with the highest first slot that is not above `slot`. */
+/** Of the index rows that map the group's slots to journal records, the last one that starts at or below `slot`. */
 export async function runAtOrBelow(
   base: KeyValue,
   group: GroupId,

@@ -4,7 +4,7 @@ import type { WriteOperation } from '../key-value.ts'
 import { groupNumberOf, locationKey, sealed } from '../keys.ts'
 import type { BatchLocation } from '../log-store.ts'
 
-/** A trade-off: each put has a high fixed cost, but a read decodes the whole row. */
+/** How many record batches one index row locates. A trade-off: each put has a high fixed cost, but a read decodes the whole row. */
 export const LOCATIONS_PER_ROW = 32
 
 const [encodeLocations, readLocations] = sealed(
@@ -44,7 +44,7 @@ export function readLocationRow(key: Uint8Array, bytes: Uint8Array): readonly Ba
   })
 }
 
-/** The offset after the last location's records. */
+/** The offset that follows the last of these batches, or 0 if there are none. */
 export function locationsEnd(locations: readonly BatchLocation[]): number {
   const last = locations.at(-1)
   return last === undefined ? 0 : last.baseOffset + last.recordCount

@@ -27,9 +27,9 @@ interface WrittenBatch extends Trust {
 }
 
 /**
- * The index as of the newest durable record: the database plus up to two in-memory layers, one pending and one being
- * written. It receives only durable records, so it is never ahead of the journal (rule J2 in ../DESIGN.md). Batches
- * carry consecutive numbers and their LSN range, so recovery can detect batches lost in a power failure (J1).
+ * The index as of the newest durable record: the database plus up to two buffers of changes, one pending and one being written. It receives
+ * only durable records, so it is never ahead of the journal. Batches carry consecutive numbers and their LSN range, so recovery can detect
+ * batches lost in a power failure (rules J1 and J2 in ../DESIGN.md).
  */
 export class LogIndex {
   readonly base: KeyValue
@@ -52,13 +52,13 @@ export class LogIndex {
   #window: WrittenBatch[] = []
   #isDistrusted = false
 
-  /** For `settleBytes`, see `StoreTuning.indexSettleBytes`. */
+  /** A batch counts as durable once `settleBytes` have been written after it, because LevelDB has then synced it to a table. */
   constructor(base: KeyValue, options: { readonly settleBytes: number }) {
     this.base = base
     this.#settleBytes = options.settleBytes
   }
 
-  /** Approximate size of the in-memory layers. */
+  /** Approximate size of the changes that are buffered in memory or being written. */
   get pendingBytes(): number {
     return this.pending.bytes + (this.flushing?.bytes ?? 0)
   }
@@ -89,7 +89,7 @@ export class LogIndex {
     this.groups.delete(group)
   }
 
-  /** Does nothing if the group has been deleted. */
+  /** Buffers a state machine's changes and its new applied position. Does nothing if the group has been deleted. */
   recordApplied(update: AppliedState): void {
     const log = this.groups.get(update.group)
     if (log === undefined) return
@@ -104,10 +104,7 @@ export class LogIndex {
     log.applied = changes.applied
   }
 
-  /**
-   * Writes the pending layer as one unsynced batch. Calls must not overlap. Returns the number of written rows that the
-   * sweeper may have to free later.
-   */
+  /** Writes the buffered changes as one unsynced batch. Calls must not overlap. Returns how many of the rows may need freeing later. */
   async flush(): Promise<number> {
     const toLsn = this.recordedLsn
     const number = this.#number + 1
@@ -120,8 +117,8 @@ export class LogIndex {
   }
 
   /**
-   * Writes an intermediate batch of a long replay. It does not advance the trusted position, so a crash restarts the
-   * replay. It is synced, because the final batch of the recovery declares it trusted.
+   * Writes an intermediate batch of a long replay. It does not advance the LSN up to which the index counts as complete, so a crash
+   * restarts the replay. It is synced, because the final batch of the recovery declares all earlier ones complete.
    */
   async flushUntrusted(): Promise<void> {
     const operations = await this.#resolve(this.#number + 1)
@@ -129,7 +126,7 @@ export class LogIndex {
     this.flushing = undefined
   }
 
-  /** Makes all written batches durable without waiting for `settleBytes`, so that the floor can advance immediately. */
+  /** Makes all written batches durable now, so that the garbage collector may delete superseded journal records up to their LSN. */
   async settle(): Promise<void> {
     const written = { number: this.#number, lsn: this.#flushedLsn }
     const bytesWritten = this.#bytesWritten
@@ -172,12 +169,12 @@ export class LogIndex {
     this.pending.addGarbage(lsn, valueBytes)
   }
 
-  /** A startup record changes no group. Like a deletion record, it is never collected. */
+  /** Skips the journal record that a broker writes at startup. It changes no group, and is never garbage-collected. */
   recordStart(lsn: number): void {
     this.#advanceTo(lsn)
   }
 
-  /** Completes recovery: deletes the old batch rows (`batchKeys`) and declares the whole index trusted. */
+  /** Ends recovery: deletes the rows that track earlier index batches (`batchKeys`), and declares the index complete. */
   async flushRecovered(batchKeys: readonly Uint8Array[]): Promise<void> {
     this.#base = { number: this.#number + 1, lsn: this.recordedLsn }
     this.pending.addOperations(batchKeys.map((key) => ({ type: 'del', key })))
@@ -246,7 +243,7 @@ export class LogIndex {
   }
 }
 
-/** Excludes garbage rows. The sweeper writes them itself, so each step would otherwise enlarge the next one. */
+/** Whether a write adds to the `Sweeper`'s budget. Garbage markers do not: it writes them itself, so each step would grow the next. */
 function isSweptLater({ type, key }: WriteOperation): boolean {
   return type === 'put' && key[0] !== INDEX_TAG.GARBAGE
 }

@@ -7,31 +7,31 @@ import type { GroupId } from '../../../base/ids.ts'
 import type { PersistParts } from '../journal/journal-record.ts'
 import { isSealed, seal, SEAL_BYTES, sealed, repairedKey, runKey } from '../keys.ts'
 
-/* Encodings of index values and of the journal's floor. Every reader returns undefined on a checksum mismatch. */
+/* Encodings of index values, and of the journal's garbage collection limit (`Floor`). Readers return undefined on a checksum mismatch. */
 
-/** Stored as `fromLsn` of the base row: the index is damaged and must be rebuilt at the next startup. */
+/** Marks the index as damaged, so that the next startup rebuilds it. Stored as `fromLsn` in the `BatchRow` with key 0. */
 export const DISTRUSTED = 1
 
-/** An index batch covers the journal records (fromLsn, toLsn]. In the base row, batches up to `number` are durable. */
+/** Says that an index batch covers the journal records (fromLsn, toLsn]. Under key 0, says that batches up to `number` are durable. */
 export interface BatchRow {
   readonly number: number
   readonly fromLsn: number
   readonly toLsn: number
 }
 
-/** At or below `lsn` journal keys may be missing. `groupCount` groups existed when the journal ended at `atLsn`. */
+/** Garbage collection may have deleted journal records up to `lsn`. `groupCount` groups existed when the journal ended at `atLsn`. */
 export interface Floor {
   readonly lsn: number
   readonly groupCount: number
   readonly atLsn: number
 }
 
-/** A group as of its record `lastLsn`. */
+/** A group's main index row: its Paxos state and the end of its log, as of the journal record `lastLsn`. */
 export interface Head {
   readonly firstLsn: number
   readonly lastLsn: number
   readonly stateLsn: number
-  /** First slot of the run in the same journal record as the state record, or 0 if there is none. */
+  /** The slot of the first entry in the journal record `stateLsn`, or 0 if that record has no entries. */
   readonly stateRunFirst: number
   readonly lastSlot: number
   readonly chain: number
@@ -47,7 +47,7 @@ export interface AppliedProgress {
 }
 
 export interface AppliedRow extends AppliedProgress {
-  /** The index batch that wrote the row. Recovery discards the row if it does not trust that batch. */
+  /** The index batch that wrote the row. Recovery discards the row if an earlier batch was lost. */
   readonly number: number
 }
 
@@ -62,7 +62,7 @@ export interface DeletedRow {
   readonly firstLsn: number
   /** The group has no other rows left in the index. */
   readonly isFreed: boolean
-  /** See `DeletionRecord.minConfiguration`. */
+  /** 0 for a permanent deletion. Otherwise the replica may return, but may vote only above this configuration. */
   readonly minConfiguration: number
 }
 
@@ -116,7 +116,7 @@ export const [encodeHead, readHead] = sealed(
 
 export const [encodeMachineValue, readMachineValue] = sealed(remainingBytes)
 
-// A run stays in its stored form, and `runEntry` reads single entries of it.
+// Header size (checksum and LSN) of the row that lists a journal record's entries. `runEntry` decodes single entries on demand.
 const RUN_HEAD_BYTES = SEAL_BYTES + 8
 const RUN_ENTRY_BYTES = BALLOT_BYTES + 8
 
@@ -132,7 +132,7 @@ export function encodeRun(key: Uint8Array, lsn: number, entries: readonly RunEnt
   return seal(key, value)
 }
 
-/** The entries `first` to `last` of one journal record. A newer run may shadow the upper slots. */
+/** A "run": the index row that locates slots `first` to `last` in one journal record. A newer run may replace its upper slots. */
 export interface EntryRun {
   readonly first: number
   readonly last: number
@@ -147,14 +147,14 @@ export function readRun(key: Uint8Array, first: number, bytes: Uint8Array): Entr
   return { first, last: first + count - 1, lsn: readU64(value, SEAL_BYTES), value }
 }
 
-/** Total size of the run's bodies. */
+/** Total size of the entry bodies in one journal record. */
 export function runBytes(run: EntryRun): number {
   let bytes = 0
   for (let slot = run.first; slot <= run.last; slot++) bytes += runEntry(run, slot).bodyLength
   return bytes
 }
 
-/** The run must cover the slot. */
+/** Decodes what the index knows about one entry. `slot` must be between `run.first` and `run.last`. */
 export function runEntry(run: EntryRun, slot: number): RunEntry {
   const reader = new ByteReader(run.value, RUN_HEAD_BYTES + RUN_ENTRY_BYTES * (slot - run.first))
   return { origin: BALLOT.read(reader), chain: reader.u32(), bodyLength: reader.u32() }
@@ -184,7 +184,7 @@ interface PersistFacts {
   readonly isRepair: boolean
 }
 
-/** The entries must be contiguous. */
+/** Extracts what the index keeps of a journal record. The entries must be contiguous. */
 export function indexedPersist(
   lsn: number,
   group: GroupId,

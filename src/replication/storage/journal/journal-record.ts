@@ -59,7 +59,7 @@ export interface PersistRecord {
   readonly state: StateRecord | undefined
   /** The commit index after this record. */
   readonly known: Slot
-  /** Contiguous slots. */
+  /** The record's entries, in consecutive slots. */
   readonly entries: readonly StoredEntry[]
   readonly value: Buffer
 }
@@ -77,7 +77,7 @@ export interface RowsRecord {
 export interface DeletionRecord {
   readonly kind: 'deletion'
   readonly group: GroupId
-  /** 0 if the group never had a record. */
+  /** LSN of the group's first journal record, or 0 if it never had one. */
   readonly firstLsn: number
   /** 0 for a permanent deletion. Otherwise the replica may return, but may vote only above this configuration. */
   readonly minConfiguration: number
@@ -90,7 +90,7 @@ export interface StartRecord {
 
 export type JournalRecord = PersistRecord | RowsRecord | DeletionRecord | StartRecord
 
-/** The validated contents of a persist: at most one state record, followed by contiguous entries. */
+/** The validated contents of a persist: optionally the group's Paxos state, followed by contiguous entries. */
 export interface PersistParts {
   readonly state: StateRecord | undefined
   readonly known: Slot
@@ -129,7 +129,7 @@ export function partsOf(writes: readonly Write[], known = NO_SLOT): PersistParts
   return { state, known, entries, isRepair: false, rows: undefined }
 }
 
-/** Copies each body exactly once. */
+/** Encodes a persist as a journal value. Copies each entry body exactly once. */
 export function encodePersist(
   key: Uint8Array,
   group: GroupId,
@@ -169,7 +169,7 @@ function encodeRows(key: Uint8Array, group: GroupId, firstLsn: number, rows: Row
   writeU16(value, 0, 22)
   writeU32(value, rows.part, 24)
   writeU64(value, rows.slot, 28)
-  // No commit index: the log that this checkpoint belongs to may begin only with the next record.
+  // Store 0 as the commit index, because the log that this checkpoint belongs to may begin only with the next record.
   writeU64(value, 0, 36)
   value.set(rows.bytes, FIXED_BYTES)
   return seal(key, value)
@@ -194,8 +194,8 @@ export function encodeStart(key: Uint8Array): Buffer {
 }
 
 /**
- * Returns undefined if the header is damaged. `entryOf` verifies the bodies. Throws DataFolderError for an intact record of
- * another version, which must not pass for damage: a damaged store is set aside.
+ * Decodes a journal value, or returns undefined if its header is damaged. `entryOf` verifies the bodies. An intact record of another format
+ * version throws DataFolderError instead, because treating it as damage would get the store replaced.
  */
 export function decodeRecord(key: Uint8Array, bytes: Uint8Array): JournalRecord | undefined {
   const value = asBuffer(bytes)
@@ -239,7 +239,7 @@ export function decodeRecord(key: Uint8Array, bytes: Uint8Array): JournalRecord 
     : undefined
 }
 
-/** The body is a view of the journal value. Returns undefined if it fails its checksum. */
+/** Returns one entry of a journal record, or undefined if its body fails the checksum. The body is a view, not a copy. */
 export function entryOf(record: PersistRecord, stored: StoredEntry): Entry | undefined {
   const body = record.value.subarray(stored.bodyAt, stored.bodyAt + stored.bodyLength)
   if (crc32(body) !== stored.crc) return undefined

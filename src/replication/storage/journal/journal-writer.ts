@@ -8,11 +8,11 @@ export interface JournalItem {
   readonly bytes: number
   /** False for deletions of garbage, which are simply repeated if a crash undoes them. */
   readonly needsSync: boolean
-  /** 0 if the item is not a record. */
+  /** The journal record's LSN. 0 for other writes, such as deletions of garbage. */
   readonly lsn: number
   /** Updates the index. Runs before any `onDurable` of the batch. */
   readonly record: () => void
-  /** Called after `record` of the whole batch, in queue order. */
+  /** Called when the item is durable and the whole batch has updated the index, in queue order. */
   readonly onDurable: () => void
   /** The journal failed: the outcome of the item is unknown. */
   readonly onFailed: (error: Error) => void
@@ -79,7 +79,7 @@ export class JournalWriter {
     this.#schedule()
   }
 
-  /** Resolves when the value is durable. For `lsn` and `record`, see `JournalItem`. */
+  /** Resolves when the value is durable. For a journal record, pass its `lsn`, and `record` to update the index after the sync. */
   put(key: Uint8Array, value: Uint8Array, lsn = 0, record = () => {}): Promise<void> {
     const operations = [{ type: 'put', key, value }] as const
     return new Promise((onDurable, onFailed) => {

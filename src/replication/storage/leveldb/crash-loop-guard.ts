@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url'
 import type { Notes } from '../notes.ts'
 
 const READER = fileURLToPath(new URL('./journal-reading.js', import.meta.url))
-/** Consecutive early crashes that trigger a scan. A single one may just be a kill. */
+/** After this many crashes in a row soon after startup, the journal is scanned for corruption. A single one may just be a kill. */
 const SHORT_RUNS_MAX = 2
 /** A crash after this much uptime is not attributed to the journal's state at startup. */
 const STABLE_UPTIME_MS = 60_000
@@ -36,7 +36,7 @@ export class CrashLoopGuard {
   async begin(): Promise<string | undefined> {
     const { count } = ((await this.#notes.read('short-runs')) ?? {}) as Record<string, unknown>
     const before = typeof count === 'number' ? count : 0
-    // If the disk rejects this note, it will also reject the first journal write, which reports the error.
+    // Count this startup, ignoring errors: a disk that rejects this file also rejects the first journal write, which reports it.
     await this.#notes.write('short-runs', { count: before + 1 }).catch(() => {})
     return before < SHORT_RUNS_MAX ? undefined : await scanInChildProcess(this.#folder)
   }
@@ -47,9 +47,9 @@ export class CrashLoopGuard {
     await this.#notes.write('short-runs', { count: SHORT_RUNS_MAX }).catch(() => {})
   }
 
-  /** Resets the count, after a clean shutdown or enough uptime. */
+  /** Resets the count of early crashes, after a clean shutdown or enough uptime. */
   async end(): Promise<void> {
-    // A leftover note only causes an unnecessary scan.
+    // Ignore errors: a leftover crash count only causes an unnecessary scan of the journal.
     await this.#notes.remove('short-runs').catch(() => {})
   }
 

@@ -41,8 +41,8 @@ async function isInOrder(database: Level<Uint8Array, Uint8Array>): Promise<boole
   }
 }
 
-// The journal's lock must not outlive the broker. Only SIGKILL stops a process during a native call.
+// Exit when the broker does, to release the journal's lock. Only SIGKILL stops a process during a native call.
 process.on('disconnect', () => process.kill(process.pid, 'SIGKILL'))
-// A service manager may signal all of a broker's processes. Without a listener, SIGUSR1 starts Node's debugger.
+// Ignore SIGUSR1, which would start Node's debugger. A service manager may send it to all of a broker's processes.
 process.on('SIGUSR1', () => {})
 process.exit(await read(process.argv[2] as string))

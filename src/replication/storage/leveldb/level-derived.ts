@@ -24,7 +24,7 @@ export class LevelDerivedDatabase implements DerivedDatabase {
   open(): Promise<KeyValue> {
     return this.#inTurn(async () => {
       const folder = this.#folder
-      // Nothing would show that a row is missing, so the tables are verified after a clean shutdown too.
+      // Remove the clean-shutdown marker, so that the tables are always verified. Nothing else would reveal a missing row.
       await rm(join(folder, CLOSED), { force: true })
       const { database } = await openLevelIndex(folder, { mustExist: await exists(folder), warn: this.#warn })
       this.#database = database
@@ -37,7 +37,7 @@ export class LevelDerivedDatabase implements DerivedDatabase {
   destroy(): Promise<void> {
     return this.#inTurn(async () => {
       await this.#closeDatabase()
-      // Without this file, the next start rejects whatever a crash has left of the folder.
+      // Delete CURRENT first. If a crash interrupts the deletion, the next startup then discards the rest of the folder.
       await rm(join(this.#folder, 'CURRENT'), { force: true })
       await rm(this.#folder, { recursive: true, force: true })
     })

@@ -34,7 +34,7 @@ export async function openLevelIndex(
   }
   const unreadable = await hideDamagedTables(folder)
   const database = await openOrReplace(folder, unreadable, options.warn)
-  // LevelDB opened without these tables, so they were unfinished leftovers of a crash.
+  // Delete the damaged tables. LevelDB opened without them, so they were unfinished leftovers of a crash.
   for (const table of unreadable) await rm(join(folder, table + UNREADABLE), { force: true })
   await rm(join(folder, CLOSED), { force: true })
   await syncFolder(folder)
@@ -51,7 +51,7 @@ async function openOrReplace(
     cacheBytes: CACHE_BYTES,
     mayCreate: true,
     damaged: (reason) => new DamagedIndexError(`LevelDB cannot read it (${reason}).`),
-    // A missing marker only causes an unnecessary verification.
+    // Mark the clean shutdown, ignoring errors: without the marker, the next startup merely verifies the tables.
     onClosed: () => writeFile(join(folder, CLOSED), '').catch(() => {}),
   }
   try {

@@ -80,14 +80,14 @@ async function openFiles(
     throw new DamagedStoreError(`${folder}: the journal is missing, although store.json exists.`)
   }
   const indexFolder = join(folder, 'index')
-  // The index is created after the journal, so it too shows that LevelDB must not create a new one.
+  // Either store.json or the index, which is created after the journal, shows an existing store. It must not get a new journal.
   const isFormatted = hasFile || (hasJournal && (await exists(indexFolder)))
-  // Read both before changing anything, because the index can prove that the journal lost its tail.
+  // Read the logs of both databases before changing anything, because the index can prove that the journal lost its newest records.
   for (const database of [journalFolder, indexFolder]) await preloadLogs(database)
   await makeFolder(folder)
   const broken = isFormatted ? await guard.begin() : undefined
   if (broken !== undefined) throw new DamagedStoreError(`The journal in ${folder} is broken: ${broken}.`)
-  // LevelDB deletes obsolete tables when it opens, so those that remain afterwards belong to the journal.
+  // List the tables to check for truncation. LevelDB deletes obsolete ones when it opens, so any that remain are in use.
   const tables = isFormatted ? await tablesIn(journalFolder) : []
   const journal = await openDatabase(folder, journalFolder, {
     ...JOURNAL,
@@ -141,7 +141,7 @@ function failureOf(folder: string, error: Error): Error {
 /** Errors on opening that indicate corrupt files. I/O and permission errors may be transient. */
 const CORRUPTION = /Corruption|No such file|does not exist/
 
-/** Never repairs: LevelDB's repair brings deleted keys back and drops others. */
+/** Opens the journal database. Never runs LevelDB's repair, which brings deleted keys back and drops others. */
 async function openDatabase(folder: string, path: string, settings: LevelOptions): Promise<LevelKeyValue> {
   try {
     return await LevelKeyValue.open(path, settings)
@@ -152,7 +152,7 @@ async function openDatabase(folder: string, path: string, settings: LevelOptions
     const reason =
       error instanceof Error && error.cause instanceof Error ? error.cause.message : String(error)
     const sentence = `The journal in ${folder} cannot be opened (${reason}).`
-    // A retry would fail too, so the promises in this journal are lost (docs/protocol-disks.md#lost-writes).
+    // Corruption is permanent, so the Paxos promises in this journal are lost (docs/protocol-disks.md#lost-writes).
     if (CORRUPTION.test(reason)) throw new DamagedStoreError(sentence, { cause: error })
     throw new DataFolderError(sentence, { cause: error })
   }
@@ -218,7 +218,7 @@ async function readToEnd(path: string, part: Buffer): Promise<void> {
       await file.close()
     }
   } catch (error) {
-    // A file disappears if another broker is using the folder. LevelDB will report the held lock.
+    // Ignore a file that has disappeared. That happens if another broker uses the folder, and LevelDB will report its lock.
     if (!isGone(error)) throw unreadable(path, error)
   }
 }

@@ -24,10 +24,9 @@ export function isDamaged(read: ReadSlot): read is DamagedEntry {
 }
 
 /**
- * Reads live entries in slot order. Verifies each body's checksum, the chain value in the index, and the link to the
- * previous entry where that is available. An entry is damaged if its body or record header is corrupt, or the record is
- * missing. No promise is lost then, because the index also holds the current state record. Throws if the index itself
- * is suspect.
+ * Reads live entries in slot order. Verifies each body's checksum, the chain value in the index, and the link to the previous entry where
+ * that is available. An entry is damaged if its body or record header is corrupt, or the record is missing. No promise is lost then,
+ * because the index also holds the group's current ballots. Throws if the index itself may be wrong.
  */
 export async function readSlots(source: LogSource, range: SlotRange): Promise<readonly ReadSlot[]> {
   const { journal, index, log } = source
@@ -89,7 +88,7 @@ function recordOf(
   return record
 }
 
-/** Returns undefined if the body fails its checksum. */
+/** Returns a slot's entry, or undefined if its body fails the checksum. Throws if it contradicts the index or the previous entry. */
 function verifiedEntry(
   record: PersistRecord,
   slice: RunSlice,

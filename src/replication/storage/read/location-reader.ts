@@ -8,16 +8,15 @@ import { locationsEnd, LOCATIONS_PER_ROW, readLocationRow } from '../index/locat
 import { DamagedIndexError } from '../storage-errors.ts'
 
 /**
- * A snapshot of a group's locations: database rows below `baseBelow`, followed by the locations in memory. Locations never change,
- * because only chosen entries are applied. After a power failure the database may hold locations beyond the applied
- * position, which are hidden.
+ * A snapshot of a group's mapping from offsets to slots: database rows below offset `baseBelow`, then those still in memory. They never
+ * change, because only chosen entries are applied. Rows beyond the applied position, left by a power failure, are hidden.
  */
 interface Locations {
   readonly index: LogIndex
   readonly group: GroupId
   readonly inMemory: readonly BatchLocation[]
   readonly baseBelow: number
-  /** Every offset in [firstOffset, endOffset) is covered by a location. */
+  /** Every offset in [firstOffset, endOffset) maps to a slot. */
   readonly firstOffset: number
   readonly endOffset: number
 }
@@ -37,7 +36,7 @@ function locationsOf(index: LogIndex, log: GroupLog): Locations {
   }
 }
 
-/** Binary search over offsets. `timeOf` must be monotonic, so no index by time is needed. */
+/** Finds the first batch at or after a time, by binary search over offsets. `timeOf` must never decrease along the log. */
 export async function findTime(
   index: LogIndex,
   log: GroupLog,
@@ -60,7 +59,7 @@ export async function findTime(
   return found ?? locations.inMemory.find((location) => timeOf(location) >= timeMs)
 }
 
-/** See `LogStore.readLocations`. */
+/** Locates up to `countMax` consecutive record batches, starting with the one that holds the offset `from`. */
 export async function readLocations(
   index: LogIndex,
   log: GroupLog,
@@ -78,7 +77,7 @@ export async function readLocations(
   return found
 }
 
-/** Offsets have no gaps. Without this check, a lost location would make readers skip records. */
+/** Throws if the batches' offset ranges are not contiguous. Otherwise a lost index row would make readers skip records. */
 function checkDense(
   { group, endOffset }: Locations,
   { offset, countMax }: { readonly offset: number; readonly countMax: number },

@@ -16,7 +16,7 @@ export interface PartId {
   readonly part: number
 }
 
-/** Returns undefined if the index does not list the part. */
+/** Reads one part of a checkpoint from the journal. Returns undefined if the index does not list it. */
 export async function readPart(
   journal: KeyValue,
   index: LogIndex,
@@ -38,10 +38,7 @@ export async function readPart(
   return record.bytes
 }
 
-/**
- * Reads all rows of a checkpoint, for recovery without applied state. Throws DamagedStoreError if a part is missing
- * (J3) or damaged.
- */
+/** Reads all rows of a checkpoint, for recovery without applied state. Throws DamagedStoreError if a part is missing or damaged. */
 export async function readCheckpointRows(
   journal: KeyValue,
   index: LogIndex,
@@ -60,7 +57,7 @@ export async function readCheckpointRows(
   return decodeRows(parts)
 }
 
-/** Checks that every checkpoint part listed in the state record exists (J3). */
+/** Throws DamagedStoreError unless the index has every part of the group's current checkpoints. */
 export async function checkParts(index: LogIndex, log: GroupLog): Promise<void> {
   const { state } = log
   if (state === undefined) return

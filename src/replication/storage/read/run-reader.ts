@@ -8,7 +8,7 @@ import { DamagedEntryError } from '../storage-errors.ts'
 
 const PAGE = 64
 
-/** Slots `first` to `last` of a run, all live when it was looked up. */
+/** Slots `first` to `last` within one journal record. All were part of the log at the time of the lookup. */
 export interface RunSlice {
   readonly run: EntryRun
   readonly first: number
@@ -22,10 +22,9 @@ export interface SlotRange {
 }
 
 /**
- * Locates live entries in slot order, up to `bytesMax` but at least one.
- * Where runs overlap, the newest wins. After a truncation at slot c, newer runs hold all live slots from c on, and all
- * dead rows of older layers are at c or above. A lookup therefore never reaches a dead row, even if it is still in the
- * database.
+ * Finds the journal records that hold a range of slots, in slot order, up to `bytesMax` but at least one entry. Where records overlap, the
+ * newest wins. After a truncation at slot c, newer records hold all live slots from c on, and all outdated index rows are at c or above. A
+ * lookup therefore never reaches an outdated row, even if it is still in the database.
  */
 export async function locate(index: LogIndex, log: GroupLog, range: SlotRange): Promise<readonly RunSlice[]> {
   const from = Math.max(range.from, firstSlotOf(log))
@@ -101,7 +100,7 @@ interface Found {
   isFull: boolean
 }
 
-/** Adds the run's slots up to `end`, after which a newer run begins. */
+/** Adds one journal record's slots to `found`, up to `end`. A newer record holds the slots after that. */
 function takeSlice(log: GroupLog, found: Found, run: EntryRun | undefined, end: number): void {
   const first = found.slot
   if (run === undefined || run.first > first || run.last < first) {
@@ -121,7 +120,7 @@ function takeSlice(log: GroupLog, found: Found, run: EntryRun | undefined, end: 
   if (found.slot > first) found.slices.push({ run, first, last: found.slot - 1 })
 }
 
-/** The runs of the in-memory layers, ascending, without those that the newer layer truncated. */
+/** The group's unflushed index rows for entries, in slot order, without those that a later change has truncated. */
 function memoryRuns(index: LogIndex, log: GroupLog): readonly EntryRun[] {
   const older = index.flushing?.groups.get(log.group)
   const newer = index.pending.groups.get(log.group)

@@ -51,7 +51,7 @@ export abstract class StoreReader {
     return this.index.groups.get(this.incarnations.numberOf(group))?.bytes ?? 0
   }
 
-  /** Rows that disappear because of a concurrent deletion, trim or truncation do not count as damage. */
+  /** Runs a read of one group. Rows that disappear because of a concurrent deletion, trim or truncation do not count as damage. */
   async #read<T>(group: GroupId, whenUnknown: T, read: (log: GroupLog) => Promise<T>): Promise<T> {
     const { index, guard, incarnations } = this
     invariant(this.isRecovered, 'A store recovers before it is read.')
@@ -113,7 +113,7 @@ export abstract class StoreReader {
     )
   }
 
-  /** Counts the unreadable parts of the checkpoints in the state record. */
+  /** Counts the unreadable parts of the group's current checkpoints. */
   async countDamagedParts(group: GroupId): Promise<number> {
     return await this.#read(group, 0, async (log) => {
       let count = 0
@@ -126,7 +126,7 @@ export abstract class StoreReader {
     })
   }
 
-  /** A part may be missing if its checkpoint was dropped during the read. */
+  /** Whether a checkpoint part is readable. Also true if its checkpoint was dropped during the read, so that it may be missing. */
   async #isPartIntact(log: GroupLog, id: PartId): Promise<boolean> {
     try {
       if ((await readPart(this.#journal, this.index, log, id)) !== undefined) return true
@@ -152,7 +152,7 @@ export abstract class StoreReader {
 
   async findBytes(group: GroupId, bytes: number): Promise<BatchLocation | undefined> {
     return await this.#read(group, undefined, async (log) => {
-      // Slots rise with offsets, as times do, so the same search finds them.
+      // Reuse the binary search by time to search by slot: slots, like times, rise with offsets.
       return findTime(this.index, log, await slotAfter(this.index, log, bytes), (location) => location.slot)
     })
   }
@@ -161,7 +161,7 @@ export abstract class StoreReader {
     return await this.#read(group, [], (log) => readLocations(this.index, log, offset, countMax))
   }
 
-  /** Whether the journal still holds the newest state record, as the index says it does. */
+  /** Whether the journal record with the group's newest ballots and configuration is still readable. Reports damage if not. */
   async checkState(group: GroupId): Promise<boolean> {
     return await this.#read(group, true, async (log) => {
       const { stateLsn } = log
@@ -169,7 +169,7 @@ export abstract class StoreReader {
       const value = await readValue(this.#journal, key)
       const record = value === undefined ? undefined : decodeRecord(key, value)
       const isHeld = record?.kind === 'persist' && record.group === log.group && record.state !== undefined
-      // If a newer state record was written meanwhile, the older one may have been collected.
+      // A missing record is no damage if the group's state was written again meanwhile: the old record may have been garbage-collected.
       if (isHeld || log.stateLsn !== stateLsn) return true
       this.#report({ group, entries: [], isStateLost: true })
       return false

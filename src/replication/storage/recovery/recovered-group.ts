@@ -102,7 +102,7 @@ async function checkCoverage({ index, log }: LogSource): Promise<void> {
   }
 }
 
-/** Returns the applied suspects that are still damaged. Later records may have replaced the others. */
+/** Rereads applied entries that failed their checksums during replay, and returns those that no later record has replaced. */
 async function readSuspects(source: LogSource, suspects: readonly Slot[]): Promise<readonly DamagedEntry[]> {
   const damaged: DamagedEntry[] = []
   const { applied } = source.log

@@ -56,9 +56,9 @@ export async function recoverStore(
 }
 
 /**
- * Brings the index up to date with the journal, or throws if that is not safely possible. The index is trusted up to
- * the first missing batch (J1), and the journal is replayed from there. An index that is behind the floor is rebuilt
- * from the whole journal. Intermediate batches are untrusted, so a crash restarts the same recovery.
+ * Brings the index up to date with the journal, or throws if that is not safely possible. The journal is replayed from the first missing
+ * index batch. An index that lags behind the journal's garbage collection is rebuilt from the whole journal. Only the last batch records
+ * the progress, so a crash restarts the same recovery.
  */
 async function recoverOnce(
   journal: KeyValue,
@@ -89,7 +89,7 @@ async function recoverOnce(
     log.isAhead = head.lastLsn > found.trusted.lsn
     log.repaired = found.repaired.get(group)
     index.groups.set(group, log)
-    // The broker may have stopped before the sweeper freed all trimmed rows.
+    // Queue each trimmed group for cleanup, because the broker may have stopped before all its trimmed rows were freed.
     if (head.state.logStart.slot > 1) index.trimmed.add(group)
   }
   const replay = new Replay(index, floor, found)
@@ -111,7 +111,7 @@ async function recoverOnce(
   return { groups, lastLsn, lastGroupLsn, floor, deleted: replay.deleted }
 }
 
-/** A record that the index has seen does not count as a lost write if it is missing. Only its entries are damaged. */
+/** The highest LSN that the index has seen. If such a record is missing, its entries are damaged, but it is not a lost write. */
 function lastSeenOf(index: LogIndex, deleted: ReadonlyMap<GroupId, DeletedRow>): number {
   let last = 0
   for (const { lastLsn } of index.groups.values()) last = Math.max(last, lastLsn)
@@ -128,8 +128,8 @@ async function findFloor(journal: KeyValue): Promise<Floor> {
 }
 
 /**
- * Returns 0 for an empty journal. The newest key is never deleted (../gc/collector.ts). Throws DataFolderError if another
- * version wrote the journal, so call it before changing anything.
+ * The journal's highest LSN, or 0 if it is empty. The newest record is never deleted (../gc/collector.ts). Throws DataFolderError if
+ * another version wrote the journal, so call it before changing anything.
  */
 async function findLastLsn(journal: KeyValue): Promise<number> {
   const range = tagRange(JOURNAL_TAG.RECORD, JOURNAL_TAG.RECORD + 1)
@@ -139,7 +139,7 @@ async function findLastLsn(journal: KeyValue): Promise<number> {
   return numberOf(newest.key)
 }
 
-/** Skips trailing startup records, so that repeated restarts cannot hide lost writes. */
+/** The highest LSN, not counting the records written at each startup, so that repeated restarts cannot hide lost writes. */
 async function findLastGroupLsn(journal: KeyValue): Promise<number> {
   const { from } = tagRange(JOURNAL_TAG.RECORD, JOURNAL_TAG.RECORD + 1)
   let { below } = tagRange(JOURNAL_TAG.RECORD, JOURNAL_TAG.RECORD + 1)
@@ -151,7 +151,7 @@ async function findLastGroupLsn(journal: KeyValue): Promise<number> {
   }
 }
 
-/** Checks that all groups counted by the floor still exist. A lost head row would be a forgotten promise. */
+/** Checks that no group is missing, against the count that garbage collection last saved. A lost group means forgotten promises. */
 function checkGroupCount(
   index: LogIndex,
   floor: Floor,
@@ -167,7 +167,7 @@ function checkGroupCount(
   throw new DamagedIndexError(`The index ${sentence}`)
 }
 
-/** A key with an unknown tag is a corrupted valid key, so a row is missing. */
+/** Throws if an index key starts with an unknown tag byte. Such a key is a corrupted valid one, so a row is missing. */
 async function checkUnknownTags(index: KeyValue): Promise<void> {
   for (const [first, below] of [
     [0, INDEX_TAG.BATCH],

@@ -22,7 +22,7 @@ const PAGE_BYTES = 8 * 1024 * 1024
 /** Damaged entries that replay tracks per group. Later reads or the scrub find the rest. */
 const SUSPECTS_MAX = 1_000
 
-/** Feeds the journal records after the trusted position into the index. */
+/** Feeds journal records into the index, starting after the last LSN up to which the index is known to be complete. */
 export class Replay {
   readonly deleted: Map<GroupId, DeletedRow>
   /** Slots whose bodies failed their checksums. Later records may have replaced them. */
@@ -39,7 +39,7 @@ export class Replay {
     this.deleted = new Map(found.deleted)
   }
 
-  /** Must reach `lastLsn`, which a reverse scan found. A corrupt key may be visible in only one scan direction. */
+  /** Replays the journal. Throws unless it reaches `lastLsn`, from a reverse scan: a corrupt key may show in only one direction. */
   async run(journal: KeyValue, lastLsn: number): Promise<void> {
     const from = recordKey(this.#found.trusted.lsn + 1)
     const { below } = tagRange(JOURNAL_TAG.RECORD, JOURNAL_TAG.RECORD + 1)
@@ -67,7 +67,7 @@ export class Replay {
     }
     this.#lastLsn = lsn
     const record = decodeRecord(key, value)
-    // The record's contents are unknown, and it may have held a promise.
+    // An unreadable record makes the whole store unusable, because it may have held a Paxos promise.
     if (record === undefined) throw new DamagedStoreError(`Journal record ${lsn} fails its checksum.`)
     this.#apply(lsn, record, value.length)
   }
@@ -108,7 +108,7 @@ export class Replay {
     this.#index.recordPersist(record.group, record.firstLsn, persist)
   }
 
-  /** Checks continuity only where no record may be missing: above the floor, in a log whose end is known. */
+  /** Throws if the record does not continue its group's log. Skipped if earlier records may be collected, or the log's end is unknown. */
   #checkFollows(lsn: number, record: PersistRecord): void {
     const log = this.#index.groups.get(record.group)
     if (this.#found.isRebuilt || log === undefined || log.isAhead) return

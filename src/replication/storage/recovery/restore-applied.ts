@@ -14,8 +14,8 @@ const PAGE_COUNT = 1_024
 export const REPLAY_FLUSH_BYTES = 4 * 1024 * 1024
 
 /**
- * Restores each group's applied position. State from an untrusted batch may be mixed with older rows, so it is
- * discarded completely, and the state machine replays the log.
+ * Restores each group's applied position. State written after a lost index batch may be mixed with older rows, so it is discarded
+ * completely, and the state machine replays the log.
  */
 export async function restoreApplied(
   journal: KeyValue,
@@ -52,7 +52,7 @@ function appliedOf({ slot, nextOffset, lastAppendedAtMs, logBytes }: AppliedRow)
   return { slot, nextOffset, lastAppendedAtMs, logBytes }
 }
 
-/** Replaying the log may split locations into rows at different offsets, so old rows must not remain among the new ones. */
+/** Deletes the offset-to-slot rows that a replay will write again. It may split them differently, and old and new must not mix. */
 async function dropLocations(index: LogIndex, { group, applied }: GroupLog): Promise<void> {
   const { below } = groupRange(INDEX_TAG.LOCATION, group)
   const range = { from: locationKey(group, applied.nextOffset), below, countMax: PAGE_COUNT }

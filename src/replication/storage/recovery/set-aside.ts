@@ -5,7 +5,7 @@ import { FENCED_FILE } from '../notes.ts'
 import { DataFolderError } from '../storage-errors.ts'
 
 const PREFIX = 'damaged-'
-/** The store's other files. One of them may be the only evidence that the journal must not be used. */
+/** The files to move besides the journal and store.json. One of them may be the only evidence that the journal must not be used. */
 const OTHER_FILES = ['index', 'index-damaged', 'keys', 'clean.json', 'short-runs.json', FENCED_FILE]
 
 /**
@@ -16,8 +16,8 @@ export async function setStoreAside(folder: string, storeId: string): Promise<st
   const name = PREFIX + storeId
   const place = join(folder, name)
   await mkdir(place, { recursive: true, mode: 0o700 })
-  // After each step the next start must see that a store was here, and must not open it. So the journal goes first, and
-  // store.json, which demands a journal even if it is empty, goes last.
+  // After a crash at any step, the next startup must see that a store was here, and must not open it. So move the journal first and
+  // store.json last: even an empty store.json makes a missing journal count as damage.
   if (!(await exists(join(folder, 'store.json')))) await appendFile(join(folder, 'store.json'), '')
   await syncFolder(folder)
   for (const part of ['journal', ...OTHER_FILES, 'store.json']) {
@@ -28,7 +28,7 @@ export async function setStoreAside(folder: string, storeId: string): Promise<st
   return name
 }
 
-/** See `StoreFiles.clearSetAside`. */
+/** Deletes the saved copy of a damaged index. Throws DataFolderError if a whole damaged store was saved, as its data may be unique. */
 export async function clearSetAside(folder: string): Promise<void> {
   await rm(join(folder, 'index-damaged'), { recursive: true, force: true })
   const store = (await readdir(folder)).find((name) => name.startsWith(PREFIX))

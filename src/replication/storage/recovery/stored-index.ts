@@ -33,12 +33,12 @@ const PAGE_COUNT = 4_096
 /** The contents of the index at startup, before the journal is replayed. */
 export interface FoundIndex {
   readonly trusted: Trust
-  /** The maximum over all batches found, including those after a gap. */
+  /** The highest number and LSN of any index batch found, including batches after a lost one. */
   readonly highestNumber: number
   readonly highestLsn: number
-  /** Keys of all batch rows, including damaged ones. The final batch of the recovery deletes them. */
+  /** Keys of the rows that track index batches, including damaged rows. The final batch of the recovery deletes them. */
   readonly batchKeys: readonly Uint8Array[]
-  /** The index is behind the floor: call `clearIndex`, then replay the whole journal. */
+  /** The index lags behind the journal's garbage collection, so it must be rebuilt: call `clearIndex`, then replay the whole journal. */
   readonly isRebuilt: boolean
   /** A row is damaged, or the index was marked as damaged earlier. None of it may be used. */
   readonly isDamaged: boolean
@@ -61,8 +61,8 @@ interface Collected {
 }
 
 /**
- * Reads the index rows that recovery needs. If the index is behind the floor, all rows derived from the journal must be
- * rebuilt. Trusted applied state is kept even then, because chosen entries never change.
+ * Reads the index rows that recovery needs. If the index lags behind the journal's garbage collection, all rows derived from the journal
+ * must be rebuilt. Intact state machine data is kept even then, because chosen entries never change.
  */
 export async function readIndex(base: KeyValue, floorLsn: number): Promise<FoundIndex> {
   const collected = await collect(base)
@@ -77,8 +77,8 @@ export async function readIndex(base: KeyValue, floorLsn: number): Promise<Found
 }
 
 /**
- * Resets the trusted position before deleting rows, so that the rebuild restarts after a crash. Every batch is synced,
- * because recovery would trust the index if only a later batch survived.
+ * Deletes the index rows that derive from the journal. First resets the index's recorded LSN, so that the rebuild restarts after a crash.
+ * Every batch is synced, because recovery would trust the index if only a later batch survived.
  */
 export async function clearIndex(base: KeyValue, found: FoundIndex): Promise<void> {
   const key = batchKey(BASE_NUMBER)
@@ -168,7 +168,7 @@ function keep<T>(rows: Map<GroupId, T>, group: GroupId, row: T | undefined): boo
   return true
 }
 
-/** Trusts batches up to the first gap: LevelDB may lose unsynced batches and still keep later ones (J1). */
+/** How far the index is complete: up to the first missing batch. LevelDB may lose unsynced batches and still keep later ones. */
 function trustOf(collected: Collected): Trust {
   let number = collected.base?.number ?? 0
   let lsn = collected.base?.toLsn ?? 0

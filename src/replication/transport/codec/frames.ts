@@ -60,14 +60,14 @@ export interface EncodedFrame {
   readonly byteLength: number
 }
 
-/** The payload is a view of the received flush. */
+/** A frame from a peer. The payload is a view of the receive buffer, not a copy. */
 export interface ReceivedFrame {
   readonly group: GroupId
   readonly type: number
   readonly payload: Buffer
 }
 
-/** Does not copy large byte arrays. Throws `FrameTooLargeError`. */
+/** Encodes a payload as a frame, without copying large byte arrays. Throws `FrameTooLargeError`. */
 export function encodeFrame<Payload>(
   group: number,
   { type, layout }: FrameFormat<Payload>,
@@ -101,7 +101,7 @@ export function decodePayload<Payload>({ layout }: FrameFormat<Payload>, frame: 
   return layout.read(new ByteReader(frame.payload))
 }
 
-/** Splits a verified flush into frames. Throws `MalformedBytesError` at a truncated frame. */
+/** Splits an authenticated batch of frames into single frames. Throws `MalformedBytesError` at a truncated frame. */
 export function* framesOf(flush: Buffer): Generator<ReceivedFrame> {
   let position = 0
   while (position < flush.length) {
@@ -147,7 +147,7 @@ const LANE_OF_KIND: Readonly<Record<MessageKind, LaneName>> = {
   repairTrimmed: 'bulk',
 }
 
-/** A promise with a large suffix uses `data`, so that it does not delay heartbeats. */
+/** Chooses a message's lane. A promise with many entries uses `data` instead of the control lane, so it does not delay heartbeats. */
 export function laneOf(message: Message, byteLength: number): LaneName {
   const lane = LANE_OF_KIND[message.kind]
   return lane === 'ctl' && byteLength > CONTROL_MESSAGE_BYTES_MAX ? 'data' : lane

@@ -12,12 +12,12 @@ import {
 import type { BrokerId, StoreId } from '../../../base/ids.ts'
 import type { Heartbeat, SeenStore, StoreReport, StoreStart } from '../../../consensus/detector/heartbeat.ts'
 
-// The bits of `flags`. A reader ignores the others.
+// The bits of a heartbeat's `flags` byte. A reader ignores unknown bits.
 const STALLED = 1
 const DRAINING = 2
 const FENCED = 4
 const FULL = 8
-/** With either of these flags, the size of the jump follows the heartbeat. Older readers ignore it. */
+/** The sender's wall clock has jumped. With either flag, the size of the jump follows the heartbeat; older readers ignore it. */
 const JUMPED_AHEAD = 16
 const JUMPED_BACK = 32
 

@@ -23,7 +23,7 @@ import {
 const entries = listOf(u32, entry)
 const rows = sizedBytes(u32)
 
-/** The layouts that only messages use. The JSON codec recognizes them. */
+/** The binary layouts of entry lists and checkpoint rows. Exported so that the JSON codec can map them to its schemas. */
 export const MESSAGE_PARTS = { entries, rows }
 
 /** The frame type of every message, and its fields in wire order. Never change or reuse a type. */

@@ -10,7 +10,7 @@ import { BALLOT, CHECKPOINT, ENTRY } from '../../paxos-codec.ts'
 import { RequestProblem } from '../http-messages.ts'
 import { entriesOf, MESSAGE_FIELDS, MESSAGE_PARTS } from './message-codec.ts'
 
-/** The end of the sentence that rejects a value. `parseFields` puts the field's name before it. */
+/** A Zod error option that says "must be …, but is …". `parseFields` puts the field's name before it. */
 const mustBe = (what: string) => ({
   error: ({ input }: { readonly input?: unknown }) =>
     `must be ${what}, but is ${JSON.stringify(input) ?? 'missing'}`,
@@ -81,7 +81,7 @@ const SCHEMAS = new Map<unknown, z.ZodType>([
   [MESSAGE_PARTS.rows, base64],
 ])
 
-/** Fields that may be omitted unless a later checkpoint part is meant. */
+/** Fields that default to 0 in JSON messages. They matter only for the later parts of a checkpoint transfer. */
 const ZERO_BY_DEFAULT = ['resetSlot', 'part']
 
 function schemaOf(kind: MessageKind) {

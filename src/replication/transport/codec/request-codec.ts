@@ -3,7 +3,7 @@ import { asBuffer, MalformedBytesError } from '../../../base/codec/bytes.ts'
 import { mapped, remainingBytes, shortText, struct, u32, u64 } from '../../../base/codec/layout.ts'
 import { SynodError, type ErrorCode, type ErrorFacts } from '../../../base/errors.ts'
 
-/** A request on the `fwd` lane. Its `id` is chosen by the sender, and is unique within a session. */
+/** A request to another broker. Its `id` is chosen by the sender, and is unique within a connection. */
 export const REQUEST = struct({
   id: u64,
   /** The time remaining when the request was sent. It is relative, so clocks need not agree. */
@@ -23,12 +23,12 @@ export const CANCEL = struct({ id: u64 })
 export const FAILURE = struct({ id: u64, error: mapped(remainingBytes, errorToBytes, errorFromBytes) })
 
 /**
- * No request has this id. A failure with it is the last frame of a stopping broker, and its fact `lastId` is the highest id
- * that the broker has received.
+ * A reserved request id. A stopping broker's last frame is an error with this id, whose `facts.lastId` is the highest request id that the
+ * broker has received.
  */
 export const GOODBYE_ID = 0
 
-/** A larger error is sent without its facts. */
+/** A larger error is sent without its structured details (`facts`), and with its texts shortened. */
 const ERROR_BYTES_MAX = 64 * 1024
 
 function errorToBytes(error: SynodError): Uint8Array {

@@ -8,16 +8,16 @@ import { FLUSH_BYTES, WRITE_TIMEOUT_MS } from '../limits.ts'
 import type { HttpConnection } from '../sockets.ts'
 import type { LaneQueue } from './lane-queue.ts'
 
-/** A flush failed authentication: it was forged, corrupted, replayed or reordered. */
+/** A flush (a batch of frames) failed authentication: it was forged, corrupted, replayed or reordered. */
 export class ForgedFlushError extends Error {
   override readonly name = 'ForgedFlushError'
 }
 
 const LENGTH_BYTES = 4
-/** Size of the authentication tag at the end of a flush. */
+/** Size of the authentication tag at the end of each batch of frames. */
 const TAG_BYTES = 16
 const NONCE_BYTES = 12
-/** Shared by all tags: a cipher copies its nonce when it is created. */
+/** One buffer serves all authentication tags, which is safe because a cipher copies its nonce when it is created. */
 const nonce = Buffer.alloc(NONCE_BYTES)
 
 /**
@@ -42,12 +42,12 @@ export interface FlushTuning {
 export interface FlushReaderOptions {
   readonly keys: KeyRing
   readonly tagOf: typeof flushTag
-  /** Checked against the announced length before the flush is buffered. */
+  /** The size limit of one batch of frames. Its announced length is checked before it is buffered. */
   readonly bytesMax: number
   readonly onFlush: (flush: Buffer) => void
 }
 
-/** Reassembles flushes from socket chunks, and delivers each one only after verifying its tag. */
+/** Reassembles flushes (batches of frames) from socket chunks, and delivers each only after verifying its authentication tag. */
 export class FlushReader {
   readonly #keys: KeyRing
   readonly #tagOf: typeof flushTag
@@ -72,7 +72,7 @@ export class FlushReader {
     this.#bytesMax = value
   }
 
-  /** Throws `MalformedBytesError` or `ForgedFlushError`. The reader must not be used after an error. */
+  /** Adds received bytes. Throws `MalformedBytesError` or `ForgedFlushError`, after which the reader must not be used. */
   push(chunk: Buffer): void {
     if (this.#isClosed) return
     this.#chunks.push(chunk)
@@ -187,14 +187,14 @@ export class FlushWriter {
     return !this.#isClosed && this.#inFlightBytes < this.#options.tuning.inFlightBytesMax
   }
 
-  /** Call it after queueing a frame. */
+  /** Schedules a write to the socket. Call it after queueing a frame. */
   wake(): void {
     if (this.#isScheduled || !this.#mayWrite) return
     this.#isScheduled = true
     this.#options.clock.soon(this.#flush)
   }
 
-  /** Sends an empty flush, as proof of the key or as a keepalive. Skipped under backpressure. */
+  /** Sends an authenticated batch without frames, as proof of the session key or as a keepalive. Skipped under backpressure. */
   writeEmpty(): void {
     if (this.#mayWrite) this.#write([], 0)
   }

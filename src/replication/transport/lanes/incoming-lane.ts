@@ -25,14 +25,14 @@ export interface IncomingLaneOptions {
   readonly keys: SessionKeys
   readonly connection: IncomingConnection
   readonly handlers: TransportHandlers
-  /** Called when the peer's first flush has proven that it holds the session key. */
+  /** Called when the peer's first authenticated data has proven that it holds the session key. */
   onProven(lane: IncomingLane): void
-  /** Called for each verified flush. */
+  /** Called for each authenticated batch of frames from the peer. */
   onHeard(): void
   onEnd(lane: IncomingLane): void
 }
 
-/** One lane that a peer has opened to this broker: verifies each flush, and hands its frames to the handlers. */
+/** One lane that a peer has opened to this broker: authenticates each batch of frames, and passes the frames to the handlers. */
 export class IncomingLane {
   readonly lane: LaneName
   readonly from: BrokerId
@@ -56,7 +56,7 @@ export class IncomingLane {
     const { connection } = options
     const { lane } = options.opening
     const { counters, clock, tuning } = options.context
-    // Accept only an empty flush until the peer has proven the key.
+    // Accept no frames (`bytesMax: 0`) until the peer has proven that it holds the session key, by sending an empty batch.
     this.#reader = new FlushReader({
       keys: options.keys.forward,
       tagOf: tuning.tagOf,
@@ -78,7 +78,7 @@ export class IncomingLane {
     connection.read({ onData: (chunk) => this.#onData(chunk), onEnd: () => this.close() })
   }
 
-  /** Stops reading, and queues the last response. */
+  /** For a graceful shutdown: stops reading, and queues a last response that says which of the peer's requests have arrived. */
   sayGoodbye(): void {
     this.#reader.close()
     if (this.#isProven) this.#requests?.sayGoodbye()
@@ -108,7 +108,7 @@ export class IncomingLane {
 
   #onData(chunk: Buffer): void {
     this.#options.context.counters.lanes[this.lane].bytesIn += chunk.length
-    // Also respond to a partial flush, because a large one may take longer than the peer's keepalive timeout.
+    // Send a keepalive even before a batch of frames is complete, because a large one may outlast the peer's keepalive timeout.
     if (this.#isProven) this.#sendKeepalive()
     try {
       this.#reader.push(chunk)
@@ -144,7 +144,7 @@ export class IncomingLane {
     const message = decodePayload(formatOfType(frame.type), frame)
     const damaged = damagedEntryOf(message)
     if (damaged === undefined) return handlers.onMessage(from, frame.group, message)
-    // The frame itself is well-formed, so the lane stays open.
+    // Drop a message with a corrupt entry. The frame itself is well-formed, so the lane stays open.
     context.counters.damagedFrames++
     const reason = `The body of slot ${damaged.slot} fails its checksum.`
     const facts = { from, group: frame.group, kind: message.kind, reason }
@@ -161,7 +161,7 @@ export class IncomingLane {
     this.#writer.wake()
   }
 
-  /** The keepalive is the peer's only evidence that its data still arrives on this lane. */
+  /** Sends a keepalive, at most one per `KEEPALIVE_MS`. It is the peer's only evidence that its data still arrives on this lane. */
   #sendKeepalive(): void {
     const now = this.#options.context.clock.nowMs()
     if (now - this.#keepaliveAtMs < KEEPALIVE_MS) return

@@ -25,7 +25,7 @@ export interface IncomingLanesOptions {
   readonly context: LaneContext
   readonly handlers: TransportHandlers
   onHeard(peer: BrokerId): void
-  /** The peer has opened its `ctl` lane, so it is up and can be dialled immediately. */
+  /** The peer has opened its control lane, so it is up and can be dialled immediately. */
   onArrived(peer: BrokerId): void
 }
 
@@ -46,7 +46,7 @@ export class IncomingLanes {
   readonly #options: IncomingLanesOptions
   readonly #proven = new Map<string, IncomingLane>()
   readonly #all = new Set<IncomingLane>()
-  /** Former peers. */
+  /** Brokers that are no longer peers. Their lanes are rejected. */
   readonly #removed = new Set<BrokerId>()
 
   constructor(options: IncomingLanesOptions) {
@@ -120,7 +120,7 @@ export class IncomingLanes {
     this.#options.context.counters.lanesLost++
   }
 
-  /** Verifies the proof first, so that an unauthenticated client learns nothing about the cluster. */
+  /** Validates a request to open a lane. Checks its HMAC first, so that an unauthenticated client learns nothing about the cluster. */
   #openingOf(headers: HttpHeaders, laneName: string | null): Opening {
     const { context } = this.#options
     const opening = claimedOpening(headers, laneName)
@@ -135,7 +135,7 @@ export class IncomingLanes {
       const detail = `This broker also has id ${opening.from}: two brokers must not have the same id.`
       throw new RequestProblem(409, SAME_BROKER_ID, detail)
     }
-    // This is normal during bootstrap: the first broker learns the cluster id just before the others.
+    // Having no cluster id yet is normal during bootstrap, when one broker learns it just before the others. The peer will retry.
     if (context.clusterId() === '' && opening.clusterId !== '')
       throw new RequestProblem(503, 'No cluster yet', 'This broker has not joined a cluster yet.')
     if (opening.clusterId !== context.clusterId()) {

@@ -8,7 +8,7 @@ import type { Sockets } from '../sockets.ts'
 import type { PeerAddress } from '../transport.ts'
 import { flushTag, type FlushTuning } from './flush.ts'
 
-/** Only simulators change these. Their traffic would never reach the real limits. */
+/** The limits of lanes. Only simulators change them, because their traffic would never reach the real limits. */
 export interface LaneTuning extends FlushTuning {
   /** The size limit of the frames that wait for an outgoing lane. */
   readonly queueBytesMax: Readonly<Record<LaneName, number>>

@@ -12,7 +12,7 @@ export const LANE_PATH = '/internal/v1/paxos/stream'
 /** The problem title that reports a duplicate broker id. */
 export const SAME_BROKER_ID = 'Same broker id'
 
-/** Larger than a jumbo frame. */
+/** A filler header that makes a handshake larger than a jumbo frame, so that it fails on a link that drops large packets. */
 const PADDING = { 'synod-padding': '0'.repeat(9_000) }
 
 /**
@@ -42,15 +42,15 @@ export interface Acceptance {
 }
 
 export interface SessionKeys {
-  /** `forward` authenticates the dialer's flushes, and `backward` the listener's. */
+  /** `forward` authenticates data from the connecting broker, and `backward` data from the listening one. */
   readonly forward: KeyRing
   readonly backward: KeyRing
 }
 
 /**
- * Both sides prove the cluster key in their headers: the dialer over its own fields, the listener over those of both
- * sides. The dialer's proof could be replayed, so the listener also requires an empty first flush. Its tag uses a
- * session key that depends on the listener's nonce.
+ * The HMAC with which the connecting broker proves that it has the cluster secret. It covers only that broker's own fields and could be
+ * replayed, so the listener also requires an empty first batch of frames. That batch is authenticated with a session key that depends on
+ * the listener's nonce.
  */
 export function openingProof(key: Buffer, opening: Opening): string {
   return prove(key, 'open', [...openingFacts(opening)])
@@ -89,7 +89,7 @@ export function notAuthenticated(): RequestProblem {
   return new RequestProblem(401, 'Not authenticated', 'The proof of the cluster secret is invalid.')
 }
 
-/** Proofs that come before the agreement on a version name this one. It never changes, so that any two brokers can check them. */
+/** The protocol version in HMACs that are sent before a version is agreed. It never changes, so any two brokers can check them. */
 const FIRST_VERSION = 4
 
 /** HMAC-SHA256 in hex. The input is JSON, so that different lists never produce the same bytes. */
@@ -143,7 +143,7 @@ export function addressHeader(
   return { [HEADER.ADDRESS]: [...parts, addressProof(key, opening, parts)].join(' ') }
 }
 
-/** Undefined when the header is missing or its proof is wrong. */
+/** The address that the connecting broker announces. Undefined if the header is missing or its HMAC is wrong. */
 export function announcedAddress(
   keys: KeyRing,
   opening: Opening,

@@ -22,7 +22,7 @@ interface Handle {
   frame: OutgoingFrame | undefined
 }
 
-/** Shorter arrays are not compacted. */
+/** The queue's array is cleared of sent and dropped frames only once it has at least this many elements. */
 const SWEEP_MIN = 64
 
 /**
@@ -33,7 +33,7 @@ export class LaneQueue {
   readonly #bytesMax: number
   readonly #onDropped: () => void
   #handles: Handle[] = []
-  /** All handles before this index are empty. */
+  /** All frames before this index have been sent or dropped. */
   #head = 0
   /** The handles of Accepts, in order. */
   #accepts: Handle[] = []
@@ -104,7 +104,7 @@ export class LaneQueue {
     invariant(this.#bytes === 0 && this.#count === 0, 'A cleared queue is empty.')
   }
 
-  /** Returns false if only `newest` and a heartbeat remain. */
+  /** Drops the oldest Accept, or else the oldest other frame. Returns false if only `newest` and a heartbeat remain. */
   #dropOldestBut(newest: Handle): boolean {
     for (; this.#acceptsHead < this.#accepts.length; this.#acceptsHead++) {
       const accept = this.#accepts[this.#acceptsHead]

@@ -61,7 +61,7 @@ export interface LaneSessionOptions {
   readonly peer: BrokerId
   readonly address: PeerAddress
   readonly context: LaneContext
-  /** Both sides have proven the key. Flushes with these keys may be written to the connection. */
+  /** Called when the handshake has succeeded. Frames may now be written to the connection, authenticated with these keys. */
   onOpen(connection: HttpConnection, keys: KeyRing): void
   /** Receives the verified frames of the response body. */
   onFlush(flush: Buffer): void
@@ -75,13 +75,13 @@ const REASON_BYTES_MAX = 2_048
 /** One connection attempt and, if it succeeds, the connection: an HTTP exchange in which both bodies stay open. */
 export class LaneSession {
   readonly clusterId: string
-  /** When data last arrived from the peer, even a partial flush. */
+  /** When any bytes last arrived from the peer, even an incomplete batch of frames. */
   heardAtMs = 0
   readonly #options: LaneSessionOptions
   readonly #opening: Opening
   readonly #connection: HttpConnection
   readonly #dialTimer: Timer
-  /** At most one of these two is set, by the response's status. */
+  /** Reads the body of a 200 response. For any other status, `#rejection` is set instead. */
   #reader: FlushReader | undefined
   #rejection: { readonly status: number; readonly body: BodyChunks } | undefined
   #hasEnded = false
@@ -115,7 +115,7 @@ export class LaneSession {
         onEnd: (failure) => this.#onBodyEnd(failure),
       },
     )
-    // After a pause of this process, the response may have arrived but not been read yet.
+    // Wait one more event loop turn before timing out: after a pause of this process, the response may have arrived but be unread.
     this.#dialTimer = clock.later(() => clock.soon(() => this.#onDialTimeout()), DIAL_TIMEOUT_MS)
   }
 

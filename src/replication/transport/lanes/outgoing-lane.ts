@@ -23,13 +23,13 @@ export interface OutgoingLaneOptions {
   readonly lane: LaneName
   readonly peer: BrokerId
   readonly context: LaneContext
-  /** Called before each attempt. */
+  /** The address to dial. Called before each connection attempt. */
   address(): PeerAddress
-  /** Called before each attempt. After returning false, the owner must call `dial` later. */
+  /** Whether the lane may connect now. Called before each attempt; after returning false, the owner must call `dial` later. */
   mayDial(): boolean
   onOpen(): void
   onFlush(flush: Buffer): void
-  /** Called after the queue has been cleared. */
+  /** Called when a connection or an attempt has ended, after the queued frames were dropped. */
   onEnd(end: SessionEnd): void
 }
 
@@ -155,7 +155,7 @@ export class OutgoingLane {
       onStalled: () => this.reset('The peer stopped accepting data.'),
     })
     this.#writer = writer
-    // The empty first flush proves that the handshake was not a replay.
+    // Send an empty batch first. Its authentication tag proves to the peer that the handshake was not a replay.
     writer.writeEmpty()
     writer.wake()
     this.#options.onOpen()
@@ -200,7 +200,7 @@ export class SilenceWatch {
     this.#isUsed = true
   }
 
-  /** Call it periodically. On 'probe', send an empty flush. On 'lost', reconnect. */
+  /** Call it periodically. On 'probe', send an empty batch of frames to get a keepalive back. On 'lost', reconnect. */
   check(nowMs: number, heardAtMs: number): 'probe' | 'lost' | undefined {
     if (this.#probedAtMs > heardAtMs) return nowMs - this.#probedAtMs >= SILENCE_MS_MAX ? 'lost' : undefined
     // Wait longer than the peer's keepalive interval, so that its rate limit does not suppress the response.

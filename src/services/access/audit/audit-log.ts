@@ -119,7 +119,7 @@ export class AuditLog implements Audit {
     this.#losses.set(principal, (this.#losses.get(principal) ?? 0) + 1)
   }
 
-  /** Tells the readers of the topic whose events they must look up in this broker's log. */
+  /** Writes an 'events-lost' event for each principal with dropped events, so that readers know to look in this broker's log. */
   #recordLosses(): void {
     const losses = [...this.#losses]
     this.#losses.clear()

@@ -4,8 +4,8 @@ import type { AuditEvent } from './events.ts'
 
 export const WINDOW_MS = 60_000
 /**
- * How many distinct refusals one window reports. A source is the address of an unauthenticated caller, or one operation of an authenticated
- * one. The two have separate totals, because anyone can exhaust the total for unauthenticated callers.
+ * How many distinct refusals are reported per minute. A source is an unauthenticated address, or one operation of a principal.
+ * Unauthenticated callers (`strangers`) have a total of their own, because anyone can exhaust it.
  */
 export const KINDS_MAX = { perSource: 20, strangers: 500, callers: 5_000 }
 
@@ -60,7 +60,7 @@ export class RefusalWindow {
     this.#emit(event)
   }
 
-  /** Ends the window, and emits its summaries. */
+  /** Ends the current minute of counting, and emits a summary for each refusal that was repeated. */
   close(): void {
     this.#timer?.cancel()
     this.#timer = undefined

@@ -26,7 +26,7 @@ export interface TopicWriterOptions {
   readonly newId: () => string
   /** Called once for each period in which events are dropped. */
   readonly onLoss: () => void
-  /** Called when such a period has ended, and the buffer is empty again. */
+  /** Called when the buffer is empty again after events were dropped. */
   readonly onRoom: () => void
   /** Called once for each period in which appends keep failing. */
   readonly onStuck: (error: unknown) => void
@@ -98,7 +98,7 @@ export class TopicWriter {
   }
 
   #appendSoon(): void {
-    // A caller could otherwise fill the buffer within one pause.
+    // A full batch skips the pause between appends. A caller could otherwise fill the buffer within one pause.
     const isBatchFull = this.#buffer.length >= BATCH_MAX.events || this.#bufferedBytes >= BATCH_MAX.bytes
     const isDue = this.#pause === undefined || (isBatchFull && this.#failureCount === 0)
     if (isDue && this.#buffer.length > 0) void this.#append()
@@ -131,7 +131,7 @@ export class TopicWriter {
       while (this.#buffer.length > 0 && !this.#isStopped) await this.#appendBatch(destination.log, topic)
     } catch (error) {
       if (++this.#failureCount === FAILURES_UNTIL_WARNING) this.#options.onStuck(error)
-      // The partition has forgotten this producer, or an unsafe recovery has lost its last batches.
+      // Start over with a new producer id: the partition has forgotten this one, or an unsafe recovery has lost its last batches.
       if (error instanceof SynodError && error.code === 'sequence-gap') this.#producer = undefined
     }
   }

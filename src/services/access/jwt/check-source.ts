@@ -6,7 +6,7 @@ import { fetchDiscovery, fetchKeys } from './fetch-keys.ts'
 import { sourceOf } from './issuer-keys.ts'
 import { ISSUER_KEYS_MAX, readKeySet, suits, type KeySet } from './public-keys.ts'
 
-/** The host goes into the console's Content Security Policy, and the browser is sent to the URL. */
+/** A valid login URL. It is strict because browsers are sent there, and its host goes into the console's Content Security Policy. */
 const BROWSER_URL = /^https?:\/\/[\w.-]+(?::\d+)?(?:\/[^\s#]{0,2000})?$/
 
 /**
@@ -48,7 +48,7 @@ async function checkKeys(spec: JwtIssuerSpec, before: JwtIssuerSpec | undefined)
   return spec
 }
 
-/** The endpoints are stored, so that serving the console never depends on the issuer. */
+/** Discovers and validates the login's OAuth endpoints. They are stored, so that serving the console never depends on the issuer. */
 async function withEndpoints(
   login: ProviderLogin,
   spec: JwtIssuerSpec,

@@ -9,13 +9,13 @@ const TOLERANCE_MS = 30_000
 /** The end of the year 9999. Later times cannot be written as RFC 3339. */
 const SECONDS_MAX = 253_402_300_000
 
-/** The part of a proof that depends on the claims. */
+/** The audience that a JWT matched, and the issuer's settings for which claims hold the audience and the subject. */
 type Reading = Pick<JwtIdentity['proof'], 'audience' | 'audienceClaim' | 'subjectClaim'>
 
 /** Checks that a JWT whose signature is verified is meant for this cluster. Errors: 'unauthenticated'. */
 export function readingOf(claims: Claims, issuer: JwtIssuer): Reading {
   const { audienceClaim, subjectClaim } = issuer
-  // The access tokens of Cognito name only their client. A JWT that has `aud` is never judged by its client.
+  // Amazon Cognito's access tokens have no `aud`, so use their `client_id` as the audience. Never do so for a JWT that has `aud`.
   const isCognito = claims['aud'] === undefined && claims['token_use'] === 'access'
   const claim = audienceClaim ?? (isCognito ? 'client_id' : 'aud')
   const named = [claimAt(claims, claim)].flat()
@@ -42,7 +42,7 @@ export function statementOf(claims: Claims, issuer: JwtIssuer, nowMs: number): S
   const subject = subjectOf(claims, issuer)
   const [expiresAtMs, notBeforeMs, issuedAtMs] = ['exp', 'nbf', 'iat'].map((name) => timeOf(claims, name))
   if (expiresAtMs === undefined) throw rejected('has no `exp` claim', 'The issuer must let its JWTs expire.')
-  // A JWT that claims to be from the future would get past `issuedAfter`.
+  // Reject a future `iat` as well as a future `nbf`. Such a JWT would escape revocation by the issuer's `issuedAfter` setting.
   const validFromMs = Math.max(notBeforeMs ?? 0, issuedAtMs ?? 0)
   if (validFromMs > nowMs + TOLERANCE_MS)
     throw rejected(

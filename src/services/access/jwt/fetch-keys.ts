@@ -40,7 +40,7 @@ export async function fetchDiscovery(source: KeySource): Promise<Record<string, 
   return discover(source.issuer, { trust: trustOf(source), signal: AbortSignal.timeout(FETCH_MS) })
 }
 
-/** OpenID Connect Discovery 1.0, section 4. */
+/** Fetches and checks the issuer's discovery document (OpenID Connect Discovery 1.0, section 4). */
 async function discover(issuer: string, options: FetchOptions): Promise<Record<string, unknown>> {
   const url = `${issuer.replace(/\/$/, '')}/.well-known/openid-configuration`
   const document: Record<string, unknown> = { ...((await getJson(url, options)) as object) }
@@ -55,7 +55,7 @@ async function findKeys(issuer: string, options: FetchOptions): Promise<string> 
   if (typeof jwksUrl !== 'string' || !URL.canParse(jwksUrl))
     throw new Error(`the discovery document of ${issuer} names no keys`)
   const { href, protocol } = new URL(jwksUrl)
-  // Otherwise a remote issuer could make the broker call the services on its own machine.
+  // Only a local issuer may name a plain HTTP URL. Otherwise a remote one could make the broker call services on the broker's machine.
   if (protocol === 'https:' || isLocal(new URL(issuer))) return href
   throw new Error(`the discovery document of ${issuer} names keys at an address without HTTPS`)
 }

@@ -19,7 +19,7 @@ export interface IssuerKeysOptions {
   readonly onWithdrawn: () => void
 }
 
-/** A digest of where the keys come from. Keys in the entry are left out, so that adding one disturbs no caller. */
+/** A digest of where an issuer's keys come from. It leaves out inline keys (`jwks`), so that adding one invalidates no JWT. */
 export function sourceOf({ issuer, jwks, jwksUrl, ca }: KeySource): string {
   return hash('sha256', JSON.stringify([issuer, jwks !== undefined, jwksUrl, ca]), 'base64url')
 }
@@ -47,7 +47,7 @@ export class IssuerKeys {
     else this.#replace(issuer.jwks.keys)
   }
 
-  /** Takes a new version of the entry, which has the same source. */
+  /** Takes new settings of the issuer. Its keys must still come from the same source. */
   update(issuer: JwtIssuer): void {
     this.#issuer = issuer
     if (issuer.jwks !== undefined) this.#replace(issuer.jwks.keys)
@@ -69,13 +69,13 @@ export class IssuerKeys {
     return this.#isUsable && this.#fingerprints.has(fingerprint)
   }
 
-  /** Whether a key that was published at some time is gone by now. Another broker may have fetched it before this one. */
+  /** Whether the issuer has withdrawn a key. A fetch from before `publishedAtMs` proves nothing: another broker may be ahead. */
   isWithdrawn(fingerprint: string, publishedAtMs: number): boolean {
     if (this.#fingerprints.has(fingerprint)) return false
     return this.#issuer.jwks !== undefined || (this.#fetchedAtMs ?? -Infinity) >= publishedAtMs
   }
 
-  /** Looks for new keys, unless it has just done so. Anyone can send a JWT with an unknown key. */
+  /** Fetches the keys again after a JWT with an unknown key. This is rate-limited, because anyone can send such a JWT. */
   async refresh(): Promise<void> {
     const nowMs = this.#options.clock.nowMs()
     if (this.#issuer.jwks !== undefined) return

@@ -2,7 +2,7 @@ import { createPublicKey, hash } from 'node:crypto'
 import type { Algorithm, PublicJwk } from '../issuers.ts'
 
 export const ISSUER_KEYS_MAX = 50
-/** Smaller keys can be broken, and larger ones make each forged JWT expensive. */
+/** The accepted RSA key sizes. Smaller keys can be broken, and larger ones make each forged JWT expensive to check. */
 const RSA_BITS = { min: 2_048, max: 8_192 }
 const MEMBERS = ['kty', 'kid', 'alg', 'crv', 'x', 'y', 'n', 'e']
 const SECRET_MEMBERS = ['d', 'k', 'priv']
@@ -23,7 +23,7 @@ const KEY_TYPES: Readonly<Record<Algorithm, string>> = {
 
 export interface KeySet {
   readonly keys: readonly PublicJwk[]
-  /** Why each of the other keys cannot verify JWTs. */
+  /** For each published key that was skipped, why it cannot verify JWTs. */
   readonly skipped: readonly string[]
   /** The skipped keys that are secret or private, weak or malformed, and not just meant for something else. */
   readonly faulty: readonly string[]
@@ -42,7 +42,7 @@ export function readKeySet(jwks: unknown): KeySet | undefined {
   }
 }
 
-/** Issuers that run on .NET write the members that a key lacks as null, or as an empty list. */
+/** Removes properties that are null or an empty list, which is how issuers that run on .NET write missing ones. */
 function withoutUnset(jwk: object): Record<string, unknown> {
   const isUnset = (value: unknown) => value === null || (Array.isArray(value) && value.length === 0)
   return Object.fromEntries(Object.entries(jwk).filter(([, value]) => !isUnset(value)))

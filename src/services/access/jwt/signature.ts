@@ -4,9 +4,9 @@ import type { Claims } from '../statement.ts'
 import { SynodError } from '../../../base/errors.ts'
 import { suits } from './public-keys.ts'
 
-/** A JWT without `kid` fits every key of its type, and each costs a verification. */
+/** The most keys tried for one JWT. A JWT without `kid` fits every key of its type, and each costs a verification. */
 const CANDIDATES_MAX = 10
-/** ID tokens and access tokens. Other types, such as logout tokens and DPoP proofs, do not authenticate a caller. */
+/** The accepted `typ` headers: ID tokens and access tokens. Others, such as logout tokens and DPoP proofs, authenticate no caller. */
 const TYPES = /^(?:application\/)?(?:jwt|at\+jwt|jose)$/i
 const UTF8 = new TextDecoder('utf-8', { fatal: true })
 
@@ -44,13 +44,13 @@ export function readSigned(text: string): Signed {
   return { text, algorithm, keyId: kid, payload: decoded[1]! }
 }
 
-/** Errors: 'unauthenticated'. */
+/** Parses the header or the payload of a JWT. Throws 'unauthenticated' unless it is a JSON object. */
 export function readObject(bytes: Buffer): Claims {
   try {
     const value: unknown = JSON.parse(UTF8.decode(bytes))
     if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Claims
   } catch {
-    // The parser's message would quote the credential.
+    // Discard the parser's error, because its message would quote the credential.
   }
   throw malformed()
 }

@@ -17,7 +17,7 @@ import {
   type Signed,
 } from './signature.ts'
 
-/** Verifications run in Node's pool of four threads, which also syncs the journal. */
+/** The most concurrent signature checks. They run in Node's pool of four threads, which also syncs the journal. */
 const VERIFYING_MAX = 2
 const WAITING_MAX = 1_000
 const CACHE_MAX = { count: 10_000, bytes: 16 * 1024 * 1024 }
@@ -103,7 +103,7 @@ export class JwtVerifier implements Jwts {
     return this.#known.get(name)
   }
 
-  /** The unverified `iss` only selects an entry. It never becomes an address. */
+  /** Finds the configured issuer that the JWT's `iss` names. That claim is not verified yet, so it is never used as an address. */
   #choose({ iss }: Claims, { algorithm }: Signed): Known {
     this.followIssuers()
     const known = [...this.#known.values()].find(({ issuer }) => issuer.issuer === iss)
@@ -119,14 +119,14 @@ export class JwtVerifier implements Jwts {
   async #verify(signed: Signed, { issuer, keys }: Known, address: string): Promise<JwtIdentity> {
     let tried = keys.current
     let signer = await this.#findSigningKey(signed, tried, address)
-    // The issuer may have a new key. A fetch that is already running may be too early for it, so another can follow.
+    // If no key fits, the issuer may have a new one. Wait for a running fetch, and then start another, as the first may have missed it.
     for (const update of [() => keys.fetching, () => keys.refresh()]) {
       if (signer !== undefined) break
       await update()
       if (keys.current !== tried) signer = await this.#findSigningKey(signed, (tried = keys.current), address)
     }
     if (signer === undefined) throw unverified(signed, keys)
-    // Parsed again, because forged claims can take twenty times their size in memory while they wait.
+    // Parse the claims again instead of keeping them while queued: parsed, forged claims can take twenty times their size in memory.
     const claims = readObject(signed.payload)
     const nowMs = this.#options.wallMs()
     const publishedAtMs = keys.status.fetchedAtMs ?? nowMs
@@ -175,7 +175,7 @@ export class JwtVerifier implements Jwts {
   }
 }
 
-/** The reason of a failed fetch names internal addresses, so only administrators see it. */
+/** The error for a JWT that no key verifies. It omits why a fetch of keys failed, because that names internal addresses. */
 function unverified(signed: Signed, keys: IssuerKeys): SynodError {
   if (candidatesFor(signed, keys.current).length > 0)
     return rejected(

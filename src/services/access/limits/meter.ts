@@ -7,10 +7,10 @@ import { BURST_SECONDS, type LocalLimit, type Rate, type UsageTable } from './us
 
 /** A slowed stream checks this often whether it has ended, or its limit was raised. */
 const PAUSE_MS_MAX = 500
-/** The broker cannot know when another stream will close. */
+/** The retry delay suggested at the limit of streams. It is a guess, because the broker cannot know when a stream will close. */
 const STREAM_RETRY_MS = 1_000
 
-/** The share of a request that small work counts as: a frame, a further partition, or an ack that finishes nothing. */
+/** The fraction of a request that small work costs: a WebSocket frame, an extra partition, or an ack that completes no record. */
 export const SMALL_COST = 0.1
 /** A request may read or write this many partitions at no extra cost. */
 const FREE_PARTITIONS = 10
@@ -57,17 +57,17 @@ export class Meter {
     return id === ANONYMOUS && isOpen !== true ? networkOf(this.#address) : id
   }
 
-  /** The caller in the write queue. Unlike in a pool, all users of one key are one caller. */
+  /** Identifies the caller for fair sharing of the write queue. Unlike with `holder`, all users of one key count as one caller. */
   get writer(): Pick<Holder, 'group' | 'caller'> {
     return { group: groupOf(this.principal), caller: this.callerId }
   }
 
-  /** The holder that pools charge for this request or connection. */
+  /** The identity that this request or connection is accounted to in shared resources, such as memory and queues. */
   get holder(): Holder {
     return (this.#holder ??= holderOf(this.#principal, this.#address))
   }
 
-  /** Errors: 'rate-limited' if the bucket is empty. */
+  /** Throws 'rate-limited' if the caller's token bucket for this rate is empty. */
   check(rate: Rate): void {
     const waitMs = this.waitMs(rate)
     if (waitMs > 0) throw this.#exceeded(rate, waitMs)
@@ -89,7 +89,7 @@ export class Meter {
     if (count > FREE_PARTITIONS) this.pay('requestsPerSecond', (count - FREE_PARTITIONS) * SMALL_COST)
   }
 
-  /** Pays for a request that looks at this many groups or open records. */
+  /** Charges the request rate limit for looking at this many consumer groups or unfinished records. */
   payScan(count: number): void {
     this.pay('requestsPerSecond', Math.floor(count / SCANNED_PER_REQUEST))
   }
@@ -103,7 +103,7 @@ export class Meter {
     return waitMs === 0 ? undefined : this.#pauseFor(waitMs, rate, isWanted)
   }
 
-  /** Undefined if the bucket is above zero. Otherwise a promise that resolves when it is worth asking again. */
+  /** Undefined if the caller is within this rate limit. Otherwise a short pause, after which it should check again. */
   pause(rate: Rate): Promise<void> | undefined {
     const waitMs = this.waitMs(rate)
     if (waitMs === 0) return undefined
@@ -154,7 +154,7 @@ export class Meter {
     }
   }
 
-  /** The time until the bucket is above zero. */
+  /** The time until the caller's token bucket for this rate has tokens again, or 0 if it has some now. */
   waitMs(rate: Rate): number {
     const { limits } = this.principal
     const perSecond = limits[rate]
@@ -179,7 +179,7 @@ export class Meter {
   }
 }
 
-/** Applies an owner's present limits to its work. */
+/** A meter for background work, such as a webhook, which applies the current limits of the caller that owns the work. */
 export function ownerMeter(usage: UsageTable, { id, group }: Owner, { limits }: OwnerRights): Meter {
   return new Meter(usage, { ...UNKNOWN_CALLER, id, limits }, group)
 }

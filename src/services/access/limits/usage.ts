@@ -48,7 +48,7 @@ export class UsageTable {
   readonly limitedCounts = new Map<LocalLimit, number>()
   /** Oldest first. A caller whose buckets are full needs no entry. */
   readonly #buckets = new Map<string, Buckets>()
-  /** Bounded by the connection limit. */
+  /** The number of open streams of each caller. The broker's connection limit bounds the size of this map. */
   readonly #streamCounts = new Map<string, number>()
 
   constructor(timers: Timers) {

@@ -51,7 +51,7 @@ export class LogEnds {
     await Promise.all(positions.map(checkOne))
   }
 
-  /** The topic has opened a term, so its logs may end earlier than they did. */
+  /** Drops the topic's cached log ends. Call it when a recovery or restore opens a new term, as the logs may now be shorter. */
   forgetEnds(topicId: string): void {
     this.#byTopic.get(topicId)?.forgetEnds()
   }

@@ -17,15 +17,15 @@ export interface ReplicaRange {
   readonly leader?: BrokerId | undefined
   /** The replica is not current, so the log may go on far beyond `end`. */
   readonly isPartial?: boolean | undefined
-  /** See `Partition.compactionSlot`. */
+  /** A slot that changes whenever a round of compaction may have removed records from the replica. 0 if there was none. */
   readonly compactionSlot?: number | undefined
-  /** See `Partition.gapsBelow`. */
+  /** All gaps that transactions or a restore have left in the log are below this offset. */
   readonly gapsBelow?: number | undefined
   readonly heldBack?: HeldBack | undefined
 }
 
 interface RangeRequest {
-  /** A log is named by the id of its partition's Paxos group. */
+  /** The logs to report on, each as the id of its partition's Paxos group and the end offset that the caller already knows. */
   readonly known: readonly (readonly [log: GroupId, end: number])[]
   /** How long to wait for one of the logs to grow beyond its known end. */
   readonly waitMs: number
@@ -38,7 +38,7 @@ interface Parts {
 }
 
 const REPLY_MS = 1_000
-/** Requests beyond this limit do not wait, which leaves most of the transport's capacity to other calls. */
+/** The most long polls to other brokers. Further requests return at once, which leaves most of the transport to other calls. */
 const WAITING_REQUESTS_MAX = 2_000
 
 /** Asks replicas, here or at other brokers, where their logs start and end. One request covers many partitions. */
@@ -63,11 +63,11 @@ export class RangeSources {
     return this.#parts.registry.get(log, Partition)
   }
 
-  /** This broker, if its replica keeps up with the leader. Otherwise the same as `freshest`. */
+  /** Chooses the broker to ask for a log's range: this one if its replica keeps up with the leader, otherwise `freshest`. */
   nearest(placement: PartitionPlacement, hint: BrokerId | undefined): BrokerId | undefined {
     const { router } = this.#parts
     const local = this.local(placement.group)
-    // Unlike a read, a watch for new records is of no use at a replica without a leader.
+    // Use the local replica only if it reaches its leader. Otherwise it gets no new records, and waiting for them is futile.
     return local !== undefined && standsInForLeader(local, router) && router.reachesLeader(local.group)
       ? router.calls.self
       : this.freshest(placement, hint)
@@ -139,7 +139,7 @@ export class RangeSources {
 
   async #growth({ known, waitMs }: RangeRequest, cancelled: AbortSignal | undefined): Promise<void> {
     const waits = new AbortController()
-    // Without a reason, each abort would build an exception with a stack trace.
+    // Pass null as the abort reason. Without a reason, each abort would build an exception with a stack trace.
     const endWaits = () => waits.abort(null)
     setMaxListeners(0, waits.signal)
     cancelled?.addEventListener('abort', endWaits)

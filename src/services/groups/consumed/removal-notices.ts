@@ -6,7 +6,7 @@ import type { Node } from '../../../replication/node.ts'
 import type { Call } from '../../../replication/routing/call.ts'
 import type { Metadata } from '../../metadata/machine/metadata.ts'
 
-/** The removals within this time share one request. */
+/** How long a notice of removed records is delayed, so that several removals share one request. */
 const DELAY_MS = 100
 const TIMEOUT_MS = 2_000
 

@@ -8,18 +8,18 @@ import type { LogRange } from '../machine/commands.ts'
 import type { RangeSources, ReplicaRange } from './range-sources.ts'
 
 const WATCH_MS = 10_000
-/** The pause after a watch request that ended early and without news. */
+/** The pause before the next long poll for new records, if the last one returned early without any. */
 const RETRY_MS = 200
-/** While workers are busy with a backlog, no watch runs. Other partitions are then checked this often. */
+/** Cached log ranges are refreshed at this age. That matters while workers have a backlog, as no long poll updates them then. */
 const STALE_MS = 500
 
 type Placements = readonly PartitionPlacement[]
 
-/** The last time that this broker saw records vanish from a log. Each time gives a new object. */
+/** The latest removal of records from a log that this broker has noticed. Each removal gets a new object, so compare by identity. */
 export interface Compaction {
-  /** The sum of two replicas' compaction slots, because reads go to either. */
+  /** The local replica's `compactionSlot` plus the reported one. Reads go to either replica, so a change of either matters. */
   readonly slots: number
-  /** The end of the log at that time. */
+  /** The end of the log when the removal was noticed. All removed records are below this offset. */
   readonly gapsBelow: number
 }
 
@@ -33,7 +33,7 @@ export class TopicRanges {
   /** By partition. Undefined if no replica has replied. */
   readonly #reported: (ReplicaRange | undefined)[] = []
   readonly #compactions = new Map<number, Compaction>()
-  /** By partition. A transaction leaves its gaps before the end passes them, so no record that a group has seen vanishes. */
+  /** By partition, the end of the gaps left by transactions. Unlike compaction, these never remove a record that a group has seen. */
   readonly #appendedGaps: number[] = []
   readonly #listeners = new Set<() => void>()
   readonly #watches = new Map<AbortController, Placements>()
@@ -46,12 +46,12 @@ export class TopicRanges {
     this.#clock = clock
   }
 
-  /** The known ranges, even partial ones, which suffice for leases and trims. Omits the partitions without a reachable replica. */
+  /** The ranges of all partitions with a reachable replica. They may come from a lagging one, which suffices for leases and trims. */
   known(): LogRange[] {
     return this.#placements.map((placement) => this.#rangeOf(placement)).filter((log) => log !== undefined)
   }
 
-  /** The range with the real end of the log, as the lag needs it. Undefined unless a current replica is known to be reachable. */
+  /** A partition's range, accurate enough to compute the lag. Undefined unless an up-to-date replica is known to be reachable. */
   of(partition: number): LogRange | undefined {
     const placement = this.#placements[partition]
     if (placement === undefined) return undefined
@@ -65,7 +65,7 @@ export class TopicRanges {
     const placement = this.#placements[partition]
     const local = placement && this.#sources.local(placement.group)
     const held = [this.#reported[partition]?.heldBack, local?.heldBack].filter((each) => each !== undefined)
-    // A replica that lags may name a transaction that has ended.
+    // Ignore reports that do not match the known log end: a lagging replica may name a transaction that has already ended.
     return held
       .filter(({ offset }) => offset === this.of(partition)?.end)
       .sort((a, b) => b.count - a.count)[0]
@@ -84,14 +84,14 @@ export class TopicRanges {
   /** Asks the leaders, so that `known` includes the records that were acknowledged before the call. */
   readonly refresh = sharedRun(async () => {
     const asked = await this.#askAll(this.#placements, 'freshest')
-    // A broker without a replica learns the leader only from the first reply.
+    // Ask again where the first request missed the leader. A broker without a replica learns the leader only from that reply.
     const misdirected = [...asked].flatMap(([broker, placements]) =>
       placements.filter((placement) => this.#sourceOf(placement, 'freshest') !== broker),
     )
     await this.#askAll(misdirected, 'freshest')
   })
 
-  /** Sends requests only for the partitions without a good local replica. */
+  /** Refreshes ranges older than `STALE_MS`. It asks other brokers only about partitions without an up-to-date local replica. */
   async refreshIfStale(): Promise<void> {
     if (this.#clock.nowMs() - this.#refreshedAtMs >= STALE_MS) await this.#askAll(this.#placements, 'nearest')
   }
@@ -112,7 +112,7 @@ export class TopicRanges {
   forgetEnds(): void {
     this.#reported.length = 0
     this.#refreshedAtMs = -Infinity
-    // These requests wait for a log to pass its former end.
+    // Cancel the running long polls, because they wait for a log to grow past its former end.
     for (const abort of this.#watches.keys()) abort.abort(null)
     this.#watches.clear()
     this.#notify()
@@ -200,7 +200,7 @@ export class TopicRanges {
       void this.#watch(broker, placements)
   }
 
-  /** Runs one request. The listeners start the next one if they still wait. */
+  /** Runs one long poll for new records, then notifies the listeners. They start the next poll if they are still waiting. */
   async #watch(broker: BrokerId | undefined, placements: Placements): Promise<void> {
     const abort = new AbortController()
     this.#watches.set(abort, placements)

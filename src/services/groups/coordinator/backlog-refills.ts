@@ -5,12 +5,12 @@ import { GroupChores } from './group-chores.ts'
 import type { ShardLeadership } from './leadership.ts'
 import { isSelected, keyHashes } from './lease-logs.ts'
 
-/** The read limits of one refill. If the records of a key are far apart, several refills are needed. */
+/** The most that one search for a key's next records reads from the log. If they are far apart, several searches are needed. */
 const READ_MAX = { records: 10_000, bytes: 4 * 1024 * 1024 }
 const CONCURRENT_MAX = 8
 const RETRY_MS = { min: 1_000, max: 2_000 }
 
-/** Finds the next records of keys with a backlog in the log, before their open ones run out. */
+/** A queue tracks only the next few records of a busy key. This starts the task that looks up further ones before those run out. */
 export function refillBacklogs(leadership: ShardLeadership): void {
   const step = async (group: ConsumerGroup): Promise<void> => {
     const outcomes: PromiseSettledResult<void>[] = []

@@ -13,8 +13,8 @@ import { TopicSync } from './topic-sync.ts'
 
 const TICK_GAP_MS_MIN = 100
 /**
- * A successor continues from the time of the last entry. Without ticks on the way to a distant deadline, each leader
- * change would restart the wait, and frequent changes would keep a dead worker's lease alive forever.
+ * While a deadline is pending, the shard time is written to the log at least this often. A new leader resumes from the last entry's time,
+ * so frequent leader changes would otherwise keep a dead worker's lease alive forever.
  */
 const TICK_GAP_MS_MAX = 5_000
 
@@ -60,7 +60,7 @@ function proposeTicks(leadership: ShardLeadership): void {
     }
     schedule()
   })
-  /** The groups that may have a delayed retry. It needs no tick, but the time on the way to it must be saved. */
+  /** The groups that may have a delayed retry. Ticks keep saving the shard time for them, so a failover does not restart the delay. */
   const retrying = new Set(machine.groups())
   const someRetryAt = (): number | undefined => {
     for (const group of retrying) {

@@ -43,12 +43,12 @@ export class DeadLetters {
     const { topics, owners, newId } = leadership.host
     const name = group.config.deadLetterTopic!
     const target = await topics.byName(name)
-    // The check of the owner below must be about this target.
+    // Stop if the setting changed during the lookup, because the rights check below must apply to the current target.
     if (group.config.deadLetterTopic !== name) return
     if (target === undefined) throw new SynodError('topic-not-found', `There is no topic '${name}'.`)
     if (isCompacted(target.config)) throw new SynodError('invalid-config', `Topic '${name}' is compacted.`)
     const source = topics.withPartitions(group.topicId, group.partitions.length)
-    // A restore that is resumed brings the parked records back, and they would be copied twice.
+    // Copy nothing while the topic is being restored: a resumed restore brings the parked records back, to be copied twice.
     requireWhole(source)
     const problem = whyCopyingStopped(owners, group.deadLetterOwner, source.name, name)
     if (problem !== undefined)
@@ -75,7 +75,7 @@ export class DeadLetters {
     await Promise.all(moves)
   }
 
-  /** Returns false if the offset is a gap for the group. */
+  /** Copies one record to the dead-letter topic. Returns false if it no longer exists, or is outside the group's selection. */
   async #copy(group: ConsumerGroup, parked: ParkedRecord, source: Topic, target: Topic): Promise<boolean> {
     const { host, shardId, signal } = this.#leadership
     const { partition, offset, attempts, reason, parkedAtMs } = parked
@@ -91,7 +91,7 @@ export class DeadLetters {
     if (reason !== undefined) added.push(['synod-reason', reason])
     const kept = record.headers.filter(([name]) => !OWN_HEADER.test(name))
     const headers = [...kept.slice(0, HEADERS_PER_RECORD_MAX - added.length), ...added]
-    // Clients cannot choose this key, because it contains spaces.
+    // The idempotency key of the copy. It contains spaces, so it cannot collide with a client's key.
     const key = `dead letter ${shardId} ${group.id} ${partition}@${offset} ${parkedAtMs}`
     signal.throwIfAborted()
     await host.log.append({
@@ -137,7 +137,7 @@ export async function ownedDeadLetters(
     })
 }
 
-/** Whether the owner lacks the rights for the copying, whatever the state of the dead-letter topic. */
+/** Whether the principal that set `deadLetterTopic` lacks the rights to copy records there. The state of that topic is ignored. */
 export function areDeadLettersStopped(
   { owners }: CoordinatorHost,
   group: ConsumerGroup,

@@ -4,7 +4,7 @@ import type { GroupMode, LeaseTerms } from '../port/settings.ts'
 import type { Lease, SettleCommand, WhyEmpty } from '../machine/commands.ts'
 import type { GroupKey } from './leadership.ts'
 
-/** How long a `collect` call waits for an outcome. */
+/** How long a broker's long poll for the outcomes of its waiting fetches (`collect`) waits at the coordinator. */
 export const COLLECT_WAIT_MS = 10_000
 
 /** Identifies one attempt of a fetch. */
@@ -54,16 +54,16 @@ export interface FetchReply {
 export interface CollectCall {
   readonly inbox: string
   readonly mailbox: string
-  /** The tickets of the previous reply, which the coordinator can now forget. */
+  /** The ids (`Sender.ticket`) of the fetches whose outcomes arrived in the previous reply. The coordinator can now forget them. */
   readonly received: readonly number[]
 }
 
-/** Null if the coordinator does not have the mailbox. Its fetches then no longer wait. */
+/** The outcomes of waiting fetches. Null if the coordinator has dropped the broker's `Mailbox`, so they must be sent again. */
 export type CollectReply = readonly (readonly [ticket: number, outcome: FetchOutcome])[] | null
 
 export interface Cancellation extends Sender, Pick<GroupKey, 'topicId' | 'name'> {
   readonly request: string
-  /** No client has received, or will receive, the records of this request. */
+  /** Whether to release the records leased for this request. Set only if no client has received them, or ever will. */
   readonly release: boolean
 }
 

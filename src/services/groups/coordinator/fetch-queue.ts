@@ -15,12 +15,12 @@ import { recordTrims, type Removals } from './removals.ts'
 
 /** The pause before the next lease, if the keys of new records cannot be read. */
 const UNREADABLE_PAUSE_MS = 250
-/** A fetch looks this many times for a free key among further records, and then lets the others take their turn. */
+/** With `order: key`, how often a fetch searches further records for a key that is not busy, before it yields to other fetches. */
 const KEY_SEARCHES_MAX = 8
-/** The smallest share of a backlog that is too long to count. Smaller deliveries would only cost more entries. */
+/** The fewest records per fetch when a large backlog is divided among workers. Smaller deliveries would only cost more entries. */
 const BACKLOG_SHARE_MIN = 100
 
-/** The parts of a coordinator that find gaps in the logs: before a lease, and among the records that wait. */
+/** The parts of a coordinator that detect gaps: `lookahead` among new records, and `removals` among waiting and parked ones. */
 export interface LogReaders {
   readonly lookahead: Lookahead
   readonly removals: Removals
@@ -51,7 +51,7 @@ export class FetchQueue {
   /** Lease commands that are not applied yet, by request. */
   readonly #leasing = new Map<string, Promise<Granted | undefined>>()
   readonly #alarm: Alarm
-  /** The sum of the limits of those commands. */
+  /** The total number of records that the pending lease commands ask for. */
   #reserved = 0
   #waiterCount = 0
   #pausedUntilAt = 0
@@ -124,7 +124,7 @@ export class FetchQueue {
     return { kind: 'empty', why: this.availability().why ?? 'no-records' }
   }
 
-  /** Proposes a lease now. Waiting repetitions of the request get it too. */
+  /** Proposes a lease now. Waiting fetches with the same request id receive the same lease. */
   lease(wanted: LeaseRequest): Promise<Granted | undefined> {
     const { request, limit } = wanted
     let leasing = this.#leasing.get(request)
@@ -165,7 +165,7 @@ export class FetchQueue {
     await this.#leadership.submit({ kind: 'settle', group: group.id, delivery: id, runs, rest })
   }
 
-  /** Trimmed records must leave the group before a lease could hand them out again. */
+  /** Removes trimmed records from the group's state in the background, so that no lease hands them out again. */
   recordTrims(): void {
     const trimming = this.#isTrimming
       ? undefined
@@ -175,7 +175,7 @@ export class FetchQueue {
     void trimming.catch(ignoreExpected).then(() => (this.#isTrimming = false))
   }
 
-  /** Serves the waiting fetches after the current turn, once for all its changes. */
+  /** Schedules serving the waiting fetches. Several calls before that runs are handled together. */
   readonly wake = (): void => {
     if (this.#isWoken || this.#waiterCount === 0) return
     this.#isWoken = true
@@ -212,7 +212,7 @@ export class FetchQueue {
     else this.#alarm.setIn(available.retryAt - at)
   }
 
-  /** Spreads a burst over the waiting workers. Otherwise the first could take it all, while the others stay idle. */
+  /** The most records that each waiting fetch gets. Without this cap, one worker could take a whole burst while others stay idle. */
   #share({ records }: Availability): number {
     if (this.#group.mode === 'ordered') return Infinity
     const share = Math.ceil((records - this.#reserved) / Math.max(1, this.#places.size - this.#leasing.size))

@@ -18,16 +18,16 @@ import { lostAmong } from './lost-records.ts'
 import { Mailbox } from './mailbox.ts'
 
 export const WAITING_PER_GROUP_MAX = 10_000
-/** The limit per group. Kafka's share consumers need one set per broker. A new record can cost each set a lease command. */
+/** The most partition sets that a group's fetches may wait on, as each can cost a lease per record. Share consumers use one per broker. */
 const PARTITION_SETS_MAX = 100
 
-/** Serves the fetches and settlements of one shard. A fetch that must wait gets its outcome through a mailbox. */
+/** Serves the fetches, acks and nacks of one shard. If a fetch must wait, its broker collects the outcome later from a `Mailbox`. */
 export class Fetches {
   readonly #leadership: ShardLeadership
   readonly #readers: LogReaders
-  /** By the partitions that the fetches want, or '' for all. */
+  /** Each group's queues of waiting fetches, keyed by the JSON list of partitions that they want, or by '' for all partitions. */
   readonly #queues = new WeakMap<ConsumerGroup, Map<string, FetchQueue>>()
-  /** By inbox. */
+  /** The waiting fetches of each calling broker, keyed by the id of that broker's `Inbox`. */
   readonly #mailboxes = new Map<string, Mailbox>()
 
   constructor(leadership: ShardLeadership, readers: LogReaders) {
@@ -48,7 +48,7 @@ export class Fetches {
     return count
   }
 
-  /** `leaseMs` counts from the arrival of the call. */
+  /** Applies a worker's acks, nacks and releases. The returned `leaseMs` counts from the arrival of the call. */
   async settle(key: GroupKey, command: SettleCommand): Promise<Settled> {
     const at = this.#leadership.time.atMs()
     const group = await this.#reach(key, [command])
@@ -74,7 +74,7 @@ export class Fetches {
     }
     const settling = Promise.all(call.settle.map((command) => leadership.submit(command)))
     const leasing = this.#leaseOrWait(group, call, settling).catch((error: unknown) => {
-      // An error would hide that the settlements have taken effect.
+      // If the fetch also carried acks or nacks, ask for a retry instead of failing. An error would hide that they took effect.
       if (call.settle.length === 0 || !(error instanceof SynodError)) throw error
       return RETRY
     })
@@ -110,11 +110,11 @@ export class Fetches {
     const mayWait = call.waitMs > 0
     queue.recordTrims()
     void queue.ranges.refreshIfStale()
-    // The settlements need an entry anyway, so the lease joins them even if it may find nothing.
+    // Acks sent with the fetch need a log entry anyway, so add the lease to that entry even if it may find no records.
     let granted = isSettling && queue.waiterCount === 0 ? await queue.lease(call) : undefined
     if (granted !== undefined) return granted
     await settling
-    // A client that has just produced expects its records, but this broker's replicas may not have them yet.
+    // The first fetch in line asks the leaders for the log ends: local replicas may lack records that the client just produced.
     const isFirst = () => !mayWait || queue.waiterCount === 0
     if (isFirst() && !(isSettling && mayWait) && queue.availability().records < call.limit) {
       await queue.ranges.refresh()
@@ -122,7 +122,7 @@ export class Fetches {
       const reading = queue.lookAhead()
       if (reading !== undefined) await reading
     }
-    // An idle queue may have been dropped during a wait.
+    // Look the queue up again, because an idle one may have been dropped during the awaits above.
     queue = this.#queueOf(group, call.partitions)
     const hasRecords = isFirst() && (mayWait ? queue.hasSpare() : queue.availability().records > 0)
     if (hasRecords || group.deliveries.has(call.request)) granted = await queue.lease(call)

@@ -48,8 +48,8 @@ export interface GroupKey extends TopicKey {
 }
 
 /**
- * One period in which this broker leads a shard: its state, its time, and the way into its log. It begins after a read
- * barrier, so the machine has applied all entries of earlier leaders.
+ * One period in which this broker leads a shard. It gives access to the shard's state and clock, and submits commands. It begins after a
+ * read barrier, so the machine has applied all entries of earlier leaders.
  */
 export class ShardLeadership {
   readonly host: CoordinatorHost
@@ -84,7 +84,7 @@ export class ShardLeadership {
   async submit<Own extends ShardCommand>(command: Own): Promise<Results[Own['kind']]> {
     this.signal.throwIfAborted()
     const { level } = this.host.metadata
-    // The shard follows the cluster's level through its own log, so that all replicas change their rules at the same entry.
+    // If the cluster's feature level has risen, raise the shard's with a `tick`, so all replicas switch rules at the same entry.
     const commands: ShardCommand[] =
       level > this.machine.level ? [{ kind: 'tick', level }, command] : [command]
     const applied = await this.#shard.propose(encodeCommands(commands), COMMAND_TIMEOUT_MS)
@@ -100,7 +100,7 @@ export class ShardLeadership {
     this.signal.throwIfAborted()
   })
 
-  /** Like `confirm`, but also waits until the entries that were already stamped are applied. */
+  /** Confirms the leadership with a quorum, then waits until all entries that were already proposed are applied. */
   readonly flush = sharedRun(async () => {
     await this.confirm()
     const { lastSlot } = this.#shard.replica.paxos
@@ -130,7 +130,7 @@ export class ShardLeadership {
     return id === undefined || group?.id === id ? group : undefined
   }
 
-  /** Finds a group and its topic, which then have the same partitions. Errors: 'group-not-found', 'topic-deleted'. */
+  /** Finds a group and its topic, and adds any new partitions to the group. Errors: 'group-not-found', 'topic-deleted'. */
   async reach(key: GroupKey): Promise<{ readonly group: ConsumerGroup; readonly topic: Topic }> {
     const found = await this.#withTopic(key)
     const [group, partitions] = [found.group, found.topic.partitions.length]
@@ -138,7 +138,7 @@ export class ShardLeadership {
     return found
   }
 
-  /** Like `reach`, for a read-only caller. It leaves added partitions to `TopicSync`, so the group may still lack them. */
+  /** Finds a group and its topic without writing. It waits briefly for `TopicSync` to add new partitions, which may still be missing. */
   async view(key: GroupKey): Promise<{ readonly group: ConsumerGroup; readonly topic: Topic }> {
     const { group, topic } = await this.#withTopic(key)
     await this.waitUntil(
@@ -158,7 +158,7 @@ export class ShardLeadership {
   }
 }
 
-/** `wasReached`: the caller knew the group, so it must not create the group again. */
+/** Set `wasReached` if the caller has seen the group before. The error then says it was deleted, so that it is not recreated. */
 export function groupNotFound(
   { topic, name }: { topic: string; name: string },
   wasReached: boolean,

@@ -9,18 +9,18 @@ import { inTurn, positionIn, unreadCount } from '../machine/policy.ts'
 import type { ConsumerGroup } from '../machine/state.ts'
 import type { ShardLeadership } from './leadership.ts'
 
-/** The size of the records that one lease reads for their keys. */
+/** The most bytes of records that are read for one lease in order to hash their keys. */
 const HASHED_BYTES_MAX = 4 * 1024 * 1024
 
 const hashesByBatch = new WeakMap<CommittedBatch, readonly (number | null)[]>()
 
-/** The other leases that will be applied first, and the records that they and this one ask for. */
+/** The number of pending leases ahead of a new one, and the total number of records that all of them, with the new one, request. */
 interface Demand {
   readonly leases: number
   readonly records: number
 }
 
-/** The next partitions in turn that have new records. */
+/** Chooses the partitions that a lease command lists: those with new records, in round-robin order. */
 export function usableLogs(
   { machine, time }: ShardLeadership,
   group: ConsumerGroup,
@@ -31,13 +31,13 @@ export function usableLogs(
   let logs: readonly LogRange[] = known.filter(
     (log) => unreadCount(group, log) > 0 && group.partitions[log.partition]?.seekTo === undefined,
   )
-  // A short list keeps the leased partitions, because a settlement in the same entry may free one.
+  // Drop leased partitions only if the list is too long, because an ack in the same entry may free one of them.
   if (group.mode === 'ordered' && logs.length > countMax) {
     const at = time.atMs()
     logs = logs.filter((log) => machine.availability(group, [log], at).records > 0)
   }
   logs = inTurn(group, logs)
-  // A full partition comes last. It stays, because a settlement in the same entry may free capacity.
+  // Sort partitions at their limit of unfinished records last. Keep them, since an ack in the same entry may free capacity.
   const isFull = ({ partition }: LogRange) => Number(!machine.hasRoom(group, partition))
   if (group.mode === 'queue' && logs.length > 1 && logs.some(isFull))
     logs = logs.toSorted((a, b) => isFull(a) - isFull(b))
@@ -71,7 +71,7 @@ export async function withKeys(
     const hashes: (number | null)[] = []
     for (let offset = from; offset < end && bytes < HASHED_BYTES_MAX;) {
       const batch = await host.log.batchAt(topic, log.partition, offset).catch(ignoreExpected)
-      // Once the coordinator knows that the log has gaps, its lookahead supplies the keys.
+      // Stop at a gap or a failed read. Once the coordinator knows that the log has gaps, `Lookahead` supplies the keys instead.
       if (typeof batch !== 'object' || !isDenseFrom(batch, offset)) break
       hashes.push(...keyHashes(batch).slice(batch.indexAt(offset), batch.indexAt(end)))
       offset = batch.endOffset
@@ -83,7 +83,7 @@ export async function withKeys(
   return keyed
 }
 
-/** Leaves out the offsets of a sparse log that these leases cannot reach, because each holds only a few runs. */
+/** Truncates the offset list of a log with gaps to what the pending leases can take. Each lease holds only a few offset ranges. */
 export function withinReach(log: LogRange, demand: Demand): LogRange {
   const offsets = log.sparse?.offsets
   if (offsets === undefined) return log
@@ -110,7 +110,7 @@ function isDenseFrom(batch: CommittedBatch, offset: number): boolean {
   return batch.recordCount - batch.indexAt(offset) === batch.endOffset - offset
 }
 
-/** Null for a record without a key. Each key with a backlog searches the same batches, so they are hashed once. */
+/** The hash of each record's key, or null without a key. Cached, because the same batches are searched once for each busy key. */
 export function keyHashes(batch: CommittedBatch): readonly (number | null)[] {
   let hashes = hashesByBatch.get(batch)
   if (hashes === undefined)

@@ -11,12 +11,12 @@ import { CONCURRENT_CALLS_MAX } from '../consumed/log-ends.ts'
 const CHECK_MS = 1_000
 const SCAN_MS = 5_000
 const SCAN_BYTES = 4 * 1024 * 1024
-/** No caller pays for the scans, so after each they pause for this many times as long as it took. */
+/** A background scan is followed by a pause of this many times its duration, because no caller's quota limits such scans. */
 const PAUSE_FACTOR = 9
 
 /**
- * Keeps the groups that this broker coordinates in step with their logs, whether or not they have workers, and whether or not
- * a caller looks at them. While neither a group nor its log changes, it has no timer, except for groups with a selection.
+ * Applies trims and gaps of the consumed logs to the groups that this broker coordinates, even if no worker or caller uses them. While
+ * neither a group nor its log changes, no timer runs, except for groups with a selection.
  */
 export class LogFollower {
   readonly #host: CoordinatorHost
@@ -44,7 +44,7 @@ export class LogFollower {
     this.removed(coordinator.leadership.machine.topicIds())
   }
 
-  /** These topics may have lost records. By default, any may have. */
+  /** Schedules a check of the groups of these topics (default: all), because records may have been removed from their logs. */
   removed(
     topicIds: Iterable<string> = this.#coordinators().flatMap(({ leadership }) => [
       ...leadership.machine.topicIds(),
@@ -95,7 +95,7 @@ export class LogFollower {
     this.#scanning.wake(SCAN_MS - CHECK_MS)
   }
 
-  /** Moves the groups over their gaps, one at a time. Otherwise a group without workers would count them as lost after a trim. */
+  /** Advances each group's positions past gaps. Otherwise a group without workers would count those offsets as lost after a trim. */
   async #scan(): Promise<void> {
     const { clock, ends } = this.#host
     let isBehind = false

@@ -18,20 +18,20 @@ const READ_BYTES_MAX = 256 * 1024
 const SCAN_BYTES_MAX = 1024 * 1024
 /** The limit of concurrent reads per group. */
 const READS_MAX = 8
-/** The windows of a shard share this many records, but each may hold the records of a small delivery. */
+/** The budget of read-ahead offsets that a shard's partitions share. Each partition gets at least `WINDOW_RECORDS_MIN`. */
 const RECORDS_PER_SHARD = 1_000_000
 const WINDOW_RECORDS_MIN = 10
 const RETRY_MS = 250
 
-/** The records of a group in one partition, from its position up to `to`. */
+/** The read-ahead result for one partition of a group: the offsets of its records, from the group's position up to `to`. */
 interface Window extends RecordsAhead {
-  /** The window is discarded when either of these two changes. */
+  /** The latest seek and compaction when reading began. The read-ahead offsets are discarded if either changes. */
   readonly seekFence: number
   readonly compaction: Compaction | undefined
   from: number
   to: number
   offsets: readonly number[]
-  /** With `order: key`, one for each offset. */
+  /** With `order: key`, the key hash of each record in `offsets`. */
   hashes: readonly (number | null)[]
   /** Resolves with the bytes that the read has looked at. */
   reading: Promise<number> | undefined
@@ -42,8 +42,8 @@ interface Window extends RecordsAhead {
 }
 
 /**
- * Finds the next records of groups whose logs have gaps, or that have a selection. Leases take only those records, and positions jump to them. The windows
- * are not replicated. A record may vanish after it was found: the broker that reads the lease then reports the gap.
+ * Reads ahead to find the next records of groups that have a selection or logs with gaps, so that leases and positions skip the rest. The
+ * results are not replicated. If a found record is removed later, the broker that reads the lease reports the gap.
  */
 export class Lookahead {
   readonly #leadership: ShardLeadership
@@ -67,14 +67,14 @@ export class Lookahead {
     return byteCount
   }
 
-  /** Undefined if every offset from the position on is a record of the group. */
+  /** The records found ahead of the group's position. Undefined if there are no gaps or selection, so no read-ahead is needed. */
   of(group: ConsumerGroup, log: LogRange | undefined): RecordsAhead | undefined {
     return log && this.#windowOf(group, log)
   }
 
   /** Cuts each log with gaps down to the records that were found. */
   leasable(group: ConsumerGroup, known: readonly LogRange[]): readonly LogRange[] {
-    // A partition that the group does not have yet has no window.
+    // Leave out partitions that were not added to the group yet, because nothing has been read ahead for them.
     return known
       .filter(({ partition }) => partition < group.partitions.length)
       .map((log) => {
@@ -82,7 +82,7 @@ export class Lookahead {
         if (window === undefined) return log
         const { from, to, offsets, hashes } = window
         const { attempts, retryAt } = group.partitions[log.partition]!
-        // A lease would pass the failed record that has vanished here. Only a skip can count it as lost.
+        // The failed record at the position is gone. Lease nothing until a `skip` command, which can count it as lost, passes it.
         if ((attempts > 0 || retryAt !== undefined) && offsets[0] !== from) return { ...log, end: from }
         const keys = group.config.order === 'key' ? { from, hashes } : undefined
         return { ...log, end: to, sparse: { from, offsets }, keys }
@@ -102,17 +102,17 @@ export class Lookahead {
     }, RETRY_MS)
   }
 
-  /** Like `look`, and then moves the positions to the first records. */
+  /** Reads ahead, then advances each partition's position to the first record found. Returns the number of bytes scanned. */
   async catchUp(group: ConsumerGroup, bytesMax: number, isEnough?: () => boolean): Promise<number> {
     const bytes = await this.look(group, bytesMax, isEnough)
-    // The first round may only wait for a command from before the last read.
+    // Skip twice, because the first call may only have awaited a `skip` command that was sent before the last read.
     if ((await this.#skipAll(group)).length > 0) await this.#skipAll(group)
     return bytes
   }
 
   /**
-   * Reads until the windows are full or a bound is reached, and changes nothing else. Returns the bytes that it has looked at.
-   * A fetch passes `isEnough`, and pays for its scans.
+   * Reads ahead until each partition has enough records or a limit is reached, and returns the bytes scanned. It submits no command. Only
+   * fetches pass `isEnough`, which stops the reading early and charges them for the scan.
    */
   async look(group: ConsumerGroup, bytesMax: number, isEnough?: () => boolean): Promise<number> {
     const { clock, signal } = this.#leadership
@@ -135,7 +135,7 @@ export class Lookahead {
     )
   }
 
-  /** Starts reads for the windows that are not full, least recently read first. Returns all reads that run. */
+  /** Starts reading ahead in the partitions that need more records, least recently read first. Returns all running reads. */
   #step(group: ConsumerGroup, isCharged: boolean): { reads: Promise<number>[]; hasFailed: boolean } {
     const { clock, machine } = this.#leadership
     const share = Math.floor(RECORDS_PER_SHARD / machine.partitionCount)
@@ -175,7 +175,7 @@ export class Lookahead {
     await yieldTurn(clock)
     window.readAtMs = clock.nowMs()
     window.hasFailed = read === undefined
-    // The log may have been trimmed.
+    // The read may have failed because the log was trimmed, so refresh its range.
     if (read === undefined) void this.#rangesOf(group).refreshIfStale()
     if (read === undefined) return 0
     const offsets: number[] = []
@@ -196,7 +196,7 @@ export class Lookahead {
     return read.scanned?.bytes ?? read.batches.reduce((sum, { byteLength }) => sum + byteLength, 0)
   }
 
-  /** Stores the progress, so that a successor need not read the gap again, and a trim does not count it as lost. */
+  /** Moves the stored position to the first record found, so a new leader need not rescan the gap, nor a trim count it as lost. */
   #skipToFirst(group: ConsumerGroup, log: LogRange, window: Window): Promise<unknown> | undefined {
     const leadership = this.#leadership
     const partition = group.partitions[log.partition]!
@@ -222,7 +222,7 @@ export class Lookahead {
       })
   }
 
-  /** Moves the start of the window to the position. */
+  /** Returns the partition's read-ahead state, without the offsets that the group has passed. Undefined if no gaps lie ahead. */
   #windowOf(group: ConsumerGroup, log: LogRange): Window | undefined {
     const partition = group.partitions[log.partition]
     if (partition === undefined) return undefined

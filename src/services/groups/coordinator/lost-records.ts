@@ -16,7 +16,7 @@ export async function skipGaps(
   await leadership.submit({ kind: 'skip', group: group.id, gaps, lost })
 }
 
-/** See `SkipCommand.lost`. It asks a log only if the gaps hold such records. Errors: 'topic-not-found'. */
+/** The tried records in the gaps that were removed without a later record of their key replacing them. Error: 'topic-not-found'. */
 export async function lostAmong(
   { host }: ShardLeadership,
   group: ConsumerGroup,
@@ -36,7 +36,7 @@ export async function lostAmong(
   return lost.length === 0 ? undefined : toRuns(lost)
 }
 
-/** Only records that a worker has tried can count as lost. The others vanish like records that the group has not reached. */
+/** The unfinished records in a gap that a worker has tried. Only these can count as lost; untried ones are simply skipped. */
 function triedIn(group: ConsumerGroup, [partition, first, count]: RecordRun): RecordId[] {
   const own = group.partitions[partition]
   if (own === undefined) return []
@@ -46,7 +46,7 @@ function triedIn(group: ConsumerGroup, [partition, first, count]: RecordRun): Re
   return offsets.map((offset) => ({ partition, offset }))
 }
 
-/** The lease that has found the gap does not count. */
+/** Whether a worker has tried the record. A current lease is not counted, because it is the one that found the record missing. */
 function wasTried({ state, attempts, delivery }: OpenRecord): boolean {
   return state === 'leased' ? attempts > 1 : state === 'parked' || attempts > 0 || delivery !== 0
 }

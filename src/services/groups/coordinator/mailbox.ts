@@ -3,7 +3,7 @@ import { COLLECT_WAIT_MS, shifted, type CollectReply, type FetchOutcome } from '
 import type { ShardLeadership } from './leadership.ts'
 import type { Alarm } from '../../../replication/shards/shard-time.ts'
 
-/** A broker that does not collect for this long counts as gone, so that no more records are leased for it. */
+/** If a broker does not poll for its fetch outcomes for this long, it counts as gone, and no more records are leased for it. */
 const UNATTENDED_MS_MAX = 1_000
 const OUTCOMES_PER_REPLY = 256
 
@@ -12,7 +12,7 @@ export class Mailbox {
   readonly id: string
   readonly #leadership: ShardLeadership
   readonly #onClosed: () => void
-  /** By ticket. Each function takes a fetch out of its queue. */
+  /** For each waiting fetch, by its id (`Sender.ticket`), a function that removes it from its queue. */
   readonly #waiting = new Map<number, () => void>()
   readonly #outcomes = new Map<number, FetchOutcome>()
   readonly #collectors = new Waiters<void>()
@@ -65,7 +65,7 @@ export class Mailbox {
     return reply
   }
 
-  /** Leases stay, because the broker may have received them, or may ask for them again. */
+  /** Withdraws all waiting fetches. Granted leases remain, because the broker may have received them, or may ask for them again. */
   close(): void {
     if (this.#isClosed) return
     this.#isClosed = true

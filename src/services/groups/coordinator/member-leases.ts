@@ -6,17 +6,17 @@ import type { ShardLeadership } from './leadership.ts'
 import { digestOf, TRUST_SHARE, type MemberBeat, type MemberId, type MemberState } from './member-messages.ts'
 import type { Alarm } from '../../../replication/shards/shard-time.ts'
 
-/** Members that expire within this time share a command. A failed command is repeated after it. */
+/** The shortest interval between checks for expired members. One command removes all that are found; the next check retries it. */
 const SWEEP_MS_MIN = 100
 const SWEEPS_PER_LEASE = 4
-/** A deadline is postponed when this share of a lease is left, so that more than `TRUST_SHARE` is left at the next sweep. */
+/** A release deadline unknown to the member is extended below this fraction of a lease, so that `TRUST_SHARE` always remains. */
 const POSTPONE_SHARE = 0.8
 
 interface Lease {
   readonly instance: string
   /** When the member was last heard from, on the coordinator's `ranMs` clock. */
   heardAtMs: number
-  /** When the client stops relying on its partitions, in `ranMs`. Infinity unless its broker has reported that. */
+  /** When the client will stop working on its partitions, on the `ranMs` clock. Infinity until its broker reports that time. */
   trustEndMs: number
   /** The member's count of leased records. Like `seen`, it comes from the last heartbeat. */
   leased: number
@@ -98,7 +98,7 @@ export class MemberLeases {
     return this.#groups.get(group)?.byMember.get(member)
   }
 
-  /** Follows the machine, not the callers, because a join can be applied after its caller has given up. */
+  /** Updates the member leases from the applied state. Requests cannot drive this: a join may apply after its caller gave up. */
   #track(group: ConsumerGroup): void {
     let leases = this.#groups.get(group.id)
     if (group.isDeleted || group.members.size === 0) {
@@ -125,7 +125,7 @@ export class MemberLeases {
           isExpiring: false,
         })
     if (leases.leaseMs === group.config.leaseMs) return
-    // The last heartbeat of a live member can be older than a shortened lease.
+    // `leaseMs` has changed, so restart all leases. A live member's last heartbeat may be older than a shortened lease.
     for (const lease of byMember.values()) lease.heardAtMs = heardAtMs
     leases.leaseMs = group.config.leaseMs
     leases.alarm.setIn(0)
@@ -147,7 +147,7 @@ export class MemberLeases {
       else this.#postponeUnseenDeadlines({ group, member, instance: lease.instance }, lease.seen)
       nextMs = Math.min(nextMs, leftMs)
     }
-    // The alarm is always set, because pauses of this process are detected only then.
+    // Always set the alarm, because the shard's clock detects pauses of this process only while an alarm is pending.
     leases.alarm.setIn(Math.max(SWEEP_MS_MIN, nextMs))
     if (members.length === 0 || leases.isSweeping) return
     leases.isSweeping = true
@@ -155,7 +155,7 @@ export class MemberLeases {
     leases.isSweeping = false
   }
 
-  /** A client that has not been sent `revoking` still relies on the partition, so the deadline must not pass yet. */
+  /** Extends release deadlines that the member's broker has not seen yet, because its client does not know that it must stop. */
   #postponeUnseenDeadlines(id: MemberId, seen: number): void {
     const state = this.stateOf(id)
     if (typeof state === 'string') return
@@ -168,7 +168,7 @@ export class MemberLeases {
   }
 }
 
-/** A broker can send frames until the lease ends. Its client may miss the `revoked` that follows, and rely on the last one. */
+/** When to remove a silent member. This can be after its lease, as a client that misses `revoked` works on for half a lease. */
 function removalMs({ heardAtMs, trustEndMs }: Lease, leaseMs: number): number {
   const leaseEndMs = heardAtMs + leaseMs
   return Math.max(leaseEndMs, Math.min(trustEndMs, leaseEndMs + TRUST_SHARE * leaseMs))

@@ -3,7 +3,7 @@ import { crc32 } from 'node:zlib'
 import type { MemberInstance } from '../machine/commands.ts'
 import type { MemberView } from '../machine/views.ts'
 
-/** A client relies on its partitions for this share of a lease after the last frame from its broker. */
+/** A client assumes that it still owns its partitions for this fraction of a lease after the last frame from its broker. */
 export const TRUST_SHARE = 0.5
 
 export interface MemberId extends MemberInstance {
@@ -22,19 +22,19 @@ export interface MemberId extends MemberInstance {
 export type MemberState = MemberView | 'expiring' | 'gone' | 'replaced' | 'fenced' | 'deleted'
 
 export interface MemberBeat extends MemberId {
-  /** The `digestOf` the last state that the member got. */
+  /** A hash (`digestOf`) of the last state that the member received. The coordinator replies early if the state differs. */
   readonly seen: number
-  /** A silent client only learns of changes. A proven one has given a sign of life well after it joined. */
+  /** A `silent` client's lease is not renewed. A `proven` client was active well after joining, and a `new` one not yet. */
   readonly client: 'silent' | 'new' | 'proven'
-  /** See `MemberListener.leasedCount`. It is only displayed. */
+  /** How many records the client has received and not acknowledged yet. It is only displayed. */
   readonly leased: number
-  /** The client relies on its partitions for at most this much longer. Set only if the broker knows that, and renews nothing. */
+  /** The longest that the client may keep working on its partitions, if the broker knows. Reporting it does not renew the lease. */
   readonly trustMs?: number | undefined
 }
 
 export interface MemberHeartbeat {
   readonly broker: number
-  /** The coordinator that sent the last reply. Any other one replies at once, because a failover has used up time. */
+  /** The id of the coordinator that last replied. A different one replies at once, as the failover has used up lease time. */
   readonly coordinator: string | undefined
   readonly waitMs: number
   readonly members: readonly MemberBeat[]
@@ -54,7 +54,7 @@ export interface Joined extends MemberReply, Pick<MemberView, 'paused' | 'leaseM
   readonly group: number
 }
 
-/** Covers the changes that a member must learn of early. A collision only delays them until the regular reply. */
+/** Hashes the parts of a member's state whose change needs an early heartbeat reply. A collision only delays the news. */
 export function digestOf(state: MemberState): number {
   if (typeof state === 'string') return crc32(state)
   const partitions = state.partitions.map((own) => [

@@ -25,7 +25,7 @@ export class MemberRequests {
   readonly #id: string
   /** The members of each broker's waiting heartbeat, by group. */
   readonly #watched = new Map<number, Map<number, MemberBeat[]>>()
-  /** By broker. */
+  /** The heartbeats that are waiting for a change, by broker id. */
   readonly #heartbeats = new Waiters<number>()
 
   constructor(leadership: ShardLeadership) {
@@ -45,7 +45,7 @@ export class MemberRequests {
     try {
       await this.#leadership.submit({ kind: 'join', ...id, isResumed })
     } catch (error) {
-      // Another join got between two attempts of this one. The state says whether that is final.
+      // Another process joined under this name between two attempts of this join. The reply tells the member if it is fenced.
       if (!hasCode(error, 'member-fenced')) throw error
     }
     this.leases.hear([{ ...id, client: 'new', leased: 0, seen: 0 }])
@@ -73,7 +73,7 @@ export class MemberRequests {
     return this.#reply(members, clock.nowMs() - arrivedMs)
   }
 
-  /** Returns the partitions whose fence was stale. Errors: 'offset-out-of-range', 'partition-not-found'. */
+  /** Commits for a member. Returns the partitions with a stale fencing token. Errors: 'offset-out-of-range', 'partition-not-found'. */
   async commit(key: GroupKey, member: string, commit: MemberCommit): Promise<readonly number[]> {
     const leadership = this.#leadership
     const { group, topic } = await leadership.reach(key)
@@ -87,7 +87,7 @@ export class MemberRequests {
     ])
     const command = { kind: 'commit', group: group.id, member } as const
     const { fenced } = await leadership.submit({ ...commit, ...command })
-    // The machine ignores the failure of a committed record, but the client has stopped and waits for a new fence.
+    // Release each failed partition whose fencing token has not changed, because the client has stopped and awaits a new token.
     const release = failed.filter(({ partition, fence }) => group.partitions[partition]?.fence === fence)
     if (release.length > 0) await leadership.submit({ ...command, release })
     return fenced
@@ -110,7 +110,7 @@ export class MemberRequests {
       throw new SynodError('not-found', `Group '${group.name}' has no member '${member}'.`, {
         hint: `GET /v1/topics/${key.topic}/groups/${encodeURIComponent(name)} lists the members.`,
       })
-    // A member of KIP-848 learns of its removal only with its next heartbeat.
+    // Give a KIP-848 member an extra heartbeat interval, because it learns of its removal only with its next heartbeat.
     const settings = group.members.get(member)!.kafka && leadership.machine.kafka.groups.get(name)!.settings
     const graceMs = REMOVAL_GRACE_MS + (settings ? consumerTimes(settings, 'consumer').heartbeatMs : 0)
     const silentMs = Math.max(this.leases.heardMs(group.id, member), group.config.leaseMs - graceMs)
@@ -127,7 +127,7 @@ export class MemberRequests {
     return beats.some((beat) => digestOf(this.leases.stateOf(beat)) !== beat.seen)
   }
 
-  /** A deadline counts from when its entry was proposed. A reply that ignored such an entry could promise too much. */
+  /** Builds a reply after all proposed entries are applied. An unapplied one could contain a deadline that is already running. */
   async #reply(members: readonly MemberId[], heldMs: number): Promise<MemberReply> {
     const leadership = this.#leadership
     await leadership.flush()

@@ -11,12 +11,12 @@ import { GroupChores } from './group-chores.ts'
 import type { ShardLeadership } from './leadership.ts'
 import { skipGaps } from './lost-records.ts'
 
-/** One sweep reads this much. The next one continues with the remaining records. */
+/** The read budget of one search for removed records. The next search continues with the records that are still unchecked. */
 const SWEEP_MAX = { reads: 1_000, bytes: 16 * 1024 * 1024 }
 const READ_LIMITS = { recordsMax: 1_000, bytesMax: 64 * 1024 }
-/** A sweep visits all open records, so a group has one only this often. */
+/** The least time between a group's searches for removed records, because each visits all its unfinished records. */
 const SWEEP_EVERY_MS = 1_000
-/** How long a read waits for background work. `LogFollower` checks a group within a second of a change. */
+/** How long a status read waits for removed records to leave a group. `LogFollower` starts that within a second of a change. */
 const AWAITED_MS = 1_500
 
 interface Sweeps {
@@ -56,7 +56,7 @@ export class Removals {
     if (this.#hasUnchecked(group)) await this.#sweepsOf(group).run()
   }
 
-  /** Sweeps a full group to free capacity. Sweeps are rate-limited, because thousands of fetches may call this. */
+  /** Frees capacity in a full group by dropping records that left the log. Rate-limited, as thousands of fetches may call it. */
   makeRoom(group: ConsumerGroup): Promise<void> | undefined {
     return this.#restMs(group) === 0 ? this.#sweepsOf(group).run().catch(ignoreExpected) : undefined
   }
@@ -101,13 +101,13 @@ export class Removals {
     return sweeps
   }
 
-  /** A partition that cannot be read fails the sweep, but only after the others have had their turn. */
+  /** Searches all partitions for removed records. If one cannot be read, its error is thrown after the rest have been searched. */
   async #sweep(group: ConsumerGroup): Promise<void> {
     const budget = { ...SWEEP_MAX }
     let failure: Error | undefined
     for (const partition of group.partitions) {
       await this.#sweepPartition(partition, budget).catch((error: unknown) => {
-        // The next check records the trim.
+        // A trimmed offset is not a failure: the next check of the group applies the trim.
         if (!hasCode(error, 'offset-trimmed')) failure ??= error as Error
       })
     }

@@ -19,7 +19,7 @@ export class TopicSync {
     const check = ({ topicId, partitions }: { topicId: string; partitions: number }) => {
       if (leadership.host.topics.byId(topicId)?.partitions.length !== partitions) this.wake()
     }
-    // The topic may have changed while the command that created the group was on its way.
+    // Check the topic of each new group, because it may have grown or been deleted while the creating command was in flight.
     leadership.events.on('applied', ({ commands }) => {
       for (const command of commands) {
         if (command.kind === 'create') check(command)

@@ -15,7 +15,7 @@ type Shape = Readonly<Record<string, Check>>
 
 const NAME_BYTES_MAX = 249
 const REQUEST_CHARS_MAX = 300
-/** A client may name records that it does not hold, so this is more than a delivery. */
+/** The most records that an ack or release may list. It exceeds a delivery, since clients may list records they do not hold. */
 const NAMED_RECORDS_MAX = 10 * GROUP_LIMITS.recordsPerDelivery
 
 const integer =
@@ -44,7 +44,7 @@ const object =
     typeof value === 'object' && value !== null && invalidField(shape, value) === undefined
 
 const natural = integer(0, Number.MAX_SAFE_INTEGER)
-/** The position after a record must be a safe integer too. */
+/** Checks a record's offset. The maximum is one below the largest safe integer, so that the next offset is safe too. */
 const offset = integer(0, Number.MAX_SAFE_INTEGER - 1)
 const flag = optional(oneOf(true, false))
 const request: Check = (value) => typeof value === 'string' && value.length <= REQUEST_CHARS_MAX
@@ -108,7 +108,7 @@ const KAFKA_OFFSET = {
   leaderEpoch: optional(int32),
 }
 
-/** The type demands a check for every field. An invalid `group` simply matches no group. */
+/** The validators of each command's fields. The type requires one per field, except `group`: an invalid id matches no group. */
 export const COMMAND_SHAPES: {
   [C in ShardCommand as C['kind']]: Record<Exclude<keyof C, 'kind' | 'group'>, Check>
 } = {
@@ -156,7 +156,7 @@ export const COMMAND_SHAPES: {
     logs: list(object({ ...LOG, end: natural, sparse: optional(sparse), keys: optional(keys) })),
   },
   settle: {
-    // An open record that no delivery holds has the id 0.
+    // Ids start at 1, because 0 marks a record that belongs to no delivery.
     delivery: integer(1, Number.MAX_SAFE_INTEGER),
     runs: runs(GROUP_LIMITS.recordsPerDelivery),
     ack: optional(runs(NAMED_RECORDS_MAX)),

@@ -53,7 +53,7 @@ export interface CreateCommand extends DeadLetterOwnership {
   readonly selection?: Selection | undefined
   readonly config: Partial<GroupConfig>
   readonly partitions: number
-  /** Other partitions start at 0. */
+  /** The initial positions. Partitions that are not listed start at offset 0. */
   readonly starts: readonly GroupPosition[]
   /** For a group from a backup. */
   readonly restored?: { readonly paused: boolean; readonly progress?: string | undefined } | undefined
@@ -69,9 +69,9 @@ export interface DeleteCommand extends ToGroup<'delete'> {
   readonly ifRevision?: number | undefined
 }
 
-/** Works in both modes. It first applies `logs` like `grow` and `trim`. */
+/** Leases records of a queue or an ordered group. It first adds new partitions and applies trims, according to `logs`. */
 export interface LeaseCommand extends ToGroup<'lease'> {
-  /** A repetition returns the records that the delivery still holds. */
+  /** The id of the fetch. Repeating the command with the same id returns the records that its delivery still holds. */
   readonly request: string
   readonly worker?: string | undefined
   readonly limit: number
@@ -81,17 +81,17 @@ export interface LeaseCommand extends ToGroup<'lease'> {
   readonly logs: readonly LogRange[]
 }
 
-/** Works in both modes. If a record is named twice, `nack` wins over `release`, and `release` over `ack`. */
+/** Reports the outcome of a delivery's records. If one is listed twice, `nack` wins over `release`, and `release` over `ack`. */
 export interface SettleCommand extends ToGroup<'settle'>, Pick<Settlement, 'rest' | 'extend' | 'delayMs'> {
   readonly delivery: number
-  /** The records that the client received, from its token. Named records outside them are reported as lost. */
+  /** The records that the client received, from its token. Acks, nacks and releases of any other record are reported as lost. */
   readonly runs: readonly RecordRun[]
   readonly ack?: readonly RecordRun[] | undefined
   readonly nack?: readonly (RecordId & Failure)[] | undefined
   readonly release?: readonly RecordRun[] | undefined
   /** The command has no effect if the lease was requested twice, because the other call may have delivered the records. */
   readonly unlessRepeated?: boolean | undefined
-  /** Applied last, like a `skip`. */
+  /** Offsets that turned out to have no record. They are skipped as by a `SkipCommand`, after the rest of this command. */
   readonly gaps?: readonly RecordRun[] | undefined
   readonly lost?: readonly RecordRun[] | undefined
 }
@@ -102,15 +102,15 @@ export interface SettleCommand extends ToGroup<'settle'>, Pick<Settlement, 'rest
  */
 export interface SkipCommand extends ToGroup<'skip'> {
   readonly gaps: readonly RecordRun[]
-  /** The waiting and parked records in the gaps that nothing has replaced. Each counts as lost when it leaves the group. */
+  /** The waiting and parked records in `gaps` that no later record of their key has replaced. The group counts them as lost. */
   readonly lost?: readonly RecordRun[] | undefined
 }
 
-/** Opens the next records of a key's backlog. */
+/** Makes the next records of a busy key leasable, by moving them from its `Backlog` (only a count) to the tracked records. */
 export interface RefillCommand extends ToGroup<'refill'> {
   readonly partition: number
   readonly key: number
-  /** The start of the backlog. A repetition has no effect, because that has moved. */
+  /** The offset at which the key's backlog starts. A repeated command has no effect, because the start has moved by then. */
   readonly from: number
   readonly to: number
   /** All offsets of the key from `from` up to `to`, ascending. */
@@ -118,11 +118,11 @@ export interface RefillCommand extends ToGroup<'refill'> {
 }
 
 export interface JoinCommand extends ToGroup<'join'>, MemberInstance {
-  /** The process of the previous instance is back, so its silence was no crash. */
+  /** The same process is reconnecting. It did not crash, so the records that it held are not charged an attempt. */
   readonly isResumed?: boolean | undefined
 }
 
-/** Ignores the records that the action does not apply to. The caller checks that the position of an ordered partition is a record. */
+/** An operator's action on records; it skips those it does not apply to. In ordered mode, the caller checks that they exist. */
 export interface ActCommand extends ToGroup<'act'> {
   readonly request: string
   readonly action: RecordAction
@@ -141,7 +141,7 @@ export interface LeaveCommand extends ToGroup<'leave'> {
   readonly silentMs?: number | undefined
 }
 
-/** The caller checks that no offset is beyond the end of the log. */
+/** Commits a member's positions, failures and releases. The caller checks that no offset is beyond the end of the log. */
 export interface CommitCommand extends ToGroup<'commit'>, MemberCommit {
   readonly member: string
 }
@@ -149,11 +149,11 @@ export interface CommitCommand extends ToGroup<'commit'>, MemberCommit {
 /** Acknowledges records if the transaction commits. */
 export interface StageCommand extends ToGroup<'stage'> {
   readonly transaction: TransactionRef
-  /** The id of a delivery, or the fence of a member. */
+  /** Identifies the worker that holds the records: the id of its delivery, or a member's fencing token for the partition. */
   readonly holder: number
-  /** The runs in the delivery's token. Undefined for a member. */
+  /** The offset ranges in the delivery's token. Undefined if a member sends the ack. */
   readonly runs?: readonly RecordRun[] | undefined
-  /** Default: the rest of the delivery. For a member, the caller checks that they are not beyond the end of the log. */
+  /** The records to acknowledge. Default: the rest of the delivery. For a member, the caller checks them against the log end. */
   readonly done?: readonly RecordRun[] | undefined
 }
 
@@ -163,12 +163,12 @@ export interface MarkerCommand {
   readonly isCommit: boolean
 }
 
-/** Written by an unsafe recovery, and for each other new term of a topic. */
+/** Adapts groups to logs that may have lost their last records: after an unsafe recovery, or whenever a topic opens a new term. */
 export interface RecoverCommand {
   readonly kind: 'recover'
   readonly topics: readonly {
     readonly topicId: string
-    /** The recovered partitions. Without them, all partitions get a new source, and no position moves. */
+    /** The new log ends of the recovered partitions. If omitted, no position moves, but all get a new producer id for outputs. */
     readonly ends?: readonly GroupPosition[] | undefined
     /** A group ignores a repetition with the same term. */
     readonly term?: string | undefined
@@ -209,13 +209,13 @@ export type ShardCommand =
 export type WhyEmpty = NonNullable<Fetched['why']>
 
 export interface Lease {
-  /** Unique in the shard, even if `request` is used again. In ordered mode it is also the fence. */
+  /** The delivery's id, unique in the shard even if `request` is reused. In ordered mode it is also the fencing token. */
   readonly delivery: number
   readonly expiresAt: number
   readonly runs: readonly RecordRun[]
-  /** For each run, the `seekFence` of its partition. */
+  /** For each offset range in `runs`, the serial number of its partition's last seek, or 0. */
   readonly seekFences: readonly number[]
-  /** For each record, in the order of `runs`. */
+  /** The attempt number of each record, in the order of `runs`. */
   readonly attempts: readonly number[]
   /** The delivery has a single record, which is suspected of crashing its workers. */
   readonly isIsolated: boolean
@@ -248,7 +248,7 @@ export interface Results extends KafkaResults {
   act: { readonly changed: number }
   join: Empty
   leave: Empty
-  /** The partitions whose fence was stale. */
+  /** `fenced` lists the partitions whose commit was ignored because the member's fencing token was stale. */
   commit: { readonly fenced: readonly number[] }
 }
 

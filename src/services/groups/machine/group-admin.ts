@@ -124,7 +124,7 @@ export class ConsumerGroupAdmin {
     const state = this.#state
     partition.start = start
     state.save(partition)
-    // A worker may still finish a record that it holds.
+    // Drop the trimmed records, except leased ones, which their workers may still finish.
     const lost = state.closeRecords(
       partition,
       (offset, record) => offset < start && record.state !== 'leased',
@@ -202,7 +202,7 @@ export class ConsumerGroupAdmin {
   }
 }
 
-/** A change of other settings keeps the owner, because its caller has not chosen where the records go. */
+/** Makes the caller the principal whose rights the dead-letter copying uses, but only if the command sets `deadLetterTopic`. */
 function setDeadLetterOwner(group: ConsumerGroup, command: CreateCommand | AlterCommand): void {
   const target = command.config?.deadLetterTopic
   if (target !== undefined) group.deadLetterOwner = target === null ? undefined : command.deadLetterOwner

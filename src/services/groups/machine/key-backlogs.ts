@@ -4,13 +4,13 @@ import { UNTRIED } from './open-records.ts'
 import type { ShardState } from './shard-state.ts'
 import type { Backlog, ConsumerGroup, GroupPartition } from './state.ts'
 
-/** The most open records that wait for one key, and the share of the group's capacity that they may take. */
+/** The most waiting records of one key that are tracked individually. `ROOM_SHARE` of the group's free capacity caps it too. */
 const WAITING_PER_KEY_MAX = 32
 const ROOM_SHARE = 1 / 100
 
 /**
- * Keeps a busy key from filling `openMax`. Only its next few records are open. Of the others, the group remembers where
- * they begin and how many there are, and the coordinator looks them up in the log when their turn comes.
+ * Keeps a busy key from filling `openMax`. Only its next few records are tracked individually (open). The rest are its backlog, stored as a
+ * start offset and a count. The coordinator looks them up in the log when they are needed.
  */
 export class KeyBacklogs {
   readonly #state: ShardState
@@ -50,7 +50,7 @@ export class KeyBacklogs {
     else state.setRecord(partition, offset, { ...UNTRIED, time: state.now, key })
   }
 
-  /** How many records a refill would open. It is 0 until half of the open ones are gone, so that refills are rare. */
+  /** How many records to load from a key's backlog. It is 0 until half of the key's tracked records are gone, to keep loads rare. */
   wantedCount({ group, partition, key }: Backlog): number {
     const { records, seekTo } = group.partitions[partition]!
     if (seekTo !== undefined || this.#state.room(group) === 0) return 0
@@ -65,7 +65,7 @@ export class KeyBacklogs {
     const partition = group.partitions[index]
     const backlog = partition?.backlogs?.get(key)
     if (partition === undefined || backlog?.from !== from) return
-    // Restored progress can have an offset of the backlog open already, even under another key. That record stays as it is.
+    // Skip offsets that are already tracked. After a restore from a backup that can happen, even under another key.
     const found = [...new Set(offsets)].filter(
       (offset) => offset >= from && offset < partition.next && partition.records?.get(offset) === undefined,
     )
@@ -73,12 +73,12 @@ export class KeyBacklogs {
     for (const offset of opened) state.setRecord(partition, offset, { ...UNTRIED, time: state.now, key })
     backlog.count -= opened.length
     const next = found[opened.length] ?? to
-    // A replica that has not compacted yet can show records that were never counted. They must not end the backlog early.
+    // Keep the backlog until its last offset. A replica that has not compacted yet can return records that were never counted.
     if (next <= backlog.last) backlog.count = Math.max(1, backlog.count)
     this.#moveTo(backlog, next)
   }
 
-  /** How many records of a key were trimmed shows only when its backlog ends too early. */
+  /** Moves each key's backlog up to the log start. Its trimmed records are counted later, when it ends with records missing. */
   trim({ backlogs, start }: GroupPartition): void {
     for (const backlog of backlogs?.values() ?? []) {
       if (backlog.from >= start) continue
@@ -87,7 +87,7 @@ export class KeyBacklogs {
     }
   }
 
-  /** Call it before the position moves. */
+  /** Drops or shortens the backlog of each key for a seek to `offset`. Call it before the position moves. */
   seek({ backlogs, next }: GroupPartition, offset: number): void {
     for (const backlog of backlogs?.values() ?? []) {
       if (offset > next || offset <= backlog.from) this.#state.removeBacklog(backlog)

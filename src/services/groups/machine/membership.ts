@@ -85,7 +85,7 @@ export class GroupMembership {
       if (partition === undefined) fenced.add(claim.partition)
       return partition
     }
-    // A failure below raises the fence, which must not cancel a release in the same command.
+    // Validate the releases first, because a failure below raises the fencing token, which would make them look stale.
     const released = release.map(claimed)
     for (const position of positions) {
       const partition = claimed(position)
@@ -97,10 +97,10 @@ export class GroupMembership {
       const partition = claimed(failure)
       if (partition === undefined) continue
       partitions.commit(partition, failure.offset)
-      // A transaction whose response was lost may have finished the record.
+      // Count the failure only if the record is unfinished. A transaction whose response was lost may have acknowledged it.
       if (failure.offset === partition.next)
         partitions.fail(partition, { ...failure, as: failure.isReleased === true ? 'released' : 'failed' })
-      // The member waits for a new fence in either case. A repetition then has a stale one, so the failure counts once.
+      // Always issue a new fencing token, which the member waits for. It also makes a repeat stale, so the failure counts once.
       partitions.raiseFence(partition, 'failed')
     }
     for (const partition of released) if (partition !== undefined) partitions.free(partition)
@@ -116,7 +116,7 @@ export class GroupMembership {
     return { fenced: [...fenced] }
   }
 
-  /** Undefined if the claim is stale. */
+  /** Returns the partition if the member owns it and has sent its current fencing token. */
   owned(group: ConsumerGroup, member: string, claim: PartitionClaim): GroupPartition | undefined {
     const partition = group.partitions[claim.partition]
     return partition?.owner === member && partition.fence === claim.fence ? partition : undefined
@@ -127,7 +127,7 @@ export class GroupMembership {
     return Math.max(this.#state.now + group.config.leaseMs - Math.floor(silentMs), group.longLeaseEndsAt)
   }
 
-  /** Call it after each command. It puts off the groups that have members of KIP-848. */
+  /** Rebalances the groups that need it; call it after each command. Those with KIP-848 members wait for the end of the entry. */
   rebalancePending(): void {
     const { unbalanced } = this.#partitions
     for (const group of unbalanced) {
@@ -137,7 +137,7 @@ export class GroupMembership {
     }
   }
 
-  /** Call it after each entry. A Kafka group is balanced over all its topics, which is too much work for each of 500 commands. */
+  /** Rebalances groups with KIP-848 members. Call it once per entry: it spans all their topics, too much for each of 500 commands. */
   rebalanceKafkaGroups(): void {
     if (this.#kafkaNames.size === 0) return
     for (const name of [...this.#kafkaNames].sort())
@@ -189,7 +189,7 @@ export class GroupMembership {
   }
 }
 
-/** Whether a member of KIP-848 is among its members. */
+/** Whether the group has a member that uses Kafka's KIP-848 protocol. */
 export function includesKafkaConsumer({ members }: ConsumerGroup): boolean {
   for (const { kafka } of members.values()) if (kafka !== undefined) return true
   return false

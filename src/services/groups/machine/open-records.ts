@@ -1,15 +1,15 @@
 import { DeadlineHeap } from '../../../base/time/deadline-heap.ts'
 import { lowerBound } from './runs.ts'
 
-/** A record below its partition's `next` that is not acknowledged. Records in the same state may share one object. */
+/** A record that the group has reached but not finished. Records in the same state may share one object. */
 export interface OpenRecord {
   readonly state: 'leased' | 'waiting' | 'parked'
   /** The last delivery that held the record, or 0. */
   readonly delivery: number
-  /** That delivery gave the record back, so it can no longer acknowledge it. After a mere expiry it still can. */
+  /** The last delivery nacked or released the record, so it can no longer acknowledge it. After a mere expiry it still can. */
   readonly isReturned: boolean
   readonly attempts: number
-  /** Attempts that ended without a response, since the last one that was reported as failed. */
+  /** How many leases of the record have expired since a worker last reported a failure. */
   readonly expiries: number
   /** Waiting: when it is due, in shard time. Parked: since when, in epoch milliseconds. */
   readonly time: number
@@ -39,7 +39,7 @@ interface Lane {
 
 const ascending = (a: number, b: number): number => a - b
 
-/** The open records of one partition. The indexes depend only on the records, not on the order of their changes. */
+/** The leased, waiting and parked records of one partition. Its indexes do not depend on the order in which the records changed. */
 export class OpenRecords {
   readonly counts = { leased: 0, waiting: 0, parked: 0 }
   /** The offsets of the waiting records that no record of their key holds up, by due time. */

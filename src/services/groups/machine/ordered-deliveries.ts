@@ -8,7 +8,7 @@ import type { ShardState } from './shard-state.ts'
 import type { Delivery, ConsumerGroup, GroupPartition } from './state.ts'
 import type { Availability } from './views.ts'
 
-/** Serves the workers of an ordered group that are not members. A delivery holds one partition, and its id is the fence. */
+/** Serves workers that fetch from an ordered group without joining. A delivery holds one partition; its id is the fencing token. */
 export class OrderedDeliveries {
   readonly #state: ShardState
   readonly #partitions: OrderedPartitions
@@ -111,7 +111,7 @@ export class OrderedDeliveries {
     return group.members.size > 0 || this.#partitions.isKafkas(group)
   }
 
-  /** Returns false if the outcome does not count. */
+  /** Applies the ack, nack or release of one record. Returns false if it is rejected, for example because the delivery is stale. */
   #settleRecord(
     partition: GroupPartition,
     delivery: number,
@@ -130,11 +130,11 @@ export class OrderedDeliveries {
       this.#partitions.commit(partition, offset + 1)
       return true
     }
-    // No later record may overtake this one, so the delivery gives them all back.
+    // A nack or release also gives back all later records of the delivery, so that none overtakes this one.
     partition.leaseEnd = offset
     this.#state.save(partition)
     if (!this.#state.deliveries.has(delivery)) {
-      // The expiry has already counted this attempt. The delivery only loses its right to a late ack.
+      // The lease has expired, which already counted this attempt. Only make sure that the delivery can no longer ack late.
       this.#partitions.raiseFence(partition, 'failed')
       return false
     }
@@ -143,7 +143,7 @@ export class OrderedDeliveries {
     return true
   }
 
-  /** The offsets between the runs of a delivery are gaps. */
+  /** If the position is at the end of one of the delivery's offset ranges, moves it across the gap to the next range. */
   #passToNextRun(partition: GroupPartition, runs: readonly RecordRun[]): void {
     for (let index = 1; index < runs.length; index++) {
       const [, first, count] = runs[index - 1]!
@@ -152,7 +152,7 @@ export class OrderedDeliveries {
     }
   }
 
-  /** A delivery from before a seek blocks the partition only until its worker has finished. */
+  /** Frees a partition that was blocked by a delivery from before a seek, once that delivery's worker has finished. */
   #unblockIfFinished(group: ConsumerGroup, delivery: number, verdicts: readonly RecordVerdict[]): void {
     const last = verdicts.at(-1)
     const partition = last && group.partitions[last.id.partition]
@@ -167,7 +167,7 @@ export class OrderedDeliveries {
   #endOrExtend(delivery: Delivery, { extend = false }: SettleCommand): number | undefined {
     const partition = partitionOf(delivery)
     if (partition.next >= partition.leaseEnd) this.#partitions.free(partition)
-    // Members have priority, so they wait for one lease at most.
+    // Do not extend a delivery while the group has members. They have priority, and so wait for one lease at most.
     else if (extend && !this.#hasMembers(delivery.group)) return this.#state.extend(delivery)
     return undefined
   }
@@ -177,7 +177,7 @@ function partitionOf({ group, runs }: Delivery): GroupPartition {
   return group.partitions[runs[0]![0]]!
 }
 
-/** Workers go through a delivery in order, so they have finished the records before the one that they nack. */
+/** Acknowledges the unreported records before the first nack, because workers process an ordered delivery in sequence. */
 function ackBeforeNack(verdicts: readonly RecordVerdict[]): void {
   const nacked = verdicts.findIndex(({ outcome }) => outcome?.as === 'failed')
   for (let index = 0; index < nacked; index++) verdicts[index]!.outcome ??= { as: 'done' }

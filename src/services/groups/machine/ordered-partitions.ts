@@ -14,7 +14,7 @@ import type { ShardState } from './shard-state.ts'
 import type { ConsumerGroup, StoredMember, GroupPartition } from './state.ts'
 import type { FenceCause } from './views.ts'
 
-/** The position, the fence and the holder of an ordered partition. Members and deliveries both use these steps. */
+/** The state changes of an ordered partition (position, fencing token, owner), shared by members and by workers that fetch. */
 export class OrderedPartitions {
   /** Groups that need a rebalance at the end of the current command. */
   readonly unbalanced = new Set<ConsumerGroup>()
@@ -38,7 +38,7 @@ export class OrderedPartitions {
     return owner === undefined && releaseBy === undefined && !this.#state.deliveries.has(fence)
   }
 
-  /** From now on, commands with the previous fence have no effect. */
+  /** Issues a new fencing token for the partition. Commands that carry the previous one no longer have an effect. */
   raiseFence(partition: GroupPartition, cause: FenceCause): void {
     partition.fence = ++this.#state.serial
     partition.cause = cause
@@ -68,14 +68,14 @@ export class OrderedPartitions {
     this.skipTrimmed(partition)
   }
 
-  /** A transaction that would move the position has ended. */
+  /** Call it when a transaction with a staged ack or offset for this partition ends. Frees the partition if nothing else holds it. */
   unstage(partition: GroupPartition): void {
     partition.stagedCount--
     this.#state.changed.add(partition.group)
     if (this.isFree(partition)) this.free(partition)
   }
 
-  /** Takes the partition from a holder that may still be working. It gets no new holder until that one has stopped. */
+  /** Takes the partition from a member or delivery that may still be working, and keeps it unassigned until that worker has stopped. */
   block(partition: GroupPartition, holder: string | number, until: number): void {
     this.#removeHolder(partition)
     partition.formerHolder = holder
@@ -99,7 +99,7 @@ export class OrderedPartitions {
     state.countOutcome(group, outcome.as)
     if (next < partition.start) return this.skipTo(partition, partition.start)
     if (outcome.as === 'released') return this.#holdBack(partition, outcome.delayMs ?? 0)
-    // An open transaction may still finish the record.
+    // Do not park the record while an open transaction may still acknowledge it.
     const mayPark = state.room(group) > 0 && partition.stagedCount === 0
     if ((outcome.park === true || isExhausted(group.config, attempts)) && mayPark) {
       state.setRecord(partition, next, { ...UNTRIED, state: 'parked', attempts, time: state.wallMs, reason })
@@ -119,8 +119,8 @@ export class OrderedPartitions {
   }
 
   /**
-   * The owner will not return. If it held records, the one at the position loses an attempt. That may be the wrong one,
-   * because acks can get lost in a crash, or the cause can be in another partition. So only a record that was alone is parked.
+   * Charges an attempt to the record at the position, if the owner died while holding records. That may be the wrong record: acks can get
+   * lost in a crash, or the cause can be in another partition. So it is parked only if the owner held no other record.
    */
   countSilence(partition: GroupPartition): void {
     const { silence, group, next, attempts } = partition
@@ -141,7 +141,7 @@ export class OrderedPartitions {
     return true
   }
 
-  /** Parks the record at the position, and restarts its holder behind it. Returns false if the record was trimmed. */
+  /** Parks the record at the position, and makes the worker resume after it. Returns false if the record was trimmed. */
   park(partition: GroupPartition): boolean {
     const state = this.#state
     const { group, next, owner, retryAt, reason } = partition
@@ -162,7 +162,7 @@ export class OrderedPartitions {
     this.skipTo(partition, partition.start)
   }
 
-  /** The log has lost its records from `end` on. A position that has survived keeps what a Kafka consumer has stored with it. */
+  /** Handles the loss of the records from `end` on. A position up to `end` stays, along with Kafka's committed offset and metadata. */
   truncate(partition: GroupPartition, end: number): void {
     const { next, isUnset } = partition
     if (next > end) this.#restartAt(partition, end)
@@ -174,10 +174,10 @@ export class OrderedPartitions {
     this.skipTo(partition, partition.start)
   }
 
-  /** Sets the position for a Kafka consumer. To all other workers, a move back is a seek, like any move of their partition. */
+  /** Applies a Kafka offset commit. Unless it is from the owner, it acts as a seek if it moves back or a worker has the partition. */
   store(partition: GroupPartition, offset: number, isByOwner: boolean): void {
     const { next, isUnset, storedOffset = Infinity } = partition
-    // The consumer is still on its way through offsets that the position has passed, and that are already counted.
+    // A trim or gap has already moved the position past this offset, and counted the records. Only remember the commit.
     if (offset >= storedOffset && offset < next && !isUnset) {
       partition.storedOffset = offset
       return this.#state.save(partition)
@@ -186,7 +186,7 @@ export class OrderedPartitions {
     else if (offset > next && !isUnset) this.#state.countOutcome(partition.group, 'done', offset - next)
     this.#moveTo(partition, offset)
     partition.storedOffset = offset
-    // The next look at the log then counts the trimmed records as lost.
+    // If the offset is below the known log start, lower that, so that the next trim check counts the missing records as lost.
     partition.start = Math.min(partition.start, offset)
   }
 
@@ -195,14 +195,14 @@ export class OrderedPartitions {
     if (!this.#state.deliveries.has(partition.fence) && !isWithMember(partition)) this.passGap(partition, end)
   }
 
-  /** The attempts and the delay of a record that has vanished do not pass to the next one. */
+  /** Moves the position to the end of a gap. This resets the attempts and the retry delay, which belonged to the removed record. */
   passGap(partition: GroupPartition, end: number): void {
     if (end <= partition.next) return
     partition.group.counters.skipped += end - partition.next
     this.#passTo(partition, end)
   }
 
-  /** A holder may have read the trimmed records already, so they count as lost only when the partition is free. */
+  /** Skips trimmed records and counts them as lost, but only in a free partition, because a worker may have read them already. */
   skipTrimmed(partition: GroupPartition): void {
     if (this.isFree(partition)) this.skipTo(partition, partition.start)
   }
@@ -260,7 +260,7 @@ export class OrderedPartitions {
     this.#passTo(partition, next)
   }
 
-  /** No worker or operator has chosen this position, so what a Kafka consumer has stored with the former one still applies. */
+  /** Moves the position and resets the retry state. Unlike `#moveTo`, it keeps the offset and metadata that Kafka has committed. */
   #passTo(partition: GroupPartition, next: number): void {
     if (partition.retryAt !== undefined) this.#state.reassigned.add(partition.group)
     partition.next = next

@@ -8,7 +8,7 @@ import type { Availability } from './views.ts'
 
 const EXPIRIES_BEFORE_ISOLATION = 2
 const JITTER = 0.25
-/** A worker that enforces `timeoutMs` itself starts its clock later. It must have stopped before the next one begins. */
+/** Added to `timeoutMs`. A worker's own timer starts later than the lease, and it must stop before another gets the record. */
 const TIMEOUT_GRACE_MS = 1_000
 
 export const EXPIRED: RecordOutcome = {
@@ -28,7 +28,7 @@ export function backoffMs(
   return Math.floor(delayMs * (1 + JITTER * spread))
 }
 
-/** One expiry is usually the worker's fault. A record that keeps crashing its workers is delayed, so that other records get a turn. */
+/** The retry delay after an expired lease. The first expiry is usually the worker's fault; later ones back off so other records run. */
 export function expiryDelayMs(config: GroupConfig, expiries: number, id: RecordId): number {
   return expiries < EXPIRIES_BEFORE_ISOLATION ? 0 : backoffMs(config, expiries - 1, id)
 }
@@ -38,7 +38,7 @@ export function leaseEndAt(config: GroupConfig, leasedAt: number, now: number): 
   return Math.min(now + config.leaseMs, timeoutAt(config, leasedAt))
 }
 
-/** What the end of its lease means for the records of a delivery. */
+/** The outcome of the records of an expired delivery: failed if it has reached `timeoutMs`, otherwise abandoned. */
 export function expiryOf({ group: { config }, leasedAt, expiresAt }: Delivery): RecordOutcome {
   if (expiresAt < timeoutAt(config, leasedAt)) return EXPIRED
   return {
@@ -63,7 +63,7 @@ export function needsIsolation(config: GroupConfig, past: { attempts: number; ex
   )
 }
 
-/** Cuts between characters. The result is a copy, so it does not keep a long original in memory. */
+/** Truncates a failure reason at a character boundary. The result is a copy, so it does not keep a long original in memory. */
 export function storedReason({ reason }: RecordOutcome): string | undefined {
   if (reason === undefined) return undefined
   const bytes = Buffer.from(reason)
@@ -73,8 +73,8 @@ export function storedReason({ reason }: RecordOutcome): string | undefined {
 }
 
 /**
- * Whether a member may be working on the records at the position. Its broker moves the position over gaps itself. Kafka's
- * consumers do not, and they commit positions instead of records.
+ * Whether a non-Kafka member may be working on the records at the position, in which case its broker skips gaps itself. Kafka's consumers
+ * are excluded: they do not skip gaps, and they commit positions instead of records.
  */
 export function isWithMember({ group, owner, retryAt }: GroupPartition): boolean {
   return owner !== undefined && retryAt === undefined && group.members.get(owner)?.kafka === undefined
@@ -85,9 +85,9 @@ export function failureDelayMs({ delayMs, delayMsMin = 0 }: RecordOutcome, backo
   return Math.max(delayMs ?? backoff, delayMsMin)
 }
 
-/** Round robin, from the partition whose turn it is. */
+/** Sorts the logs in round-robin order, starting with the partition that the group's next lease should try first. */
 export function inTurn({ turn, partitions }: ConsumerGroup, logs: readonly LogRange[]): readonly LogRange[] {
-  // Most leases name one log, and even sorting that allocates several hundred bytes.
+  // Skip the sort for a single log, which is the usual case. Even that sort would allocate several hundred bytes.
   if (logs.length < 2) return logs
   const distance = ({ partition }: LogRange): number =>
     (partition - turn + partitions.length) % partitions.length
@@ -104,7 +104,7 @@ export function unreadCount(group: ConsumerGroup, log: LogRange): number {
   const position = positionIn(group, log)
   const { end, sparse } = log
   if (sparse === undefined) return Math.max(0, end - position)
-  // A seek may have moved the position since the coordinator read the log.
+  // If a seek has moved the position back since the coordinator listed the offsets, the list is unusable, so report none.
   return position < sparse.from ? 0 : sparse.offsets.length - lowerBound(sparse.offsets, position)
 }
 

@@ -5,7 +5,7 @@ import type { LogRange, MemberInstance } from './commands.ts'
 import { newPartition, sortedPartitions, type ConsumerGroup, type GroupPartition } from './state.ts'
 import type { MemberView, GroupPartitionView, RecordsAhead } from './views.ts'
 
-/** A seek that is still waiting already shows as the position. */
+/** A group's settings and positions. If a seek is still waiting for leases to end, its target is shown as the position. */
 export function groupInfo({
   name,
   id,
@@ -57,7 +57,7 @@ export function memberPartitions(group: ConsumerGroup): Omit<GroupMemberStatus, 
     }))
 }
 
-/** Visits each open record of the partition. The group need not have the partition yet. */
+/** Computes a partition's status, which visits all its unfinished records. The group need not have the partition yet. */
 export function partitionView(
   group: ConsumerGroup,
   index: number,
@@ -91,7 +91,7 @@ export function partitionView(
   )
   return {
     partition: index,
-    // The stored position follows within seconds.
+    // For an idle partition, show the position past any gap. The stored position catches up within seconds.
     nextOffset: isAtRest ? (ahead?.offsets[0] ?? ahead?.to ?? next) : next,
     highWatermark: log?.end,
     lag: log && lag,
@@ -105,7 +105,7 @@ export function partitionView(
   }
 }
 
-/** Whether it is unknown which records of the partition are for the group. A Kafka consumer may begin at either end. */
+/** Whether the partition has no starting point yet. A Kafka consumer without a committed offset may begin at either end. */
 export function isUndecided({ isUnset, attempts, leaseEnd, next }: GroupPartition): boolean {
   return isUnset === true && attempts === 0 && leaseEnd <= next
 }
@@ -123,7 +123,7 @@ export function parkedRecords(group: ConsumerGroup, limit: number): ParkedRecord
   return page
 }
 
-/** The most frequent kind of open record. `key` means that they wait for another record of their key. */
+/** The most common state among the group's unfinished records. `key` means waiting for an earlier record with the same key. */
 export function largestBacklog(group: ConsumerGroup): GroupStatus['blockedBy'] {
   const counts = { leased: 0, waiting: 0, parked: group.parked, key: group.backlogCount }
   for (const { records } of group.partitions) {
@@ -135,7 +135,7 @@ export function largestBacklog(group: ConsumerGroup): GroupStatus['blockedBy'] {
   return (['parked', 'key', 'waiting', 'leased'] as const).reduce((a, b) => (counts[b] > counts[a] ? b : a))
 }
 
-/** The records that wait for an earlier one of their key, whether they are open or in a backlog. */
+/** Counts the records that wait for an earlier one with the same key, both individually tracked ones and those in a `Backlog`. */
 export function heldByKey({ records, backlogs }: GroupPartition): number {
   let count = records?.heldByKey ?? 0
   for (const backlog of backlogs?.values() ?? []) count += backlog.count

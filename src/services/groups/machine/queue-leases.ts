@@ -10,12 +10,12 @@ import type { Availability } from './views.ts'
 
 /** How often a group that a full shard blocks checks again. It gets no event when other groups free capacity. */
 const FULL_SHARD_POLL_MS = 1_000
-/** Unused time that `ratePerSecond` makes up for, because workers do not ask at exact moments. */
+/** The rate limiter lets a group catch up on this much unused time, because workers do not fetch at exact moments. */
 const RATE_SLACK_MS = 100
-/** An attempt that is due exactly now must not be lost to floating-point error. */
+/** A tolerance for the rate limiter, so that floating-point error does not reject an attempt that is due exactly now. */
 const ROUNDING = 0.01
 
-/** A delivery while its records are chosen. */
+/** A delivery under construction, while the lease is still choosing its records. */
 interface Draft {
   readonly id: number
   readonly runs: GrowingRun[]
@@ -54,7 +54,7 @@ export class QueueLeases {
       const count = partition?.seekTo === undefined ? unreadCount(group, log) : 0
       unread += count
       if (count === 0) continue
-      // The lease will drop trimmed records, which may free capacity.
+      // Count one record as available even in a full partition if the lease will drop trimmed records, which may free capacity.
       const mayGetRoom = partition?.records !== undefined && log.start > partition.start
       fresh += Math.min(count, this.#state.roomForNew(group, partition) || Number(mayGetRoom))
     }
@@ -82,7 +82,7 @@ export class QueueLeases {
     if (group.isNewFirst) this.#addRetries(draft, group, partitions)
     const { runs, count, isIsolated } = draft
     if (count === 0) return undefined
-    // Otherwise records that keep coming back could occupy all workers.
+    // If retries filled this lease, start the next with new records. Otherwise failing records could occupy all workers.
     const isNewFirst = !hasNew && draft.remaining === 0
     if (isNewFirst !== group.isNewFirst || group.config.ratePerSecond !== null) state.save(group)
     group.isNewFirst = isNewFirst
@@ -100,7 +100,7 @@ export class QueueLeases {
       const offset = partition.records!.ready.first!
       const record = partition.records!.get(offset)!
       if (needsIsolation(group.config, record)) {
-        // The isolated record stays first in line for the next lease.
+        // This record must be leased alone. If the delivery already has records, leave it first in line for the next lease.
         if (draft.runs.length > 0) return
         draft.isIsolated = true
         draft.remaining = 1
@@ -113,7 +113,7 @@ export class QueueLeases {
   #addNew(draft: Draft, partition: GroupPartition, { end, sparse, keys }: LogRange): void {
     const state = this.#state
     const { group, next: first } = partition
-    // The position may have moved since the coordinator read the log.
+    // Add nothing if a seek is pending, or has moved the position back since the coordinator listed the offsets.
     if (partition.seekTo !== undefined || first < (sparse?.from ?? 0)) return
     const keyless = leased(UNTRIED, draft)
     let index = sparse === undefined ? first - (keys?.from ?? 0) : lowerBound(sparse.offsets, first)
@@ -160,7 +160,7 @@ function intervalMs({ config }: ConsumerGroup): number {
   return 1_000 / config.ratePerSecond!
 }
 
-/** The slack covers only whole attempts, so a low rate keeps its exact intervals. */
+/** When the rate limit allows the next attempt. The catch-up time is rounded down to whole intervals, so a low rate stays exact. */
 function rateStartAt(group: ConsumerGroup, at: number): number {
   return Math.max(group.rateAt, at - RATE_SLACK_MS + (RATE_SLACK_MS % intervalMs(group)))
 }

@@ -38,7 +38,7 @@ export class QueueRecords {
     let settled = 0
     for (const { id, outcome, isNamed } of verdicts) {
       const record = find(group, id)
-      // While a delivery exists, only its own settlements and operators take records from it.
+      // Did the worker settle this record earlier? A live delivery loses records only that way, or to an operator (`taken`).
       const wasNamedBefore =
         delivery === undefined
           ? record?.delivery === command.delivery && record.isReturned
@@ -60,7 +60,7 @@ export class QueueRecords {
     return { settled, lost, expiresAt }
   }
 
-  /** Returns false if the delivery has lost the record. A repetition returns true again. */
+  /** Applies one record's ack, nack or release. Returns false if the delivery has lost the record; a repeat returns true again. */
   settleRecord(
     group: ConsumerGroup,
     delivery: number,
@@ -79,7 +79,7 @@ export class QueueRecords {
       return true
     }
     if (record.state === 'leased') this.retry(partition, offset, { ...record, isReturned: true }, outcome)
-    // The expiry has already counted this attempt. The delivery only loses its right to a late ack.
+    // The lease has expired, which already counted this attempt. Only make sure that the delivery can no longer ack late.
     else this.#state.setRecord(partition, offset, { ...record, delivery: 0 })
     return record.state === 'leased'
   }
@@ -96,7 +96,7 @@ export class QueueRecords {
       return this.held(delivery).some((record) => !isSought(group, record))
         ? state.extend(delivery)
         : undefined
-    // The worker was only late. Its work would be thrown away, although no other worker has begun it.
+    // The lease has expired, but the worker was only late. Give it back the records that no other worker has started.
     const runs = toRuns(remaining.filter((record) => this.#revive(group, id, record)))
     if (runs.length === 0) return undefined
     const fields = { id, request: `revived ${id}`, runs, isIsolated: false, worker: undefined }
@@ -180,8 +180,8 @@ export class QueueRecords {
   }
 
   /**
-   * Records from `offset` on become new again. Earlier ones stay open, except that a forward seek skips those that are not
-   * parked. The seek waits for the leases that it ends. Otherwise two workers could hold the same record.
+   * Records from `offset` on become new again. Earlier unfinished ones stay, but a forward seek drops all except the parked ones. The seek
+   * waits until the leases of the affected records end. Otherwise two workers could hold the same record.
    */
   seek(partition: GroupPartition, offset: number): void {
     partition.seekTo = offset
@@ -199,7 +199,7 @@ export class QueueRecords {
     this.finishSeek(partition)
   }
 
-  /** The position runs ahead of the records that wait for their key. A seek to it means to skip them, like all earlier new ones. */
+  /** Drops untried records that wait for their key. They lie below the position, but a seek to that position must skip them too. */
   skipUntried(partition: GroupPartition): void {
     this.#backlogs.seek(partition, Infinity)
     this.#state.closeRecords(
@@ -208,7 +208,7 @@ export class QueueRecords {
     )
   }
 
-  /** A delivery that also has other records is still extended, so the seek takes its records away at `releaseBy`. */
+  /** Completes a pending seek. It takes the affected records from any delivery still holding them, as that may keep being extended. */
   finishSeek(partition: GroupPartition): void {
     const state = this.#state
     const { group, index, seekTo } = partition
@@ -237,7 +237,7 @@ export class QueueRecords {
     return mode === 'queue' ? Math.max(0, ...partitions.map(({ releaseBy = now }) => releaseBy - now)) : 0
   }
 
-  /** Moves the position to the end of a gap. A waiting seek compares its target with the position, which must then stay. */
+  /** Moves the position to the end of a gap, unless a seek is pending, which compares its target with the unchanged position. */
   skipGap(partition: GroupPartition, end: number): void {
     if (partition.seekTo !== undefined) return
     partition.group.counters.skipped += end - partition.next
@@ -261,7 +261,7 @@ export class QueueRecords {
     // A lease that ended at `timeoutMs` counts as a nack, not as an expiry, so it cannot be revived.
     if (record.state === 'leased' || record.expiries === 0 || isSought(group, id)) return false
     if (group.leased >= (group.config.concurrencyMax ?? Infinity)) return false
-    // A parked record has let the later ones of its key pass.
+    // Keep the key's order: refuse if another record of the key is leased, or if parking has let later ones overtake this one.
     if (record.key !== undefined && (record.state === 'parked' || partition.records!.isKeyLeased(record.key)))
       return false
     this.#state.setRecord(partition, id.offset, {
@@ -297,7 +297,7 @@ function find(group: ConsumerGroup, { partition, offset }: RecordId): OpenRecord
   return group.partitions[partition]?.records?.get(offset)
 }
 
-/** A revived delivery has only the records that it got back, but its worker's token still lists the others. */
+/** Whether a delivery that was extended after its expiry failed to get this record back. The worker's token still lists it. */
 function wasNotRevived(delivery: Delivery, id: RecordId, record: OpenRecord | undefined): boolean {
   if (record === undefined || (record.delivery === delivery.id && record.isReturned)) return false
   return !isInRuns(delivery.runs, id)

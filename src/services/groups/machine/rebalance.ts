@@ -4,7 +4,7 @@ import type { Assignor } from '../port/kafka-consumers.ts'
 import type { OrderedPartitions } from './ordered-partitions.ts'
 import type { ConsumerGroup, GroupPartition, StoredMember } from './state.ts'
 
-/** What it costs to take the larger quota from a member: nothing, a release that has begun, or a new release. */
+/** The cost limit of each pass that moves extra partitions between members. 0: free, 1: a release has begun, 2: needs a new release. */
 const MOVE_COSTS = [0, 1, 2, 2]
 
 interface Share {
@@ -16,13 +16,13 @@ interface Share {
 
 interface Plan {
   readonly group: ConsumerGroup
-  /** The smaller quota. The larger one is one more. */
+  /** The partitions per member, rounded down. Some members get one more. */
   readonly base: number
-  /** The shares of the members that are not draining. */
+  /** The current and target partition counts of each member that is not draining. */
   readonly shares: readonly Share[]
 }
 
-/** `groups` is one group, or the topics of a Kafka group in the order of their ids. */
+/** Spreads partitions evenly over members. `groups` is a single group, or the per-topic groups of a Kafka group, sorted by id. */
 export function rebalance(
   groups: readonly ConsumerGroup[],
   partitions: OrderedPartitions,
@@ -50,7 +50,7 @@ export function rebalance(
   if (plans.length > 1) evenOutTopics(plans)
   for (const { group, base, shares } of plans) {
     for (const { member, quota } of shares) {
-      // A release that was requested earlier may already be on its way, so those partitions go first.
+      // Prefer to take away partitions whose release was already requested, because it may be under way.
       const owned = [...member.partitions].sort(
         (a, b) => Number(isKept(b)) - Number(isKept(a)) || a.index - b.index,
       )
@@ -64,7 +64,7 @@ export function rebalance(
   }
 }
 
-/** The larger quotas go to the members that can fill them without a move. */
+/** Computes how many partitions each member should own. The remainder goes to members that already own that many, to avoid moves. */
 function planOf(group: ConsumerGroup): Plan {
   const staying = stayingIn(group)
   const base = staying.length === 0 ? 0 : Math.floor(group.partitions.length / staying.length)
@@ -80,7 +80,7 @@ function planOf(group: ConsumerGroup): Plan {
   return { group, base, shares }
 }
 
-/** Passes larger quotas to members with less load, the cheapest first. Otherwise one member would get all single-partition topics. */
+/** Shifts each topic's leftover partitions to less loaded members, cheapest move first. Otherwise one would get all 1-partition topics. */
 function evenOutTopics(plans: readonly Plan[]): void {
   const loads = new Map<string, number>()
   const loadOf = ({ member }: Share) => loads.get(member.name) ?? 0

@@ -31,7 +31,7 @@ export class RecordActions {
   }
 
   act(group: ConsumerGroup, { request, action, runs }: ActCommand): ResultOf<'act'> {
-    // A repetition must not reach a record that has meanwhile returned to the same state.
+    // Answer a repeated request from memory. Applying it again could hit a record that has since returned to the same state.
     const repeated = group.actRequests.find(([known]) => known === request)
     if (repeated !== undefined) return repeated[1]
     const records = recordsInRuns(runs).filter((id) => action !== 'park' || !this.#isStaged(group, id))
@@ -43,7 +43,7 @@ export class RecordActions {
     return result
   }
 
-  /** An open transaction may still finish such a record. A replay or a redrive would then store its outputs twice. */
+  /** Whether an open transaction may still ack the record. It must not be parked then, or a replay would store its outputs twice. */
   #isStaged({ mode, partitions }: ConsumerGroup, id: RecordId): boolean {
     const partition = partitions[id.partition]
     if (mode === 'ordered') return (partition?.stagedCount ?? 0) > 0

@@ -13,8 +13,8 @@ export interface ShardMoment {
 }
 
 /**
- * Visits the records in these states, in no particular order. `stored` is undefined for the record at the position of an
- * ordered partition, which is not an open record.
+ * Visits the records in these states, in no particular order. `stored` is undefined for the record at the position of an ordered partition,
+ * because its state is kept in the partition instead of an `OpenRecord`.
  */
 export function visitRecords(
   group: ConsumerGroup,
@@ -63,7 +63,7 @@ function viewOf(
   }
 }
 
-/** Undefined if no worker has tried the record. A member commits only positions, so the start of its work is unknown. */
+/** Describes an ordered partition's next record, or undefined if untried. Members commit only positions, so they have no start time. */
 function atPosition(
   { group, index: partition, next: offset, fence, owner, attempts, reason, retryAt }: GroupPartition,
   moment: ShardMoment,

@@ -39,7 +39,7 @@ const PREFIX = {
   consumer: 'n',
 } as const
 
-/** The order is stored on disk: add fields only at the end. */
+/** The fields of each kind of row. Rows store their values in this order, so add fields only at the end. */
 // prettier-ignore
 export const ROW_FIELDS = {
   shard: ['now', 'serial', 'level'] satisfies (keyof ShardState)[],
@@ -59,7 +59,7 @@ export const ROW_FIELDS = {
 }
 
 type Values = readonly unknown[]
-/** Consecutive records in the same state. A chunk is a list of them. */
+/** Consecutive unfinished records in the same state. One row stores a list of these for a chunk of `CHUNK_OFFSETS` offsets. */
 type Span = [first: number, count: number, record: Values]
 type Records = ReadonlyMap<number, OpenRecord>
 
@@ -94,7 +94,7 @@ export class ShardRows implements StoredPart {
     if (state.now !== now || state.serial !== serial || state.level !== level)
       rows.push(row(PREFIX.shard, pack(state, ROW_FIELDS.shard)))
     if (state.tombstones !== tombstones) rows.push(row(PREFIX.tombstones, state.tombstones))
-    // A revived delivery or a new backlog can reuse the row key of a removed one. It comes later, so it wins in this map.
+    // Keep only the latest change per row key, because a re-created delivery or backlog can reuse the key of a removed one.
     const latest = new Map<string, Entity | KafkaEntity | false>()
     const note = (exists: boolean, entity: Entity | KafkaEntity) =>
       latest.set(keyOf(entity), exists && entity)
@@ -189,7 +189,7 @@ function pack(source: object, fields: readonly string[]): Values {
   return values
 }
 
-/** JSON has turned undefined into null. */
+/** Turns a row's values back into an object. Null becomes undefined again, which JSON cannot represent in an array. */
 function unpack<T>(values: Values, fields: readonly string[]): T {
   const result: Record<string, unknown> = {}
   for (const [index, field] of fields.entries()) result[field] = values[index] ?? undefined

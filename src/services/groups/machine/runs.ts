@@ -1,18 +1,18 @@
-// Converts between single records and the runs in which commands name them.
+// Converts between single records and runs, the ranges of consecutive offsets that commands use.
 import type { Failure } from '../port/groups.ts'
 import type { RecordId } from '../port/status.ts'
 import type { RecordRun, SettleCommand } from './commands.ts'
 
 export type GrowingRun = [partition: number, first: number, count: number]
 
-/** Merges neighbours, and keeps the order. */
+/** Merges records with consecutive offsets into ranges, and keeps their order. */
 export function toRuns(records: readonly RecordId[]): RecordRun[] {
   const runs: GrowingRun[] = []
   for (const { partition, offset } of records) appendToRuns(runs, partition, offset)
   return runs
 }
 
-/** Returns false if the record would need more than `runsMax` runs. */
+/** Adds an offset to a list of ranges, extending the last one if possible. Returns false if that needs more than `runsMax` ranges. */
 export function appendToRuns(
   runs: GrowingRun[],
   partition: number,
@@ -56,11 +56,11 @@ export type RecordOutcome = NonNullable<SettleCommand['rest']>
 export interface RecordVerdict {
   readonly id: RecordId
   outcome: RecordOutcome | undefined
-  /** False if the outcome comes from `rest`. */
+  /** Whether the command lists this record explicitly. If not, the outcome is the command's default, `rest`. */
   isNamed: boolean
 }
 
-/** One verdict for each record of `runs`, and the named records that are not among them. */
+/** The outcome that the command gives each record of its delivery. `foreign` has the listed records outside that delivery. */
 export function verdictsOf(command: SettleCommand): { verdicts: RecordVerdict[]; foreign: RecordId[] } {
   const { runs, rest, ack = [], release = [], nack = [] } = command
   const verdicts: RecordVerdict[] = []
@@ -92,7 +92,7 @@ function indexIn(runs: readonly RecordRun[], partition: number, offset: number):
   return undefined
 }
 
-/** The offsets of the open records in a run. A run can have a billion offsets, and a partition 100,000 open records. */
+/** The unfinished offsets in a range. It iterates over the smaller of the range (up to a billion) and the records (up to 100,000). */
 export function openOffsetsIn(
   { records }: { readonly records: { readonly byOffset: ReadonlyMap<number, unknown> } | undefined },
   first: number,

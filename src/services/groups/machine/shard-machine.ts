@@ -91,7 +91,7 @@ export class ShardMachine extends RowMachine<AppliedEntry> {
     return this.#parts.state.level
   }
 
-  /** The shard time at which a `tick` will change something. Retries in a queue need none: see `availability`. */
+  /** The shard time of the next deadline, when a `tick` command is due. A queue's retries need no tick, and are not included. */
   get nextDeadline(): number | undefined {
     const { deadlines, kafka } = this.#parts.state
     const firstAt = Math.min(deadlines.firstMs ?? Infinity, kafka.deadlines.firstMs ?? Infinity)
@@ -120,7 +120,7 @@ export class ShardMachine extends RowMachine<AppliedEntry> {
     return this.#parts.state.groupsNamed(name)
   }
 
-  /** Undefined if the heartbeat would change something, and so needs an entry. */
+  /** Answers a Kafka heartbeat without writing. Undefined if it would change the state, and so needs a log entry. */
   answerConsumer(beat: BeatCommand): Results['consumerBeat'] | undefined {
     return this.#parts.kafka.consumers.answer(beat)
   }
@@ -148,12 +148,12 @@ export class ShardMachine extends RowMachine<AppliedEntry> {
     return this.#parts.staging.open()
   }
 
-  /** See `Staging.holding`. */
+  /** The oldest open transaction that will move this group's position if it commits. */
   transactionIn(group: ConsumerGroup): HoldingTransaction | undefined {
     return this.#parts.staging.holding(group)
   }
 
-  /** Predicts a lease at shard time `at`. It ignores keys, and leases that no entry has expired yet. */
+  /** Predicts how many records could be leased at shard time `at`. It ignores key order, and expiries that are not applied yet. */
   availability(
     group: ConsumerGroup,
     logs: readonly LogRange[],
@@ -164,12 +164,12 @@ export class ShardMachine extends RowMachine<AppliedEntry> {
     return this.#parts.leases[group.mode].availability(group, logs, Math.max(Math.floor(at), this.now), only)
   }
 
-  /** How many records a `refill` would open. */
+  /** How many more records of a busy key the coordinator should look up in the log and submit with a `refill` command. */
   wantedCount(backlog: Backlog): number {
     return this.#parts.backlogs.wantedCount(backlog)
   }
 
-  /** Whether the group may open a new record of this partition. */
+  /** Whether the limits on unfinished records let the group start a new record of this partition. */
   hasRoom(group: ConsumerGroup, partition: number): boolean {
     return this.#parts.state.roomForNew(group, group.partitions[partition]) > 0
   }
@@ -191,7 +191,7 @@ export class ShardMachine extends RowMachine<AppliedEntry> {
     if (kind !== ENTRY_KIND.DATA) return NO_COMMANDS
     const { at, wallMs, commands } = decodeEntry(body)
     const { state } = this.#parts
-    // The rows of groups keep their own record of changes, and nearly every entry has some.
+    // Always flag the group rows as changed. They track which of them are dirty themselves, and nearly every entry changes some.
     this.stored.noteChange(this.#parts.rows)
     state.changed = new Set()
     state.reassigned = new Set()
@@ -310,7 +310,7 @@ export class ShardMachine extends RowMachine<AppliedEntry> {
   #settle(group: ConsumerGroup, command: SettleCommand): ResultOf<'settle'> {
     const { state, deliveries } = this.#parts
     if (command.unlessRepeated === true) {
-      // An expired delivery no longer shows whether it was repeated.
+      // Ignore the command for an expired delivery too, because it is no longer known whether its fetch was repeated.
       const delivery = state.deliveryOf(group, command.delivery)
       if (delivery === undefined || delivery.wasRepeated)
         return { settled: 0, lost: [], expiresAt: undefined }
@@ -346,7 +346,7 @@ export class ShardMachine extends RowMachine<AppliedEntry> {
     const runs: GrowingRun[] = []
     const attempts: number[] = []
     for (const { partition, offset } of rules.held(delivery)) {
-      // Earlier settlements can split a delivery into more runs than a token holds.
+      // Stop when the token is full: earlier acks can split a delivery into more offset ranges than a token can list.
       if (!appendToRuns(runs, partition, offset, GROUP_LIMITS.runsPerDelivery)) break
       attempts.push(rules.attempt(group.partitions[partition]!, offset))
     }

@@ -15,20 +15,20 @@ import {
   type GroupPartition,
 } from './state.ts'
 
-/** `perMs` is more serials than a shard issues in a millisecond. A delivery token has 48 bits for a serial number. */
+/** Derives an unused id from the clock. A shard issues fewer than `perMs` ids per millisecond, and `max` fits a token's 48 bits. */
 const SERIALS_BY_TIME = { perMs: 32, max: 2 ** 47 }
 
-/** The open records of this many offsets share a row. It is part of the stored format. */
+/** Unfinished records are stored in one row per this many consecutive offsets. The number is part of the stored format. */
 export const CHUNK_OFFSETS = 32
 
-/** The last tenth of a shard's open records is for groups that have few, so that large backlogs do not stop them. */
+/** How many unfinished records large groups may have in a shard. The rest is reserved, so that they cannot block small groups. */
 const OPEN_UNRESERVED = GROUP_LIMITS.openPerShard * 0.9
 const OPEN_OF_SMALL_GROUP = 100
 
-/** A finer `usedAtMs` would rewrite the group's row with every entry. */
+/** The resolution of a group's `usedAtMs`. A finer one would rewrite the group's row with every entry. */
 const USED_AT_STEP_MS = 1_000
 
-/** Replicas must handle equal deadlines in the same order, however their heaps were built. */
+/** Breaks ties between equal deadlines, so that all replicas handle them in the same order, however their heaps were built. */
 function compareTimed(a: Delivery | GroupPartition, b: Delivery | GroupPartition): number {
   if (a.kind === 'delivery') return b.kind === 'delivery' ? a.id - b.id : -1
   return b.kind === 'delivery' ? 1 : a.group.id - b.group.id || a.index - b.index
@@ -39,11 +39,11 @@ export class ShardState {
   now = 0
   /** The leader's wall clock at the current entry. No rule depends on it. */
   wallMs = 0
-  /** The last id or fence. */
+  /** The last number issued. This one counter supplies all ids and fencing tokens of the shard. */
   serial = 0
   /** The feature level up to which this shard's rows and commands may go. A `tick` raises it. */
   level = 1
-  /** The create requests of the most recently deleted groups. */
+  /** The ids of the requests that created the most recently deleted groups, so that a late retry cannot recreate one. */
   tombstones: readonly string[] = []
 
   readonly groups = new Map<number, ConsumerGroup>()
@@ -53,7 +53,7 @@ export class ShardState {
   readonly named = new Map<string, Set<ConsumerGroup>>()
   readonly kafka = new KafkaState()
   readonly deliveries = new Map<number, Delivery>()
-  /** What each open transaction acknowledges, by delivery or fence. Such a delivery does not expire. */
+  /** The records that open transactions acknowledge, by delivery id or member's fencing token. Such a delivery does not expire. */
   readonly staged = new Map<number, readonly (readonly RecordRun[])[]>()
   readonly deadlines = new DeadlineHeap(compareTimed)
   readonly totals = { open: 0, members: 0, partitions: 0, backlogs: 0 }
@@ -65,7 +65,7 @@ export class ShardState {
   changed = new Set<ConsumerGroup>()
   reassigned = new Set<ConsumerGroup>()
 
-  /** Must follow every change of a stored field. */
+  /** Marks the entity's row for writing, and updates its deadline. Call it after every change of a stored field. */
   save(entity: Entity): void {
     this.#markDirty(entity, true)
     if (entity.kind === 'delivery' && !this.staged.has(entity.id))
@@ -85,7 +85,7 @@ export class ShardState {
     return [...(this.named.get(name) ?? [])].sort((a, b) => a.id - b.id)
   }
 
-  /** Advances the serial by the wall clock, because a backup or an empty shard does not show which fences were issued later. */
+  /** Advances the id counter to a value derived from the clock, past any ids that a backup or an empty shard does not know of. */
   passLostSerials(): void {
     const { perMs, max } = SERIALS_BY_TIME
     this.serial = Math.max(this.serial, Math.min(max, Math.floor(this.wallMs) * perMs))
@@ -204,7 +204,7 @@ export class ShardState {
     return delivery.expiresAt
   }
 
-  /** Undefined closes the record. */
+  /** Stores the state of an unfinished record, or removes it if `record` is undefined, and updates the totals. */
   setRecord(partition: GroupPartition, offset: number, record: OpenRecord | undefined): void {
     const { group } = partition
     const records = (partition.records ??= new OpenRecords())
@@ -219,7 +219,7 @@ export class ShardState {
     this.#markChunk(partition, offset)
   }
 
-  /** Returns how many records it closed. Going backwards avoids shifting the lane of a key. */
+  /** Removes the chosen records, and returns their count. It goes backwards to avoid shifting each key's array of waiting offsets. */
   closeRecords(partition: GroupPartition, isChosen: (offset: number, record: OpenRecord) => boolean): number {
     const chosen = [...(partition.records?.byOffset ?? [])].filter((entry) => isChosen(...entry)).reverse()
     for (const [offset] of chosen) this.setRecord(partition, offset, undefined)
@@ -237,12 +237,12 @@ export class ShardState {
     partition.records = undefined
   }
 
-  /** How many more records the group may open. */
+  /** How many more unfinished records the group may have, under both its `openMax` and the shard's limit. */
   room({ open, config }: ConsumerGroup): number {
     return Math.max(0, Math.min(config.openMax - open, this.shareOf(open)))
   }
 
-  /** How many more records the shard allows a group that has `open` ones. */
+  /** How many more unfinished records the shard's limit allows a group that already has `open` of them. */
   shareOf(open: number): number {
     const share = Math.max(OPEN_UNRESERVED - this.totals.open, OPEN_OF_SMALL_GROUP - open)
     return Math.min(share, GROUP_LIMITS.openPerShard - this.totals.open)
@@ -254,8 +254,8 @@ export class ShardState {
   }
 
   /**
-   * Each backlog reserves capacity for its next record, which new records would otherwise always take. The last tenth of
-   * `openMax` is for the partitions that have less than their share, so that one whose records all fail cannot stop them.
+   * How many new records of this partition the group may start. Each key's backlog reserves one, or new records would starve it. The last
+   * tenth of `openMax` is for partitions below their even share, so that one whose records all fail cannot stop the rest.
    */
   roomForNew(group: ConsumerGroup, partition: GroupPartition | undefined): number {
     const { config, partitions, backlogCount } = group
@@ -265,21 +265,21 @@ export class ShardState {
     return Math.max(0, Math.min(room, Math.max(ownRoom, sharedRoom)))
   }
 
-  /** The caller saves the partition. */
+  /** Sets the metadata and leader epoch of a Kafka offset, and updates the shard's byte total. The caller saves the partition. */
   annotate(partition: GroupPartition, metadata: string | undefined, leaderEpoch: number | undefined): void {
     this.kafka.totals.bytes += (metadata?.length ?? 0) - (partition.metadata?.length ?? 0)
     partition.metadata = metadata
     partition.leaderEpoch = leaderEpoch
   }
 
-  /** A worker has used the group. */
+  /** Updates the time at which a worker last used the group. */
   markUsed(group: ConsumerGroup): void {
     if (Math.abs(this.wallMs - group.usedAtMs) < USED_AT_STEP_MS) return
     group.usedAtMs = this.wallMs
     this.save(group)
   }
 
-  /** Counts attempts that have ended. The group's row changes only at a failure, and at the first success after trouble. */
+  /** Counts ended attempts. The group's row is rewritten only for a failure, or the first success after failures or lost records. */
   countOutcome(group: ConsumerGroup, as: RecordOutcome['as'], count = 1): void {
     group.counters[as === 'abandoned' ? 'silent' : as] += count
     if (as === 'failed') group.failedInARow += count
@@ -294,7 +294,7 @@ export class ShardState {
     this.save(group)
   }
 
-  /** The next lease begins after this partition. */
+  /** Advances the round robin, so that the group's next lease starts with the partition after this one. */
   passTurn({ group, index }: GroupPartition): void {
     const turn = (index + 1) % group.partitions.length
     if (turn === group.turn) return

@@ -24,7 +24,7 @@ export interface ConsumerGroup {
   config: GroupConfig
   paused: boolean
   revision: number
-  /** The most recent changes, to recognise repetitions. */
+  /** The request ids of the most recent changes, to recognise retries. */
   alterRequests: readonly string[]
   actRequests: readonly (readonly [request: string, result: Results['act']])[]
   /** Records that were trimmed before they were acknowledged. */
@@ -48,7 +48,7 @@ export interface ConsumerGroup {
   // The remaining fields are not part of the group's row.
   partitions: readonly GroupPartition[]
   readonly members: Map<string, StoredMember>
-  /** By request. */
+  /** The current deliveries, by the request id of their fetch. */
   readonly deliveries: Map<string, Delivery>
   open: number
   leased: number
@@ -62,7 +62,7 @@ export interface GroupPartition {
   readonly kind: 'partition'
   readonly group: ConsumerGroup
   readonly index: number
-  /** Ordered: the committed position. Queue: the first offset that was never opened. */
+  /** In an ordered group, the committed position. In a queue, the first offset that no lease has reached yet. */
   next: number
   /** The start of the log, as last reported. */
   start: number
@@ -70,9 +70,9 @@ export interface GroupPartition {
   seekFence: number
   /** Queue: the target of a seek that waits for leases to end. */
   seekTo: number | undefined
-  /** The open records, or undefined if there are none. An ordered partition has only parked ones. */
+  /** The leased, waiting and parked records, or undefined if there are none. An ordered partition stores only parked ones here. */
   records: OpenRecords | undefined
-  /** By key. Undefined if there are none. */
+  /** For each busy key, by its hash, the records that are only counted and not tracked yet. Undefined if there are none. */
   backlogs: Map<number, Backlog> | undefined
   /** Ordered: when the partition becomes free, unless it is released earlier. Queue: when the seek stops waiting. */
   releaseBy: number | undefined
@@ -80,20 +80,20 @@ export interface GroupPartition {
   // The remaining fields are for ordered mode.
   fence: number
   cause: FenceCause
-  /** The name of a member. A delivery holds the partition if its id is the fence. */
+  /** The name of the member that owns the partition. If a delivery holds it instead, `fence` is that delivery's id. */
   owner: string | undefined
   /** The instance or delivery that has lost the partition, but may work on it until `releaseBy`. */
   formerHolder: string | number | undefined
-  /** The delivery with the current fence may acknowledge offsets below this, even after it expired. */
+  /** The end of the leased offsets. The delivery whose id equals `fence` may acknowledge those below it, even after it expired. */
   leaseEnd: number
   /** Failed attempts of the record at `next`, including expiries. */
   attempts: number
   expiries: number
-  /** The end of the records whose holders kept falling silent. Any of them may be the cause, so each is delivered alone. */
+  /** Records below this offset are delivered one at a time, because workers kept dying with them, and any may be the cause. */
   isolateBelow: number | undefined
   reason: string | undefined
   retryAt: number | undefined
-  /** The owner has fallen silent, but it may still return. */
+  /** Set while the owner is unresponsive but may still return. It describes the records that the owner held. */
   silence: Silence | undefined
   /** How many open transactions will move the position. It is derived from their rows. */
   stagedCount: number
@@ -109,7 +109,7 @@ export interface GroupPartition {
   leaderEpoch: number | undefined
 }
 
-/** The records of one key between `from` and the partition's `next`, none of which is open yet. See key-backlogs.ts. */
+/** The further records of a busy key, from `from` up to the partition's `next`. They are counted, but not tracked individually. */
 export interface Backlog {
   readonly kind: 'backlog'
   readonly group: ConsumerGroup
@@ -120,9 +120,9 @@ export interface Backlog {
   last: number
   /** The number of records. After a trim, a seek or compaction, this can be too high. */
   count: number
-  /** A seek has made some of the counted records new again, so missing ones are not lost. */
+  /** A backward seek has shortened the backlog. If it has fewer records than `count`, the missing ones do not count as lost. */
   wasCut: boolean
-  /** Without a trim, missing records have vanished into gaps, and are not lost. */
+  /** Retention has trimmed part of the backlog. Only then do missing records count as lost, instead of as gaps. */
   wasTrimmed: boolean
 }
 
@@ -133,7 +133,7 @@ export interface StoredMember {
   readonly id: number
   readonly name: string
   instance: string
-  /** The last instances that were replaced. */
+  /** The most recent `instance` ids that a new join under this name has replaced. They cannot join again. */
   former: readonly string[]
   /** The member is stopping, so its share of the partitions is 0. */
   isDraining?: true | undefined
@@ -164,7 +164,7 @@ export interface Delivery {
   expiresAt: number
   /** Its lease command came again, so more than one call may have handed it to the client. */
   wasRepeated?: true | undefined
-  /** The records that an operator took away. The worker still counts them as its own. */
+  /** The records that an operator has parked during this lease. The worker still believes that it holds them. */
   taken?: readonly RecordRun[] | undefined
   /** The records that the worker gave back while a transaction held them. An abort releases them. */
   givenBack?: readonly RecordRun[] | undefined
@@ -244,7 +244,7 @@ export function newPartition(group: ConsumerGroup, index: number): GroupPartitio
   }
 }
 
-/** The order of a map differs between replicas, because a restore fills it in the order of the rows. */
+/** The map's values in a deterministic order. Insertion order differs between replicas, as a restore inserts in row order. */
 export function sortedById<T extends { id: number }>(map: ReadonlyMap<unknown, T>): T[] {
   return [...map.values()].sort((a, b) => a.id - b.id)
 }

@@ -21,16 +21,16 @@ export interface RecordsAhead {
   readonly to: number
 }
 
-/** Why a partition got its current fence. */
+/** Why a partition's fencing token was last raised. */
 export type FenceCause = 'assigned' | 'failed' | 'seek'
 
 export interface OwnedPartition extends Omit<Assignment, 'source'> {
-  /** The fence of the last seek, or 0. */
+  /** The fencing token that the partition's last seek issued, or 0. */
   readonly seekFence: number
   readonly cause: FenceCause
-  /** Set if the member must release the partition. It survives a change of the fence. */
+  /** The time left to release the partition, if the member must do so. A new fencing token does not reset it. */
   readonly releaseInMs: number | undefined
-  /** The same deadline in shard time. It changes only when the member gets more time. */
+  /** The release deadline in shard time. Unlike `releaseInMs`, it changes only when the member gets more time. */
   readonly releaseBy: number | undefined
   /** The record at `nextOffset` failed, and must not be delivered until an entry clears this flag. */
   readonly isBackingOff: boolean

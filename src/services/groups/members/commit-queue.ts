@@ -1,7 +1,7 @@
 import { overloaded } from '../../../base/errors.ts'
 import type { MemberCommit } from '../port/groups.ts'
 
-/** The limit of queued positions, failures and releases, for one member and for one request. */
+/** The most positions, failures and releases that a member may have queued. `MERGED_CLAIMS_MAX` is the limit per request. */
 const QUEUED_CLAIMS_MAX = 20_000
 const MERGED_CLAIMS_MAX = 2_000
 
@@ -24,7 +24,7 @@ export class CommitQueue {
     this.#send = send
   }
 
-  /** Errors: 'overloaded'. */
+  /** Queues a commit, and resolves with the partitions whose fencing token was stale. Error: 'overloaded'. */
   async add(commit: MemberCommit): Promise<readonly number[]> {
     const count = claimsOf(commit).length
     if (count === 0) return []
@@ -58,7 +58,7 @@ export class CommitQueue {
         resolve(fenced.filter((partition) => claimsOf(commit).some((claim) => claim.partition === partition)))
     } catch (error) {
       if (batch.length === 1) return batch[0]!.reject(error)
-      // One invalid commit must not fail the others.
+      // Resend the merged commits one by one, so that an invalid one does not fail the rest.
       for (const queued of batch) await this.#sendTogether([queued])
     }
   }
@@ -69,8 +69,8 @@ function claimsOf({ positions = [], failed = [], release = [], extend = [], sile
 }
 
 /**
- * The machine applies positions first, so nothing may follow a failure or a release. It reports stale fences by partition,
- * so a partition may have only one fence.
+ * How many of the queued commits can share a request. Merging stops after a failure or release, as the machine applies positions first. It
+ * also stops before a second fencing token for a partition, as stale tokens are reported only by partition.
  */
 function mergeableCount(queued: readonly Queued[]): number {
   const fences = new Map<number, number>()
@@ -85,7 +85,7 @@ function mergeableCount(queued: readonly Queued[]): number {
   return queued.length
 }
 
-/** Keeps the highest position of each claim. It also keeps the one before a `logStart`, where the lost records begin. */
+/** Merges commits, keeping each partition's highest position. One before a trim (`logStart`) stays too: lost records start there. */
 function merge(batch: readonly Queued[]): MemberCommit {
   const positions = []
   const latest = new Map<number, { fence: number; nextOffset: number }>()

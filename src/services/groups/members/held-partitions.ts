@@ -8,7 +8,7 @@ import {
 } from '../port/groups.ts'
 import type { OwnedPartition } from '../machine/views.ts'
 
-/** A member stops after this share of any time that the coordinator grants, because clocks run at different speeds. */
+/** The fraction of each lease or deadline that a member uses. The rest is a margin for clocks that run at different speeds. */
 export const SAFE_SHARE = 0.95
 
 type Reason = Parameters<MemberListener['revoked']>[1]
@@ -30,7 +30,7 @@ interface Held extends PartitionClaim {
   releaseByMs: number
   /** The deadline in shard time from which `releaseByMs` was converted. */
   releaseBy?: number | undefined
-  /** The client has given up this fence, and the commit may still be on its way. */
+  /** Set once the client has released the partition or reported a failure. That commit may still be in flight. */
   givenUp: 'released' | 'failed' | undefined
 }
 
@@ -38,7 +38,7 @@ interface Held extends PartitionClaim {
 export class HeldPartitions {
   readonly #parts: Parts
   readonly #held = new Map<number, Held>()
-  /** The last fence that was assigned, by partition. A fence is never assigned again after `revoked`. */
+  /** The last fencing token announced to the client, by partition. The same token is never announced again after `revoked`. */
   readonly #lastFences = new Map<number, number>()
   #leaseEndMs = 0
   /** Until then, a client that has missed `revoked` may still work on the partitions. */
@@ -49,17 +49,17 @@ export class HeldPartitions {
     this.#parts = parts
   }
 
-  /** The view was made no earlier than `viewedAtMs`. Both times are on this broker's clock. */
+  /** Applies the coordinator's list of owned partitions, made no earlier than `viewedAtMs`. Both times are on this broker's clock. */
   update(owned: readonly OwnedPartition[], viewedAtMs: number, leaseEndMs: number): void {
     this.#revokeMissing(owned)
-    // After a pause of this process, a reply can be handled before an overdue timer.
+    // Check the old deadlines first: after a pause of this process, a reply can be handled before an overdue timer.
     this.#expire()
     this.#leaseEndMs = leaseEndMs
     if (this.#parts.clock.nowMs() < leaseEndMs) this.#announce(owned, viewedAtMs)
     this.#schedule()
   }
 
-  /** Notes the fences that a commit gives up. Returns a function that undoes this if the commit is rejected. */
+  /** Marks the partitions that a commit releases or fails. Returns a function that undoes this if the commit is rejected. */
   giveUp({ failed = [], release = [] }: MemberCommit): () => void {
     const marked: Held[] = []
     for (const [index, { partition, fence }] of [...failed, ...release].entries()) {
@@ -98,7 +98,7 @@ export class HeldPartitions {
       const known = this.#held.get(partition)
       if (known?.givenUp !== undefined) continue
       if (known === undefined && !this.#isUsable(own, releaseByMs - nowMs)) {
-        // A release gets a revoked partition a new fence, and moves one that is backing off without waiting for the client.
+        // Release it for the client: a revoked partition needs a new fencing token, and one in retry backoff can move at once.
         if (own.isBackingOff ? !isKept : isKept) unused.push({ partition, fence })
         continue
       }

@@ -100,7 +100,7 @@ export class LocalMember implements GroupMember, Beating {
     }
   }
 
-  /** If this fails, the partitions move when the member leaves. */
+  /** Asks the coordinator to move this member's partitions to others. If that fails, they move when the member leaves. */
   drain(): void {
     this.#isDraining = true
     void this.#link.drain(this.#id).catch(ignoreExpected)
@@ -122,7 +122,7 @@ export class LocalMember implements GroupMember, Beating {
   beat(): MemberBeat {
     const leased = this.#listener?.leasedCount() ?? 0
     const client = this.#client()
-    // A client that replies to no ping receives nothing, and any later frame is behind `revoked`.
+    // A client silent past its lease has stopped: it is receiving nothing, and would get `revoked` before any later frame.
     const hasStopped = client === 'silent' && this.#link.clock.nowMs() >= this.#leaseEndMs
     return {
       ...this.#id,
@@ -133,7 +133,7 @@ export class LocalMember implements GroupMember, Beating {
     }
   }
 
-  /** A reply confirms a lease that began with its request. So two intervals pass between a request and the next confirmation. */
+  /** How long the coordinator may hold a heartbeat. A lease counts from a request, and must last two such waits until the next reply. */
   waitMs(): number {
     const { leaseMs } = this.#config
     const intervalMs = Math.min(INTERVAL_MS_MAX, leaseMs / 3, (SAFE_SHARE * leaseMs - FAILOVER_MS) / 2)
@@ -141,7 +141,7 @@ export class LocalMember implements GroupMember, Beating {
     const nowMs = this.#link.clock.nowMs()
     if (this.#client() !== 'silent')
       return Math.max(0, Math.min(intervalMs, this.#renewedAtMs + 2 * intervalMs - nowMs))
-    // The first beat after the end of the lease lets the coordinator remove the member.
+    // Time the next heartbeat for the end of the lease, because it lets the coordinator remove the silent member.
     return nowMs < this.#leaseEndMs ? Math.min(intervalMs, this.#leaseEndMs - nowMs) : intervalMs
   }
 
@@ -190,7 +190,7 @@ export class LocalMember implements GroupMember, Beating {
     if (state !== 'deleted')
       this.#partitions.revokeAll(state === 'replaced' || state === 'fenced' ? 'fenced' : 'lease')
     if (state === 'fenced') this.fail(memberFenced(this.#id.member))
-    // A join to a deleted group fails, and its error says whether the group or the whole topic was deleted.
+    // Rejoin even a deleted group: the join fails, and its error says whether the group or the whole topic was deleted.
     if (state === 'deleted' || (state === 'gone' && this.#client() !== 'silent'))
       this.#rejoining ??= this.#rejoin()
   }
@@ -202,7 +202,7 @@ export class LocalMember implements GroupMember, Beating {
     if (admission !== undefined) this.#admit(admission)
   }
 
-  /** Giving up ends the member: after a lost failure, a later position would skip the failed record. */
+  /** Sends a commit with retries. Giving up ends the member, because after a lost nack a later commit would skip the failed record. */
   async #send(commit: MemberCommit): Promise<readonly number[]> {
     const { clock } = this.#link
     const giveUpMs = clock.nowMs() + Math.min(this.#config.leaseMs, COMMIT_RETRIES_MS_MAX)
@@ -226,9 +226,9 @@ export class LocalMember implements GroupMember, Beating {
     this.#partitions.revokeAll('released')
     await this.#commits.drained()
     await this.#rejoining
-    // If this fails, the lease frees the partitions.
+    // If the leave fails, the partitions are freed when the lease expires.
     if (how === 'leave' && this.#failure === undefined) await this.#link.leave(this.#id).catch(ignoreExpected)
-    // The client may not know that its connection has ended.
+    // Report that the client may work on for half a lease, because it may not know that its connection has ended.
     else this.#link.heartbeats.sendLast({ ...this.beat(), trustMs: TRUST_SHARE * this.#config.leaseMs })
     this.#link.onEnded()
   }

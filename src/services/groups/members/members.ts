@@ -98,7 +98,7 @@ export class Members {
     return this.#shards.call(ref, this.#calls.remove, { key: groupKey(ref), member })
   }
 
-  /** The members keep their partitions for at least a lease, so that their clients can continue at another broker. */
+  /** Ends all members without leaving. They keep their partitions for at least a lease, so clients can resume at another broker. */
   stop(): void {
     this.#stopError = new SynodError('draining', 'The broker is shutting down.')
     for (const member of this.#members) member.fail(this.#stopError)

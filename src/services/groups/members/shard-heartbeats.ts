@@ -5,7 +5,7 @@ import type { MemberHeartbeat, MemberBeat, MemberReply, MemberState } from '../c
 const RETRY_MS = 250
 /** A request or its reply counts as lost when the reply is this late. */
 const OVERDUE_MS = 1_000
-/** Each heartbeat lists all members, so a storm of joins must share heartbeats. */
+/** The least gap between heartbeats, per member. Each heartbeat lists all members, so a burst of joins must not send one each. */
 const SPACING_MS_PER_MEMBER = 1
 const SPACING_MS_MAX = 500
 
@@ -40,7 +40,7 @@ export class ShardHeartbeats {
     this.#send = send
   }
 
-  /** Also call this for a new instance of a member, which the waiting heartbeat does not watch. */
+  /** Adds a member and sends a heartbeat soon. Call it after a rejoin too, since the pending heartbeat names the old instance. */
   add(member: Beating): void {
     this.#members.add(member)
     this.#beatWithin(0)

@@ -27,7 +27,7 @@ export interface GroupRef {
   readonly name: string
   /** If given, a newer group with the same name counts as not found. */
   readonly id?: number | undefined
-  /** The caller whose pool share is charged for the call to the coordinator. */
+  /** Identifies the caller, so that the call to the coordinator counts against its share of the broker's concurrent calls. */
   readonly holder?: Holder | undefined
 }
 
@@ -52,8 +52,8 @@ export interface ConsumerGroups {
     },
   ): Promise<{ readonly group: GroupInfo; readonly created: boolean }>
   /**
-   * Gives all groups of the topic a new source and higher fences, once for its latest term. No position moves, so the groups
-   * must have gone back in time together with the topic.
+   * Gives all groups of the topic new producer ids for their outputs and higher fencing tokens, once for its latest term. No position
+   * moves, so the groups must have been rolled back together with the topic.
    */
   enterTerm(topic: Topic): Promise<void>
   find(group: GroupRef): Promise<GroupInfo | undefined>
@@ -67,20 +67,20 @@ export interface ConsumerGroups {
   describe(group: GroupRef): Promise<GroupStatus>
   /** Oldest first. Asking makes the coordinator sample the group, if it does not already. */
   lagSamples(group: GroupRef): Promise<readonly LagSample[]>
-  /** The call fails only if no shard responds. */
+  /** Lists the groups of all shards. If some shards do not respond, the page is marked incomplete; if none does, the call fails. */
   list(query: GroupQuery): Promise<GroupPage>
-  /** `ownerGroup` is the `group` of an `Owner`. It fails unless all shards respond. */
+  /** The groups whose dead letters are copied on behalf of an `Owner` with this `group` field. Fails unless all shards respond. */
   deadLettersOwnedBy(ownerGroup: string, holder: Holder): Promise<OwnedDeadLetters[]>
   /** Errors: 'etag-mismatch', 'invalid-config'. */
   alter(group: GroupRef, change: GroupChange, ifRevision: number | undefined): Promise<AlteredGroup>
   /** Error: 'etag-mismatch'. */
   delete(group: GroupRef, ifRevision: number | undefined): Promise<void>
-  /** The record that has run longest comes first. Others are sorted by partition, then by offset. */
+  /** Lists a page of unfinished records. Leased ones are sorted longest-running first, and others by partition and offset. */
   records(group: GroupRef, query: RecordQuery): Promise<RecordPage>
   errors(group: GroupRef, state: RecordState): Promise<ErrorSummary>
   /**
-   * Ignores records that the action does not apply to, and returns the number of the others. Errors: 'invalid-field' for
-   * a replay in ordered mode, which would break the order, and if an ordered group has no capacity to park a record.
+   * Applies an operator's action to those records that it fits, and returns their number. Errors: 'invalid-field' for a replay in ordered
+   * mode, which would break the order, and if an ordered group has no capacity to park a record.
    */
   act(group: GroupRef, action: RecordAction, records: readonly RecordId[] | RecordSelection): Promise<number>
   /** Error: 'not-found'. */
@@ -88,9 +88,9 @@ export interface ConsumerGroups {
 
   /** Leases records and reads them, in either mode. Errors: 'group-config-differs', 'invalid-delivery', 'replica-damaged'. */
   fetch(group: GroupRef, request: FetchRequest): Promise<Fetched>
-  /** Error: 'invalid-delivery'. */
+  /** Acknowledges, fails or releases the records of a delivery, or extends its lease. Error: 'invalid-delivery'. */
   settle(group: GroupRef, settlement: Settlement): Promise<Settled>
-  /** The shard of the group, which a transaction must enlist before `stage`. */
+  /** The group's shard. A transaction must register it as a participant before it calls `stage`. */
   participantOf(group: GroupRef): Promise<GroupId>
   /**
    * Acknowledges records if the transaction commits. No other worker gets them meanwhile. A transaction names each delivery
@@ -106,7 +106,7 @@ export interface ConsumerGroups {
 }
 
 export interface DeadLetterOwnership {
-  /** If `config` has a `deadLetterTopic`: the new owner, whose rights the copying uses. Without an owner, records stay parked. */
+  /** If `config` sets `deadLetterTopic`: the principal whose rights are used to copy records there. Without one, they stay parked. */
   readonly deadLetterOwner?: Owner | undefined
 }
 
@@ -118,7 +118,7 @@ export interface OwnedDeadLetters extends Pick<GroupInfo, 'id' | 'revision'> {
   readonly owner: Owner
 }
 
-/** The brokers copy dead letters only while their owner could copy them itself. */
+/** Why dead letters may not be copied, if so. The principal that set this up must be allowed to read `topic` and write `target`. */
 export function whyCopyingStopped(
   owners: Owners,
   owner: Owner | undefined,
@@ -139,7 +139,7 @@ export interface GroupCopy {
   readonly paused: boolean
   readonly positions: readonly GroupPosition[]
   readonly createdByKafka: boolean
-  /** The owner of the copying to the dead-letter topic lacks the rights for it. */
+  /** Dead letters are not being copied, because the principal that set `deadLetterTopic` lacks the rights for it. */
   readonly deadLettersStopped?: boolean | undefined
   /** Opaque: the unfinished and parked records below the positions, their attempts, and what Kafka's consumers have stored. */
   readonly progress?: string | undefined
@@ -195,7 +195,7 @@ export interface FetchRequest {
   readonly waitMs: number
   /** A repeated fetch with the same key returns the same records while they are leased. */
   readonly idempotencyKey?: string | undefined
-  /** Applied first, without waiting for new records. */
+  /** Acks and nacks of earlier deliveries. They are applied first, without waiting for new records. */
   readonly settle?: readonly Settlement[] | undefined
   /** Aborted when the client has gone. Records that were leased for it are then released. */
   readonly signal: WaitSignal | undefined
@@ -234,7 +234,7 @@ export interface LeasedRecord {
   /** Starts at 1. */
   readonly attempt: number
   readonly source: Assignment['source']
-  /** Ordered mode only. */
+  /** The fencing token of the record's partition. Undefined in a queue. */
   readonly fence: number | undefined
   /** The id of the term that wrote the record. Undefined if that is the topic's id. */
   readonly term?: string | undefined
@@ -260,7 +260,7 @@ export interface Settlement {
   readonly released?: readonly RecordId[] | undefined
   /** How long the `released` records wait. Default: 0. */
   readonly delayMs?: number | undefined
-  /** Applies to the records that neither this nor an earlier settlement names. `abandoned` counts like an expired lease. */
+  /** The outcome of all records not listed here or in an earlier call. `abandoned` counts like an expired lease. */
   readonly rest?: (Failure & { readonly as: 'done' | 'failed' | 'released' | 'abandoned' }) | undefined
   /** Restarts the lease of the remaining records. In a queue, this also works after an expiry, until another worker gets them. */
   readonly extend?: boolean | undefined
@@ -283,19 +283,19 @@ export interface Settled {
   readonly paused?: true | undefined
 }
 
-/** A member's claim to a partition. The fence grows whenever the partition changes hands, fails or is moved by a seek. */
+/** A member's proof of owning a partition. `fence` is a fencing token that grows with each new owner, failure and seek. */
 export interface PartitionClaim {
   readonly partition: number
   readonly fence: number
 }
 
-/** Drops all other fields, which must not reach a frame or a command. */
+/** Copies only the partition and its fencing token, so that no other field leaks into a WebSocket frame or a command. */
 export function claimOf({ partition, fence }: PartitionClaim): PartitionClaim {
   return { partition, fence }
 }
 
 export interface Assignment extends PartitionClaim, GroupPosition {
-  /** A valid Producer-Id for the outputs of this group and partition. Only a seek changes it. */
+  /** The Producer-Id under which the worker can write its results for this group and partition. Only a seek changes it. */
   readonly source: string
   /** The attempt of the record at `nextOffset`, from 1. */
   readonly attempt: number
@@ -312,7 +312,7 @@ export interface MemberListener {
   silentMs(): number
   /** The records that the client has received and not acknowledged yet. */
   leasedCount(): number
-  /** With an unchanged fence, this cancels `revoking`. A new fence always follows `revoked`. */
+  /** The member owns these partitions. An unchanged `fence` cancels an earlier `revoking`; after `revoked`, `fence` is always new. */
   assigned(assignments: readonly Assignment[]): void
   /** The member must finish its records and release the partitions within `inMs`. */
   revoking(claims: readonly PartitionClaim[], inMs: number): void
@@ -325,7 +325,7 @@ export interface MemberListener {
 export interface MemberCommit {
   /** `logStart` is set if the reader skipped trimmed records, which then count as lost. */
   readonly positions?: readonly (PartitionClaim & GroupPosition & { readonly logStart?: number })[]
-  /** Commits everything before the record, and restarts the partition there. With `isReleased`, no attempt is counted. */
+  /** Failed records. Each commits everything before it, and is delivered again. With `isReleased`, no attempt is counted. */
   readonly failed?: readonly (PartitionClaim & RecordId & Failure & { readonly isReleased?: boolean })[]
   readonly release?: readonly PartitionClaim[]
   /** The member is still working on these partitions, so it gets another lease to release them. */
@@ -336,7 +336,7 @@ export interface MemberCommit {
 
 /** What a member held when it fell silent. */
 export interface Silence {
-  /** The end of the records that it may have been working on. */
+  /** The offset after the last record that the unresponsive member may have been working on. */
   readonly endOffset: number
   /** The member held no other record, in any partition. */
   readonly isAlone: boolean
@@ -345,7 +345,7 @@ export interface Silence {
 export interface GroupMember {
   /** Reports the current state to the listener, and from then on each change. */
   start(): void
-  /** Commits take effect in the order of the calls. Resolves with the partitions whose fence was stale. */
+  /** Commits take effect in the order of the calls. Resolves with the partitions whose fencing token was stale. */
   commit(commit: MemberCommit): Promise<readonly number[]>
   /** The client is stopping, so the other members get its partitions as it releases them. */
   drain(): void

@@ -90,7 +90,7 @@ export interface ShareProgress {
   readonly partitions: readonly { readonly start: number; readonly lag?: number | undefined }[]
 }
 
-/** The general promises and errors of `KafkaGroups` apply. */
+/** Serves KIP-848 and share groups. Calls work at any broker, with the same guarantees and errors as those of `KafkaGroups`. */
 export interface KafkaConsumers {
   lookUp(group: KafkaGroupRef, member?: string): Promise<ConsumerLookup>
   /**

@@ -10,7 +10,7 @@ export interface KafkaGroupSetting {
   accepts(value: string): boolean
 }
 
-/** ISO 8601, as far as Java's `Duration` has it. */
+/** Matches `by_duration:` followed by an ISO 8601 duration, in the subset that Java's `Duration` supports. */
 const BY_DURATION =
   /^by_duration:P(?!$)(?:(\d{1,5})D)?(?:T(?!$)(?:(\d{1,6})H)?(?:(\d{1,8})M)?(?:(\d{1,9}(?:\.\d{1,9})?)S)?)?$/
 const UNITS_MS = [86_400_000, 3_600_000, 60_000, 1_000]
@@ -97,7 +97,7 @@ export function shareQueueConfig(settings: KafkaGroupSettings) {
   }
 }
 
-/** Where a share group's new queue begins, as a `from`. */
+/** Where a share group's new queue begins, as a value of the API's `from` parameter: `earliest`, `latest` or `time:…`. */
 export function shareQueueStart(settings: KafkaGroupSettings, wallMs: number): string {
   const reset = valueOf(settings, 'share.auto.offset.reset')
   const parts = BY_DURATION.exec(reset)

@@ -21,14 +21,14 @@ export const KAFKA_GROUP_LIMITS = {
   /** The size of the offsets that one open transaction has in a shard. It is enough for 16,000 without metadata. */
   transactionBytes: 1024 * 1024,
   offsetMetadataChars: 4_096,
-  /** Metadata up to this size may use the shard's reserve. Streams and librdkafka write less. */
+  /** Offset metadata up to this size may use the bytes that a shard reserves for small groups. Streams and librdkafka write less. */
   smallMetadataBytes: 64,
 } as const
 
 /** `consumer` is KIP-848, and `share` is KIP-932. */
 export type KafkaProtocol = 'classic' | 'consumer' | 'share'
 
-/** An ordinary answer of Kafka's group protocols, which changed nothing. HTTP has no such errors, so they keep Kafka's names. */
+/** An expected error of Kafka's group protocols; nothing was changed. These never reach HTTP, so they keep Kafka's names. */
 export interface KafkaRejection {
   readonly rejected:
     | 'FENCED_INSTANCE_ID'
@@ -54,7 +54,7 @@ export function isKafkaRejection(result: object): result is KafkaRejection {
 
 export interface KafkaGroupRef {
   readonly name: string
-  /** The caller whose pool share is charged for the call to the coordinator. */
+  /** Identifies the caller, so that the call to the coordinator counts against its share of the broker's concurrent calls. */
   readonly holder?: Holder | undefined
 }
 
@@ -64,7 +64,7 @@ export interface KafkaMemberId {
   readonly instance?: string | undefined
 }
 
-/** A client that is no member has the generation -1 and an empty id. Under KIP-848, the generation is the member's epoch. */
+/** The sender of a request. A non-member has generation -1 and an empty id. Under KIP-848, the generation is the member's epoch. */
 export interface KafkaClaim extends KafkaMemberId {
   readonly generation: number
 }
@@ -83,8 +83,8 @@ export interface KafkaCommit extends KafkaClaim {
   /** Whether to create the group in a topic that lacks it. */
   readonly mayCreate: boolean
   /**
-   * The offsets count only if this transaction commits. It must have enlisted the shard from `locate`. It adds
-   * the errors 'transaction-ended', 'transaction-busy' and 'too-many-transactions'.
+   * If set, the offsets count only if this transaction commits. The group's shard (from `locate`) must already be a participant. The commit
+   * can then also fail with 'transaction-ended', 'transaction-busy' or 'too-many-transactions'.
    */
   readonly transaction?: TransactionRef | undefined
 }
@@ -167,7 +167,7 @@ export interface KafkaGroupSummary {
 }
 
 export interface KafkaGroupDescription extends KafkaGroupSummary {
-  /** Empty unless the group is stable, like the metadata and assignments of its members. */
+  /** The protocol that the members have chosen. Like their metadata and assignments, it is empty unless the group is stable. */
   readonly classicProtocol: string
   readonly members: readonly (Pick<ClassicProfile, 'member' | 'instance' | 'clientId' | 'clientHost'> & {
     readonly metadata: string
@@ -182,7 +182,7 @@ type Answer<Result = object> = Promise<Result | KafkaRejection>
  * 'overloaded', 'outcome-unknown' or 'upgrade-unfinished'.
  */
 export interface KafkaGroups {
-  /** The Paxos group of the shard that keeps the group. Creates the shards. */
+  /** Returns the Paxos group of the shard that stores this Kafka group. Creates the shards if they do not exist yet. */
   locate(name: string): Promise<{ readonly shard: GroupId }>
   /** The broker that coordinates the group, if this one knows it. It creates nothing. */
   leaderOf(name: string): Promise<number | undefined>
@@ -200,7 +200,7 @@ export interface KafkaGroups {
     topics: readonly { readonly topicId: string; readonly partitions: readonly number[] }[],
   ): Answer<{ readonly subscribed: readonly string[] }>
 
-  /** Resolves when the round has ended, and its generation is in the log. */
+  /** Serves JoinGroup. Resolves when the join phase of the rebalance has ended, and the new generation is in the log. */
   join(group: KafkaGroupRef, join: ClassicJoin, wait: ClassicWait): Answer<ClassicGeneration>
   /** Resolves when the leader's assignments are in the log. */
   sync(group: KafkaGroupRef, sync: ClassicSync, wait: ClassicWait): Answer<ClassicAssignment>
@@ -208,12 +208,12 @@ export interface KafkaGroups {
   /** A static member may be named by its instance alone. Returns one answer for each member. */
   leave(group: KafkaGroupRef, members: readonly KafkaMemberId[]): Promise<readonly (KafkaRejection | null)[]>
 
-  /** The groups in the shards whose replicas `includes` accepts. It fails if one of these does not respond. */
+  /** Lists the groups of each shard for whose replica list `includes` returns true. Fails if such a shard does not respond. */
   list(query: {
     includes(replicas: readonly number[]): boolean
     readonly holder: Holder
   }): Promise<KafkaGroupSummary[]>
   describe(group: KafkaGroupRef): Answer<KafkaGroupDescription>
-  /** `groups`: the ids from `describe`. A consumer group that is not among them stays. */
+  /** Deletes a Kafka group, and those of its per-topic groups whose ids are in `groups`. Take the ids from `describe`. */
   delete(group: KafkaGroupRef, groups: readonly number[]): Answer
 }

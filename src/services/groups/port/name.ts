@@ -1,7 +1,7 @@
 export const GROUP_NAME_BYTES_MAX = 255
 /**
- * Kafka's clients choose any text. But a URL cannot name `.` and `..`, a command would take a leading dash for an option, and control
- * characters could fool a terminal.
+ * Valid group names. Kafka's clients choose any text, so only this is excluded: `.` and `..`, which a URL cannot name, a leading dash,
+ * which a command would take for an option, and control characters, which could fool a terminal.
  */
 export const GROUP_NAME = /^(?!\.\.?$|-)[^\x00-\x1f\x7f-\x9f]{1,255}$/ // oxlint-disable-line no-control-regex
 export const GROUP_NAME_HINT =
@@ -15,7 +15,7 @@ export function isGroupName(name: string): boolean {
   )
 }
 
-/** A grant such as `join:*` does not cover names with the reserved prefix, so no worker takes a webhook's records by accident. */
+/** The name prefix of webhooks' groups. Grants such as `join:*` exclude it, so no worker takes a webhook's records by accident. */
 const WEBHOOK_GROUP_PREFIX = '_synod.webhook.'
 
 /** The name of the group that holds the position of this webhook. */

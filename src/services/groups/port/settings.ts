@@ -141,7 +141,7 @@ export function groupConfigProblem(
 
 interface Definition {
   readonly mode: GroupMode
-  /** In its canonical form. */
+  /** The group's selection in canonical form, so that two can be compared as JSON. */
   readonly selection?: Selection | undefined
 }
 
@@ -161,19 +161,19 @@ export const GROUP_LIMITS = {
   /** This limit applies in each shard, so that one topic cannot fill it. */
   groupsPerTopic: 1_000,
   groupsPerShard: 10_000,
-  /** Summed over the groups, and checked when one is created. */
+  /** The most partitions that all groups of a shard may have in total. It is checked when a group is created. */
   partitionsPerShard: 200_000,
-  /** Beyond this sum, groups follow a growing topic only up to `partitionsOfSmallGroup`. */
+  /** The limit on a shard's total partitions when topics grow. Above it, a group grows only up to `partitionsOfSmallGroup`. */
   grownPartitionsPerShard: 400_000,
   partitionsOfSmallGroup: 20,
   membersPerGroup: 1_000,
   membersPerShard: 100_000,
   openPerShard: 200_000,
-  /** Keys with so many records that most of them are not open yet. */
+  /** The most keys per group that may have a backlog: further waiting records that are only counted, not tracked individually. */
   backlogsPerGroup: 1_000,
   backlogsPerShard: 50_000,
   recordsPerDelivery: 1_000,
-  /** Runs of consecutive offsets. A delivery's token lists them all, and must fit into a URL. */
+  /** The most ranges of consecutive offsets in a delivery. Its token lists them all, and must fit into a URL. */
   runsPerDelivery: 10,
   reasonBytes: 200,
   memberBytes: 64,

@@ -2,7 +2,7 @@ import { sh } from '../../../base/codec/shell-word.ts'
 import type { Selection } from '../../log/port/selection-type.ts'
 import type { GroupConfig, GroupMode } from './settings.ts'
 
-/** The API writes it as `0@17`. */
+/** Identifies a record in a topic. The API writes it as partition@offset, such as `0@17`. */
 export interface RecordId {
   readonly partition: number
   readonly offset: number
@@ -29,7 +29,7 @@ export interface GroupInfo {
   readonly positions: readonly (GroupPosition & { readonly heldByKey?: number })[]
 }
 
-/** Worst first. The coordinator decides which one applies to a group. */
+/** The health states of a group, worst first. The coordinator decides which one applies. */
 export const GROUP_STATES = {
   unknown: { level: 'problem', title: 'Unknown' },
   stuck: { level: 'problem', title: 'Stuck' },
@@ -70,13 +70,13 @@ export interface GroupSummary {
   readonly members: number
   /** Retained records that are neither acknowledged nor parked, including those that a transaction has held back for a while. */
   readonly lag: number
-  /** The age of the oldest of them, or 0. */
+  /** The age of the oldest record that counts as lag, or 0. */
   readonly lagMs: number
   /** The number of records in each `RecordState`. */
   readonly leased: number
   readonly waiting: number
   readonly parked: number
-  /** Undefined for the members of an ordered group, which report only positions. */
+  /** The record that has been leased longest. Unknown for the members of an ordered group, which report only positions. */
   readonly longestRunning:
     | (RecordId & { readonly runningMs: number; readonly holder?: string | undefined })
     | undefined
@@ -86,11 +86,11 @@ export interface GroupSummary {
   readonly stuckPartitions: number
   /** Fetches that wait for records or hold some. This is all that a coordinator knows of workers that are not members. */
   readonly fetches: number
-  /** Set while no new records are leased. Names what holds most of the open records. */
+  /** Set while a limit on unfinished records stops new leases: the state that most of them are in, or `shard` for the shard's limit. */
   readonly blockedBy: 'leased' | 'waiting' | 'parked' | 'key' | 'shard' | undefined
-  /** Undefined while the group is not sampled. */
+  /** The recent throughput. Undefined until the coordinator has sampled the group's lag twice. */
   readonly rates: GroupRates | undefined
-  /** Epoch milliseconds. */
+  /** When a worker last used the group, in epoch milliseconds. */
   readonly usedAtMs: number
 }
 
@@ -173,7 +173,7 @@ export interface RecordPlace extends RecordId {
   readonly delivery?: number | undefined
 }
 
-/** An open record, or the one at the position of an ordered partition. Times are epoch milliseconds. */
+/** A leased, waiting or parked record, as operators see it. Times are epoch milliseconds. */
 export interface UnfinishedRecord extends RecordPlace {
   readonly state: RecordState
   /** The number of attempts, including a running one. */
@@ -182,7 +182,7 @@ export interface UnfinishedRecord extends RecordPlace {
   readonly reason: string | undefined
   readonly holder?: string | undefined
   readonly leasedAtMs?: number | undefined
-  /** Undefined for a record that waits for an earlier one with its key. */
+  /** When a waiting record may be tried. Undefined while it waits for an earlier record with the same key. */
   readonly dueAtMs?: number | undefined
   readonly parkedAtMs?: number | undefined
 }
@@ -190,7 +190,7 @@ export interface UnfinishedRecord extends RecordPlace {
 interface RecordCounts {
   /** The number of all selected records, not only those in the response. */
   readonly total: number
-  /** The open records of the group, which the coordinator had to look at. */
+  /** The number of leased, waiting and parked records in the group, which the coordinator had to examine. */
   readonly open: number
 }
 
@@ -241,7 +241,7 @@ export function redriveCommand({ topic, name }: GroupName): string {
   return sh`synod group redrive ${topic} ${name}`
 }
 
-/** The command that moves a progress group on. Undefined for any other group. */
+/** For a group that tracks the progress of `synod group redrive`, the command that continues it. Undefined for other groups. */
 export function progressCommand(group: GroupName & { readonly mode: string }): string | undefined {
   // A hashed name does not reveal the original topic and group, so placeholders are shown.
   const [, topic, name] = HASHED.test(group.name) ? ['', 'TOPIC', 'GROUP'] : (PLAIN.exec(group.name) ?? [])

@@ -67,7 +67,7 @@ export interface ClusterSnapshot {
   readonly type: 'snapshot'
   readonly timeMs: number
   readonly broker: BrokerId
-  /** The recent history follows, and replaces all events that the caller has. */
+  /** If true, the recent history follows this snapshot, and replaces all events that the caller has. */
   readonly isReset: boolean
   readonly controller: BrokerId | undefined
   readonly hasMajority: boolean

@@ -19,7 +19,7 @@ export type ReadLimits = Pick<ReadBounds, 'recordsMax' | 'bytesMax' | 'holder'> 
   readonly signal?: AbortSignal | undefined
 }
 
-/** Charges bytes that were loaded to the event loop, and returns a promise if further loads have to wait. */
+/** Throttles disk loads to keep the event loop responsive. Takes the bytes just loaded; returns a promise if the next must wait. */
 export type LoadPace = (byteCount: number) => Promise<void> | undefined
 
 /** The part of the budget that only the newest batches use, so that no reader of older ones can evict them. */
@@ -34,11 +34,11 @@ type Batches = readonly CommittedBatch[]
 /** The replica whose batches a `ReplicaBatches` serves. */
 interface BatchOwner {
   readonly group: GroupId
-  /** The batches that were appended below this offset are trimmed, or replaced by survivors. */
+  /** The first offset still served from its original batch. Earlier batches were trimmed, or rewritten by compaction. */
   readonly appendedFrom: number
   /** Throws if the replica has stopped, or the offset is below `appendedFrom`. */
   checkReadable(offset: number): void
-  /** False for a marker, for an aborted batch, and for any batch from the stable offset on. */
+  /** Whether readers may see the batch. False for transaction markers, aborted batches, and batches from the high watermark on. */
   isShown(batch: CommittedBatch): boolean
 }
 
@@ -52,8 +52,8 @@ interface SourceOptions {
 /** Where all reads at a broker get their batches (DESIGN.md#batches). It holds them in memory within one budget. */
 export class BatchSource {
   /**
-   * Disk reads share Node's thread pool with the journal's syncs, which would otherwise wait behind thousands of them. The limit
-   * also bounds the records that are in memory before any caller is charged for them.
+   * Limits concurrent disk reads. They share Node's thread pool with the journal's syncs, which would otherwise wait behind thousands of
+   * them. The limit also bounds the records that are in memory before they count against any caller's quota.
    */
   readonly loads = new WorkQueue({
     name: 'disk-reads',
@@ -81,8 +81,8 @@ export class BatchSource {
   }
 
   /**
-   * See `PartitionLog.batchAt`. On a miss, `fetch` reads from the offset on, at any replica. The result is
-   * cached. Otherwise each record would load and decode a whole batch.
+   * Returns the batch with the first record at or after `offset`, or, in a gap, the offset to continue at. On a cache miss, `fetch` reads
+   * from any replica. Its result is cached, so that reading record by record does not load and decode a whole batch each time.
    */
   async batchAt(
     group: GroupId,
@@ -99,7 +99,7 @@ export class BatchSource {
     const fetching = fetch().then(({ batches, nextOffset }) => {
       const [first] = batches
       if (first === undefined) return nextOffset
-      // The local replica has already kept what it read.
+      // Cache the fetched batches, unless they came from the local replica, which has already cached them.
       if (this.#cached(group, Math.max(offset, first.baseOffset)) === undefined)
         this.#shared.pages.add(group, batches)
       return first
@@ -109,7 +109,7 @@ export class BatchSource {
     return fetching
   }
 
-  /** Drops the partition's pages that came from other brokers. */
+  /** Drops the partition's cached batches that were fetched from other brokers. */
   forget(group: GroupId): void {
     this.#shared.pages.clear(group)
   }
@@ -122,7 +122,7 @@ export class BatchSource {
 
 interface SharedParts extends Pick<SourceOptions, 'store' | 'pace'> {
   readonly tails: TailCache
-  /** The tails of replicas that no client has read. They keep a batch only until the index has it. */
+  /** Caches the newest batches of replicas that no client has read. It keeps a batch only until the store's index can find it. */
   readonly unread: TailCache
   readonly pages: PageCache
   readonly loads: WorkQueue
@@ -133,7 +133,7 @@ interface SharedParts extends Pick<SourceOptions, 'store' | 'pace'> {
 export class ReplicaBatches {
   readonly #owner: BatchOwner
   readonly #shared: SharedParts
-  /** Tags this replica's pages. A replica never serves other brokers' pages: an unsafe recovery may have reused their offsets. */
+  /** The page cache key of batches from the local disk. A replica serves only these, as an unsafe recovery can reuse offsets. */
   readonly #pageOwner = Symbol()
   readonly #survivorOwner = Symbol()
   #tail: Tail
@@ -159,7 +159,7 @@ export class ReplicaBatches {
     this.#cache.add(this.#tail, batchOf(entry, body, baseOffset))
   }
 
-  /** From now on, the tail keeps new batches for readers. Most followers never have one. */
+  /** Starts caching this replica's new batches for readers. That is off at first, because most followers never have a reader. */
   expectReads(): void {
     const { tails, unread } = this.#shared
     if (this.#cache === tails) return
@@ -170,7 +170,7 @@ export class ReplicaBatches {
     for (const batch of held) tails.add(this.#tail, batch)
   }
 
-  /** Frees the batches that were kept beyond the budget until the index had them. */
+  /** Evicts cached batches that exceed the memory budget and were kept only because the store had not indexed them yet. */
   turnEnded(): void {
     this.#shared.tails.evict()
     this.#shared.unread.evict()
@@ -202,7 +202,7 @@ export class ReplicaBatches {
     return this.inMemory(offset, limits) ?? this.#loadInTurn(offset, limits)
   }
 
-  /** Like `from`, or undefined if that needs the disk. */
+  /** Returns cached batches, starting with the one that holds `offset`, or undefined if they must be loaded from disk. */
   inMemory(offset: number, limits: ReadLimits): Batches | undefined {
     if (offset < this.#owner.appendedFrom) return undefined
     const { recordsMax, bytesMax } = limits
@@ -219,7 +219,7 @@ export class ReplicaBatches {
     return newer === undefined ? older : takeUpTo([...older, ...newer], 0, offset, recordsMax, bytesMax)
   }
 
-  /** A batch of survivors, from memory or else from `load`. Batches of different rounds cover the same offsets. */
+  /** Returns a batch written by compaction, from the cache or `load`. The slot must match too, as rounds cover the same offsets. */
   async survivors(
     { slot: at, baseOffset }: { readonly slot: number; readonly baseOffset: number },
     holder: ReadLimits['holder'],
@@ -251,7 +251,7 @@ export class ReplicaBatches {
     return this.#required(locations, offset)
   }
 
-  /** The locations that a search in the index would miss. */
+  /** The locations of the newest batches, which the store has not indexed yet. */
   unindexedLocations(): readonly BatchLocation[] {
     return this.#tailLocations(this.#owner.appendedFrom)
   }
@@ -267,7 +267,7 @@ export class ReplicaBatches {
       const recordCount = batch.endOffset - baseOffset
       const appendedAtMs = batch.appendedAtMsOf(batch.recordCount - 1)
       const last = locations.at(-1)
-      // The parts of a batch have one location.
+      // A large batch is cached in several parts with the same slot. Merge them into one location.
       if (last !== undefined && last.slot === at)
         locations[locations.length - 1] = {
           ...last,
@@ -285,7 +285,7 @@ export class ReplicaBatches {
     return new Tail(() => store.indexedOffset(group))
   }
 
-  /** The holder that is charged for other brokers' reads. There is one per partition, so partitions take turns. */
+  /** The identity under which other brokers' reads queue for the disk. Each partition has its own, so they share the disk fairly. */
   #ownHolder(): NonNullable<ReadLimits['holder']> {
     return { group: `partition:${this.#owner.group}`, caller: '', isAdmin: false }
   }
@@ -325,7 +325,7 @@ export class ReplicaBatches {
     return this.#required(batches, offset)
   }
 
-  /** A committed offset is missing only if the replica was stopped, trimmed or reset meanwhile. */
+  /** Returns `found`, or throws if it is empty. That happens only if the replica was stopped, trimmed or reset during the read. */
   #required<Item>(found: readonly Item[], offset: number): readonly Item[] {
     if (found.length > 0) return found
     this.#owner.checkReadable(offset)

@@ -2,16 +2,16 @@ import type { GroupId } from '../../../base/ids.ts'
 import type { CommittedBatch } from '../port/record.ts'
 import { batchIndex, heldBytesOf, takeUpTo } from './offsets.ts'
 
-/** Bounds the search for a page, and the number of the transport's buffers that small pages keep alive. */
+/** The most pages in the cache. This bounds the time of a lookup, and the number of network buffers that small pages keep alive. */
 export const PAGES_MAX = 256
 /** Pages that were read ahead may fill this part of the cache. The rest is left to pages that are read repeatedly. */
 const AHEAD_PART = 2 / 3
 /** A page that was read ahead may be evicted if its reader has not returned for this long. */
 const IDLE_MS_MAX = 2_000
-/** No event tells this broker that another one has erased a record, so it uses that broker's pages only for this long. */
+/** How long batches fetched from another broker stay valid. They must expire, because this broker is not notified of erasures. */
 export const FOREIGN_MS_MAX = 2_000
 
-/** Pages from the local disk belong to a replica (a symbol). Pages from other brokers belong to a partition. */
+/** The key under which a page is cached: the replica's symbol if read from the local disk, or the group id if fetched remotely. */
 export type PageOwner = symbol | GroupId
 
 /** Consecutive batches that were loaded together. */
@@ -31,7 +31,7 @@ export class PageCache {
   readonly #byOwner = new Map<PageOwner, Page[]>()
   /** The pages whose last batch is still unread, with the time of their last use. Least recently used first. */
   readonly #ahead = new Map<Page, number>()
-  /** All other pages, oldest first. */
+  /** The pages that have been read to their end, oldest first. */
   readonly #finished = new Set<Page>()
   #bytes = 0
 
@@ -66,7 +66,7 @@ export class PageCache {
     const page = this.#pageAt(owner, offset)
     if (page === undefined) return undefined
     const taken = takeUpTo(page.batches, batchIndex(page.batches, 0, offset), offset, recordsMax, bytesMax)
-    // A page that an earlier, smaller read has left behind counts as a miss, or it would cut this read short.
+    // Report a miss if this read reaches the end of a page that an earlier read has finished. That page could cut this read short.
     if (taken.at(-1) === page.batches.at(-1) && this.#finished.has(page)) return undefined
     this.#used(page, taken.at(-1))
     return taken
@@ -84,7 +84,7 @@ export class PageCache {
     return aheadBytes <= this.#bytesMax * AHEAD_PART && this.#ahead.size < PAGES_MAX * AHEAD_PART
   }
 
-  /** Adds at least one batch. Their reader has taken them up to `lastTaken`. */
+  /** Caches a non-empty list of batches as one page. `lastTaken` is the last batch that the reader has already received. */
   add(owner: PageOwner, batches: readonly CommittedBatch[], lastTaken = batches.at(-1)): void {
     const bytes = batches.reduce((sum, batch) => sum + heldBytesOf(batch), 0)
     const page = {

@@ -68,10 +68,10 @@ export class Tail {
  */
 export class TailCache {
   readonly #bytesMax: number
-  /** The tail of each batch, in the order in which they were added. The index gets them in the same order. */
+  /** The eviction queue: for each cached batch, the `Tail` that holds it, oldest first. The store indexes batches in this order. */
   #order: Tail[] = []
   #orderHead = 0
-  /** Entries after `#orderHead` whose tail was cleared. */
+  /** The number of dead entries in the eviction queue after `#orderHead`: those whose `Tail` was cleared. */
   #clearedCount = 0
   #bytes = 0
   #slab = Buffer.alloc(0)
@@ -90,7 +90,7 @@ export class TailCache {
     return this.#order.length
   }
 
-  /** Returns a body that is safe to cache. A small body is a view into a larger buffer, which it would keep alive. */
+  /** Returns a body that is safe to cache. A small body is copied, because it is a view that would keep a larger buffer alive. */
   bodyOf(body: Uint8Array): Uint8Array {
     if (body.length >= SMALL_BYTES_MAX) return body
     if (this.#slabEnd + body.length > this.#slab.length) {
@@ -122,13 +122,13 @@ export class TailCache {
     this.#compactOrder()
   }
 
-  /** The tail must not be used again: its old entries in the eviction queue would evict its new batches. */
+  /** Drops all batches of `tail`. Do not reuse it: its old entries in the eviction queue would evict its new batches. */
   clear(tail: Tail): void {
     for (; tail.oldest !== undefined; this.#clearedCount++) this.#bytes -= tail.shift()
     this.#compactOrder()
   }
 
-  /** Without this, entries of deleted topics would accumulate as long as the cache is below its budget. */
+  /** Removes dead entries from the eviction queue. Those of deleted topics would otherwise pile up while nothing is evicted. */
   #compactOrder(): void {
     const emptyCount = this.#orderHead + this.#clearedCount
     if (emptyCount <= EMPTY_COUNT_MIN || emptyCount * 2 <= this.#order.length) return

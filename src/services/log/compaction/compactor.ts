@@ -14,7 +14,7 @@ const GROWTH_BYTES_MIN = 1024 * 1024
 /** The growth that a nearly full partition needs between rounds. Otherwise it would be rewritten after every few appends. */
 const FILLING_GROWTH = 1 / 16
 const PAUSE_MS = { min: 500, max: 15_000 }
-/** Trims that follow each other within this time share the round that frees their survivors. */
+/** The least delay between a trim of compacted records and the round that frees their space, so that close trims share a round. */
 const TRIMMED_SURVIVORS_MS = 60_000
 /** The limit of remembered erasures, pending or finished. Finished ones are evicted first, and run again if requested again. */
 const ERASURES_MAX = 64
@@ -25,7 +25,7 @@ interface Parts extends Omit<RoundParts, 'advanced'> {
   /** A broker runs one round at a time, which bounds the memory and the bandwidth of all of them. */
   readonly turns: OneAtATime
   readonly addChore: AddChore
-  /** The bytes that may still be appended. See `Trimming.freeBytes`. */
+  /** The bytes that may still be appended before the partition rejects records as full. */
   readonly freeBytes: () => number
 }
 
@@ -47,7 +47,7 @@ export class Compactor {
     this.#chore = parts.addChore('rewrite', () => this.#nextStep(), PAUSE_MS)
   }
 
-  /** Starts the erasure, unless it has started. See `PartitionLog.erase`. Errors: 'overloaded', which is also thrown while rounds fail. */
+  /** Starts or polls an erasure; undefined until it is done. Errors: 'overloaded', also thrown while compaction keeps failing. */
   erase(erasure: Erasure): Erased | undefined {
     const ended = this.#ended.get(erasure.id)
     if (ended !== undefined) return ended
@@ -88,7 +88,7 @@ export class Compactor {
     const nowMs = host.loop.clock.nowMs()
     for (const { id, askedAtMs } of this.#waiting.values())
       if (nowMs - askedAtMs >= UNASKED_MS) this.#waiting.delete(id)
-    // The sizes below count from the start of the log, which is about to move.
+    // Wait until the entries that the last round replaced are freed. The sizes below count from the log's start, which will then move.
     if (bounds.holdsReplaced) return undefined
     const from = this.#uncompactedFrom
     const isUndated = from !== undefined && this.#oldest?.from !== from
@@ -107,7 +107,7 @@ export class Compactor {
     return isCompacted(config()) && from < machine.nextOffset ? from : undefined
   }
 
-  /** An erasure waits until trimmed records are freed here, so that its result covers them. */
+  /** Whether a pending erasure can start. It waits until this replica has freed trimmed records, so that its result covers them. */
   get #mayErase(): boolean {
     return this.#waiting.size > 0 && !this.#parts.bounds.holdsTrimmed
   }
@@ -118,7 +118,7 @@ export class Compactor {
 
   #rewriteInMs(nowMs: number): number {
     const { machine, bounds, time, config } = this.#parts
-    // The copies of a round that did not finish stay in the log until another one does.
+    // An unfinished round makes the next one due at once, because its copied records take up space until a round completes.
     if (bounds.lacksRecords || machine.rounds.state.unfinished.slot > 0) return 0
     if (this.#hasManyAborted) return 0
     const freeInMs = this.#freeInMs(nowMs)
@@ -133,7 +133,7 @@ export class Compactor {
     return Math.min(freeInMs, expireInMs, this.#compactInMs())
   }
 
-  /** The start of the log cannot pass a part of the survivors, so only another round frees those that were trimmed. */
+  /** The time until a round is due to free trimmed survivors. If only some survivors were trimmed, nothing else can free them. */
   #freeInMs(nowMs: number): number {
     const { machine, bounds, config } = this.#parts
     const { shownFrom, rounds } = machine
@@ -142,7 +142,7 @@ export class Compactor {
       bounds.logStart > (rounds.survivors[0]?.baseOffset ?? Infinity) && rounds.copiedBytes(shownFrom) > 0
     if (!hasTrimmed) return Infinity
     if (this.#waiting.size > 0 || this.#parts.freeBytes() <= 0) return 0
-    // While records arrive, retention passes all survivors in that time, and no round is needed.
+    // Wait at least one retention period. If records keep arriving, retention trims all survivors by then, and no round is needed.
     return this.#trimmed.atMs + Math.max(TRIMMED_SURVIVORS_MS, ageLimit(config())?.ms ?? 0) - nowMs
   }
 
@@ -162,9 +162,9 @@ export class Compactor {
       compactAfterMs === 0 ? 0 : Math.max(compactAfterMs - ageMs, trustedInMs(time, compactAfterMs))
     const grownBytes = replica.logBytes - replica.paxos.logStart.logBytes - rounds.copiedBytes(shownFrom)
     const hasDoubled = grownBytes >= Math.max(GROWTH_BYTES_MIN, rounds.survivorBytes)
-    // Without `compactAfterMs`, only too many keys make a round stop short.
+    // Whether the last round stopped early at its limit of keys. With `compactAfterMs` at 0, nothing else leaves records uncompacted.
     const isUnfinished = compactAfterMs === 0 && from < rounds.state.active.below
-    // A partition that rejects records when it is full may never double. Its round begins when half of its free space is used up.
+    // A partition that rejects records when full may never double in size, so compact it once half of its free space is used up.
     const isFilling =
       freeBytes() <= 0 || grownBytes >= Math.max(freeBytes(), rounds.survivorBytes * FILLING_GROWTH)
     if (hasDoubled || isUnfinished || isFilling) return mayInMs
@@ -210,7 +210,7 @@ export class Compactor {
       compacts === true && machine.rounds.state.compactedBelow < Math.min(beforeOffset, machine.nextOffset)
     const mayKeepLog = isOnlyErasing && !erasures.some(isUncompacted)
     await inTurn(() => (round = new Round(parts, erasures)).run(mayKeepLog))
-    // A transaction can stay open for minutes, and must not hold the turn or the disk space that other partitions need.
+    // While waiting for open transactions, which can take minutes, release the disk reservation and let other partitions compact.
     if (round.isWaiting) {
       await room.release()
       await round.transactionsEnded()

@@ -16,7 +16,7 @@ export class DroppedOffsets {
       this.#ranges = fewest(this.#ranges)
   }
 
-  /** Merges with `earlier` into at most 128 ascending ranges. Omits offsets below `logStart`: groups count trimmed records anyway. */
+  /** Merges with `earlier` into at most 128 ascending ranges. Omits trimmed ranges, which consumer groups count as lost anyway. */
   joinedWith(earlier: readonly DroppedRange[], logStart: number): DroppedRange[] {
     return fewest([...earlier, ...this.#ranges].filter(({ below }) => below > logStart))
   }

@@ -1,6 +1,6 @@
 import type { KeyHash } from '../port/key-hash.ts'
 
-/** At 24 bytes per bucket, a full table has 48 MiB. */
+/** The most keys that one compaction round tracks. At 24 bytes per bucket, a full table takes 48 MiB. */
 const KEYS_MAX = 1_500_000
 const PLACES_MIN = 1_024
 const LOAD_MAX = 0.75

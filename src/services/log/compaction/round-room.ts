@@ -56,13 +56,13 @@ export class RoundRoom {
     this.#refused = undefined
   }
 
-  /** Call it after each step of a round, with the bytes that the step has copied. */
+  /** Renews the disk reservation when that is due. Call it after each step of a round, with the bytes that the step has copied. */
   async renew(copiedBytes: number): Promise<void> {
     this.#leftBytes = Math.max(1, this.#leftBytes - copiedBytes)
     if (this.#clock.nowMs() >= this.#renewAtMs) await this.#claim({ bytes: this.#leftBytes, stage: 'begun' })
   }
 
-  /** The next leader continues under the same name, so a replica that no longer leads leaves the reservation to it. */
+  /** Releases the disk reservation. A deposed leader leaves it in place, because the next leader continues the round with it. */
   async release(): Promise<void> {
     const isHeld = this.#renewAtMs !== Infinity
     this.#renewAtMs = Infinity

@@ -33,7 +33,7 @@ const PAGE = { recordsMax: 2_000, bytesMax: 256 * 1024 }
 const COPIED_BYTES_PER_MS = 16_000
 const READ_BYTES_PER_MS = 64_000
 const RECORD_BYTES_MIN = 256
-/** A survivor also stores its offset, its time and its length. */
+/** The extra bytes of each record that compaction copies: its offset, its append time and its length. */
 const COPY_EXTRA_BYTES = SPARSE_ROW_BYTES + 4
 /** The settings that decide which records survive. */
 const RULES = ['cleanup', 'compactAfterMs', 'tombstoneMs'] as const
@@ -50,7 +50,7 @@ export interface Erasure {
 
 /** The result of an erasure in one partition. */
 export interface Erased {
-  /** Replicas must drop their entries through this slot. */
+  /** To remove the erased records from disk, each replica must drop its log entries up to and including this slot. */
   readonly slot: number
   /** The records that this leader has removed for this erasure. An earlier leader may have removed more. */
   readonly recordCount: number
@@ -63,7 +63,7 @@ export interface RoundParts {
   readonly host: ReplicaHost
   readonly time: RecordTime
   readonly room: RoundRoom
-  /** Called after each copy. */
+  /** Called each time the round has appended a batch of survivors. */
   readonly advanced: () => void
   readonly bounds: LogBounds
   readonly records: {
@@ -71,7 +71,7 @@ export interface RoundParts {
     findShown(from: number, limits: typeof PAGE): Promise<Pick<ReadResult, 'batches' | 'nextOffset'>>
   }
   config(): TopicConfig
-  /** As `Trimming.hide`. */
+  /** Proposes a TRIM entry, which hides the records below `beforeOffset` from readers and creates a checkpoint. */
   hide(beforeOffset: number, timeoutMs: number): Promise<void>
 }
 
@@ -85,7 +85,7 @@ export class Round {
   readonly #erased = new Map<KeyHash, number>()
   readonly #tallies: readonly { id: string; keys: Set<KeyHash>; beforeOffset: number; count: number }[]
   readonly #latest = new LatestOffsets()
-  /** The slot of its `begin`, while the round waits for transactions. */
+  /** The slot of this round's `begin` entry. Set only if the round has to wait for open transactions. */
   #waitingRound: number | undefined
   #continues = false
   #tombstonesExpiredBelow: number
@@ -124,14 +124,15 @@ export class Round {
       await this.#reserve(startedAtMs)
       return this.#rewrite(machine.rounds.state.unfinished.slot)
     }
-    // Only an unsafe recovery gives a leader that lacks chosen entries. It has lost these records.
+    // Trim away the records that this leader lacks, since they are lost. That can happen only after an unsafe recovery.
     if (bounds.lacksRecords) await hide(bounds.stored.offset, STEP_TIMEOUT_MS)
     const throughSlot = bounds.stored.slot - 1
-    // Only a rewrite frees the start of a batch that an exact trim has cut, and an erasure promises that.
+    // Skip the rewrite if the log has none of the erased keys. The exception is a batch that was only partly trimmed: an erasure must also
+    // remove trimmed records from disk, and only a rewrite can do that there.
     if (isOnlyErasing && !bounds.hasCutBatch && !(await this.#logHasErasedKey(throughSlot)))
       return void (await this.#propose({ kind: 'free', throughSlot }))
     await this.#reserve(startedAtMs)
-    // The checkpoint of this mark spares every replica a replay of its log.
+    // Propose a TRIM entry only for its checkpoint. Without one, each replica would have to replay its log to free the old entries.
     await hide(bounds.trimmedBelow, STEP_TIMEOUT_MS)
     const dropsBelow = Math.max(
       this.#tombstonesExpiredBelow,
@@ -156,7 +157,7 @@ export class Round {
   async #mayContinue(): Promise<boolean> {
     const { rounds } = this.#parts.machine
     if (rounds.state.unfinished.slot === 0 || this.#parts.bounds.lacksRecords) return false
-    // This step changes nothing, but it is applied after any copy that a failed attempt has left in flight.
+    // Propose a no-op as a barrier. Once it is applied, so are all `copy` entries that a failed attempt left in flight.
     await this.#propose({ kind: 'free', throughSlot: 0 })
     return rounds.copies.length > 0 && rounds.state.plan.rules === rulesOf(this.#config)
   }
@@ -169,7 +170,7 @@ export class Round {
     const copiedBytes = this.#continues ? rounds.copies.reduce((sum, each) => sum + each.byteLength, 0) : 0
     const appendedCount = nextOffset - bounds.appendedFrom
     const bytesMax = Math.max(1, logBytes - unusedBytes - copiedBytes + appendedCount * COPY_EXTRA_BYTES)
-    // Measuring fills a round's tables, so it uses a separate `Round`.
+    // Measure with a separate `Round`, because measuring changes a round's key table and counters.
     const measure = () =>
       this.#continues
         ? new Round(this.#parts, []).#measure(this.#copiedBelow, rounds.state.unfinished.below)
@@ -244,7 +245,7 @@ export class Round {
     if (waiting.length > 0) await copy()
     const dropped = this.#dropped.joinedWith(before.dropped, this.#parts.bounds.logStart)
     if (this.#continues) return { ...progressOf(before), dropped, batchCount }
-    // Newer tombstones begin to age when the older ones are gone, so each stays for one to two periods.
+    // Only one set of tombstones ages at a time. Newer ones start when it is gone, so each stays for 1 to 2 times `tombstoneMs`.
     const { tombstonesBelow, tombstonesSinceMs } =
       firstTombstone < before.tombstonesBelow && !liesAhead(before.tombstonesSinceMs, time)
         ? before
@@ -304,7 +305,7 @@ export class Round {
       const page = batches.flatMap((batch) => encodedRecords(batch, start, below))
       yield page
       if ((next = nextOffset) >= below) return
-      // Aborted records cost a read too.
+      // Pause even after an empty page, because its aborted records had to be read too.
       await (page.length > 0 ? this.#pauseAfter(page) : this.#pause(PAGE.bytesMax / READ_BYTES_PER_MS))
     }
   }
@@ -331,7 +332,7 @@ export class Round {
     return keyHash(this.#parts.host.store.identity.clusterId, key)
   }
 
-  /** Resolves with the slot. Every step may be repeated. */
+  /** Proposes a compaction step with retries, and resolves with its slot. Every step is safe to repeat. */
   async #propose(step: CompactionStep): Promise<number> {
     const proposal = {
       kind: ENTRY_KIND.DATA,

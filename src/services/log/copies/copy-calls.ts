@@ -10,7 +10,7 @@ import { encodeStep } from '../records/compaction-steps.ts'
 import { encodeSegment, segmentsBetween } from '../records/segments.ts'
 import { Partition } from '../replica/partition.ts'
 
-/** See `CopyInput`. The sender has checked the segments. */
+/** Asks the leader to trim the partition to `start` and to append segments of a backup. The sender has validated the segments. */
 interface Restore {
   readonly start: number
   readonly segments: readonly Segment[]
@@ -26,7 +26,7 @@ const RESTORE: Codec<Restore> = {
   decode: (start, bytes) => ({ start: z.int().nonnegative().parse(start), segments: segmentsOf(bytes) }),
 }
 
-/** The calls for copies that the leader of a partition serves. */
+/** Defines the calls for backup and restore that the leader of a partition serves. */
 export function defineCopyCalls(
   calls: CallTable,
   registry: Registry,
@@ -61,7 +61,7 @@ export function defineCopyCalls(
   }
 }
 
-/** The chain value of an entry covers all entries before it, so two logs that share it have the same records up to there. */
+/** Returns the log's bounds, and checks that it extends the `earlier` log. Equal chain values at a slot prove equal records up to it. */
 async function boundsOf(partition: Partition, earlier: string | undefined): Promise<MeasuredBounds> {
   const { logStart, highWatermark: end, logEnd, rewrite, copiedBelow, markedCount } = partition
   const open = [...partition.openTransactions()]
@@ -88,7 +88,7 @@ async function boundsOf(partition: Partition, earlier: string | undefined): Prom
  */
 async function store(partition: Partition, segments: readonly Segment[], timeoutMs: number): Promise<void> {
   const { replica } = partition
-  // A deposed leader must not report its old end.
+  // Confirm leadership before rejecting segments that start beyond the log's end. A deposed leader would report a stale end.
   if ((segments[0]?.from ?? 0) > partition.logEnd) await replica.readBarrier()
   for (let triedAt = -1; ;) {
     if (!partition.isRestoring)

@@ -24,11 +24,11 @@ import { checkedRecords, packSegments, segmentsBetween } from '../records/segmen
 import type { ScanTools } from '../scan/scan.ts'
 import { defineCopyCalls } from './copy-calls.ts'
 
-/** One page of a copy. It takes several reads if the batches are small. */
+/** The limits of one page that a backup reads. A page takes several reads of the log if the batches are small. */
 const PAGE = { bytes: 1024 * 1024, records: 20_000, reads: 16 }
 /** The limits of one call to the leader. Every replica validates that much in one turn. */
 const CALL = { bytes: 2 * 1024 * 1024, segments: 32 }
-/** The cost that is charged to `pace` for each record and each segment, in addition to their bytes. */
+/** For throttling, each record and each segment counts as this many bytes on top of its size. */
 const COST = { record: 32, segment: 1_024 }
 
 type CopyNode = Pick<Node, 'registry' | 'router' | 'traffic'>
@@ -42,7 +42,7 @@ interface Parts {
   readonly requireWritable: () => void
 }
 
-/** The client side of copies (DESIGN.md). */
+/** Reads partitions for backups and appends to them for restores, by calling their leaders (DESIGN.md). */
 export class CopyLog implements LogCopies {
   readonly #node: CopyNode
   readonly #parts: Parts
@@ -87,7 +87,7 @@ export class CopyLog implements LogCopies {
         signal: undefined,
         isUncommitted: isUndecided,
         skipsAborted: true,
-        // A follower may still show records that the leader has erased.
+        // Read at the leader, because a follower may still have records that the leader has erased.
         freshness: { consistency: 'linearizable' },
       })
       const end = readableEnd(read, isUndecided)

@@ -13,7 +13,7 @@ import { findInLatest } from './lookups.ts'
 const ANSWER_MS = 500
 
 export interface ConditionalAppend {
-  /** No other append may use this object. */
+  /** The encoded batch. Its object identity identifies this append, so no other append may use the same object. */
   readonly batch: Uint8Array
   readonly conditions: readonly KeyCondition[]
   readonly acks: 'majority' | 'all'
@@ -46,13 +46,14 @@ export async function appendIf(
         }
       }
       if (!isConfirmed) {
-        // A deposed leader, or one that has not applied its predecessor's entries, knows only an old state of the key.
+        // Confirm leadership before reporting a failed condition. A deposed or newly elected leader may know only an old value.
         await partition.replica.readBarrier()
         isConfirmed = true
         if (guard.isOutdated) continue
       }
       if (!partition.isRepeated(batch)) throw error
-      // An earlier attempt may be what changed the key. Apply returns its receipt, and cannot store this copy.
+      // This is a retry, so its own first attempt may have changed the key. Propose it with an impossible expected offset: the state
+      // machine then returns the original receipt, and cannot store the batch again.
       return await append(withExpectedOffset(batch, Number.MAX_SAFE_INTEGER)).catch((refusal: unknown) => {
         throw refusal instanceof SynodError && refusal.code === 'offset-mismatch' ? error : refusal
       })
@@ -63,14 +64,14 @@ export async function appendIf(
   throw tooLate()
 }
 
-/** Waits for open transactions. Neither a lookup (below the high watermark) nor the guard (later entries) would see their records. */
+/** Waits until the transactions that are open now have ended, because the check of the conditions cannot see their records. */
 async function transactionsEnded(
   { partition, guards }: KeyIndex,
   clock: Timers,
   deadlineMs: number,
 ): Promise<void> {
   for (const { logEnd } = partition; partition.highWatermark < logEnd; await guards.nextApplied(clock)) {
-    // The caller must get this reason before its own timeout, which would leave the outcome unknown.
+    // Give up shortly before the deadline, so that the caller gets a definite error, not a timeout with an unknown outcome.
     if (clock.nowMs() < deadlineMs - ANSWER_MS) continue
     throw new SynodError(
       'overloaded',

@@ -10,7 +10,7 @@ import { putKey, recordRowKey, type GenerationHead } from './rows.ts'
 /** One read of the log. Hashing its keys blocks the event loop for a few milliseconds. */
 const READ = { recordsMax: 1_000, bytesMax: 1024 * 1024, waitMs: 0, signal: undefined }
 
-/** A generation without rows, which begins at the start of the log. */
+/** Describes a new, empty generation (one build of a partition's key index), which begins at the start of the log. */
 export function newHead(
   { partition, placement }: KeyIndex,
   generation: number,
@@ -49,7 +49,7 @@ export function isStale(
   return head.compactionSlot < compactionSlot || (trimmed > 0 && trimmed >= head.untilOffset - logStart)
 }
 
-/** Reads the next records below `untilOffset`, adds their rows to `rows`, and returns the head that includes them. */
+/** Indexes the next records below `untilOffset`: adds their database rows to `rows`, and returns `head` advanced past them. */
 export async function extend(
   head: GenerationHead,
   index: KeyIndex,

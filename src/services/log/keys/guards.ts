@@ -70,12 +70,13 @@ export class ConditionGuards {
   }
 
   /**
-   * The queue gets the slots right after `undecided`, which are the entries of any leader that are not applied yet. Paxos chooses
-   * an entry only behind the log that its leader had, so what holds now still holds when the entry is applied.
+   * Rejects each queued conditional append whose keys may have changed since their lookup, and returns the rest of the queue. The queue
+   * gets the slots right after `undecided`, the entries of any leader that are not applied yet. Paxos chooses an entry only on top of the
+   * log that its leader had, so a condition that holds now still holds when the entry is applied.
    */
   admit(queue: Queue, undecided: () => readonly Entry[] | undefined): Queue {
     if (this.#byBody.size === 0 || !queue.some(({ body }) => this.#byBody.has(body))) return queue
-    // The last segment of a restore may still be on its way, with any keys.
+    // A pending segment of a restore may contain any key, so it conflicts with every conditional append.
     const isRestored = ({ body }: Pick<Entry, 'body'>) => restoredSegmentOf(body) !== undefined
     const known = undecided()
     const entries = known?.some(isRestored) === true || queue.some(isRestored) ? undefined : known
@@ -106,7 +107,7 @@ export class ConditionGuards {
   }
 }
 
-/** Whether the entry may remove values. A round's copies do not count: a lookup that restarted after each might never end. */
+/** Whether the entry may remove values. Compaction's `copy` entries do not count: a lookup that restarted after each might never end. */
 function mayRemoveValues({ kind, body }: Entry): boolean {
   return (
     kind !== ENTRY_KIND.DATA ||

@@ -13,23 +13,23 @@ import { KeyDatabase } from './key-database.ts'
 import { KeyIndex, type IndexHost } from './key-index.ts'
 import { putHead, type GenerationHead } from './rows.ts'
 
-/** New records wait this long for their rows, so that one write covers many. */
+/** How long the indexer waits before it indexes new records, so that one database write covers many. */
 const DELAY_MS = 20
 /** The retry delay after a failed read, on a full disk, and after the database was discarded. */
 const RETRY_MS = { min: 1_000, max: 4_000 }
-/** The size of one write. It may be exceeded by one read of the log. */
+/** The target number of rows in one database write. The last read of the log may exceed it. */
 const ROWS_MAX = 8_000
 const READS_MAX = 16
 const VERIFY_EVERY_MS = 6 * 3_600_000
 const FLUSH_TIMEOUT_MS = 10_000
 
-/** The heads that an index gets when a write has succeeded. */
+/** The new state of a key index, which takes effect once the database write has succeeded. */
 interface Progress {
   readonly index: KeyIndex
   readonly epoch: number
   readonly serving: GenerationHead
   readonly next: GenerationHead | undefined
-  /** The log has records that these heads do not cover, and that did not arrive just now. */
+  /** This write does not index all the records that the log had when the step began. */
   readonly isBehind: boolean
 }
 
@@ -45,13 +45,13 @@ export class Indexer implements IndexHost {
   readonly #indexes = new Set<KeyIndex>()
   /** The indexes that have pending work, in the order in which they are served. */
   readonly #due = new Set<KeyIndex>()
-  /** Why the logs of these indexes could not be read. They have their own chore, so that its pauses do not delay the others. */
+  /** The indexes whose logs could not be read, with the error. A separate chore retries them, so its backoff delays no other index. */
   readonly #unreadable = new Map<KeyIndex, Error>()
   #verification: { readonly steps: AsyncGenerator<void, void>; readonly database: KeyDatabase } | undefined
   #verifyAtMs: number
   readonly #writing: Chore
   readonly #rereading: Chore
-  /** The files may hold generations that no replica will claim. */
+  /** The database may hold index data that belongs to no replica on this broker. */
   #mayHaveOrphans = false
   #mustDestroy = false
   #isStopped = false
@@ -76,7 +76,7 @@ export class Indexer implements IndexHost {
     if (!hasKeyIndex(config)) return partition.keys?.stop()
     if (partition.keys?.isStopped === false) return
     const found = this.#node.metadata.partition(partition.group)
-    // The metadata is ahead of its events, and the topic is deleted already.
+    // The topic is already deleted in the metadata, although the event for that has not arrived yet.
     if (found === undefined) return
     const placement = {
       partition: found.placement.partition,
@@ -89,13 +89,13 @@ export class Indexer implements IndexHost {
     this.wake(index)
   }
 
-  /** Call it once all replicas are open. Removes unclaimed generations, whose topic was deleted or changed while the broker was down. */
+  /** Removes the stored indexes of topics that were deleted or changed while the broker was down. Call it once all replicas are open. */
   async removeOrphans(): Promise<void> {
     this.#mayHaveOrphans = (await this.#node.store.keyDatabase?.exists().catch(() => false)) === true
     if (this.#mayHaveOrphans) this.#writing.wake(DELAY_MS)
   }
 
-  /** Call this before the replicas stop, so that their rows are kept. */
+  /** Stops indexing. Call this before the replicas stop, or stopping them would delete their stored indexes. */
   stop(): void {
     this.#isStopped = true
     this.#writing.stop()
@@ -154,11 +154,11 @@ export class Indexer implements IndexHost {
       this.#mustDestroy = this.#mayHaveOrphans = false
       if (this.#indexes.size === 0) return
     }
-    // LevelDB loses writes on a full disk.
+    // Do not write while the disk is nearly full, because LevelDB loses writes on a full disk.
     if (this.#disk.refusesWrites)
       throw new SynodError('disk-full', 'The disk is nearly full, so lookups read the log, which is slower.')
     const delayMs = await this.#step(files).catch((error: unknown) => {
-      // A step that has stopped halfway may have lost rows.
+      // Discard the database and rebuild it, because a step that failed halfway may have lost rows.
       this.discard(this.database, error)
       throw error
     })
@@ -184,7 +184,7 @@ export class Indexer implements IndexHost {
     this.#mayHaveOrphans = false
   }
 
-  /** Writes the next rows of the indexes whose turn it is. */
+  /** Indexes the next records of the partitions with pending work, in one write. Returns the delay until the next step. */
   async #index(database: KeyDatabase): Promise<number> {
     const rows: WriteOperation[] = []
     const written: Progress[] = []
@@ -213,7 +213,7 @@ export class Indexer implements IndexHost {
     return isBehind ? 0 : DELAY_MS
   }
 
-  /** Adds rows and heads to `rows`. */
+  /** Reads the next records of one partition, and adds the writes for their index rows and for the index's progress to `rows`. */
   async #advance(
     index: KeyIndex,
     database: KeyDatabase,
@@ -232,7 +232,7 @@ export class Indexer implements IndexHost {
     const heads = index.next === undefined ? [index.serving] : [index.serving, index.next]
     const { slot, chain } = partition.replica.position
     const untilOffset = partition.highWatermark
-    // A head must name an entry that survives a crash, or `fitsLog` would demand a rebuild.
+    // Flush the log first. The index stores the slot that it has reached, and must be rebuilt if a crash loses that entry.
     const error = () => index.behind()
     await partition.replica.flushed({ clock, ms: FLUSH_TIMEOUT_MS, error })
     const target = { untilOffset, rows, hash: (key: Buffer) => this.hash(key) }
@@ -246,7 +246,7 @@ export class Indexer implements IndexHost {
         await yieldTurn(clock)
         head = await extend(head, index, target)
       }
-      // After a restart, the replica may not have applied all that the generation covers.
+      // Never move the stored slot back. After a restart, the index can be ahead of what the replica has applied.
       heads[at] = slot > head.slot ? { ...head, slot, chain } : head
     }
     const isBehind = heads.some((head) => head.untilOffset < untilOffset)
@@ -258,7 +258,7 @@ export class Indexer implements IndexHost {
   }
 
   #adopt({ index, epoch, serving, next, isBehind }: Progress, database: KeyDatabase): void {
-    // `forget` has dropped the generations, and the sweep will find the new rows too.
+    // The index was dropped during the write. The rows just written will be deleted along with its other rows.
     if (index.epoch !== epoch) return
     if (index.serving!.generation !== serving.generation) database.drop(index.serving!)
     index.serving = serving
@@ -266,7 +266,7 @@ export class Indexer implements IndexHost {
     if (isBehind || next !== undefined || isStale(serving, index)) this.wake(index)
   }
 
-  /** LevelDB does not notice a bit that flips in a table, so a broker whose indexes change reads all rows from time to time. */
+  /** Runs one step of the periodic check of all rows. It is needed because LevelDB does not notice a flipped bit in its files. */
   async #verify(database: KeyDatabase): Promise<void> {
     const nowMs = this.#node.clock.nowMs()
     if (nowMs >= this.#verifyAtMs) {
@@ -280,7 +280,7 @@ export class Indexer implements IndexHost {
   }
 }
 
-/** Each step runs between two writes, so a generation that serves before the step has all its rows during it. */
+/** Verifies the rows of all indexes, one page per step. Steps run between database writes, so no row is deleted during a step. */
 async function* verifyAll(indexes: readonly KeyIndex[], database: KeyDatabase): AsyncGenerator<void, void> {
   for (const index of indexes) {
     const head = index.serving

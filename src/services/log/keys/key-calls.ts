@@ -131,8 +131,8 @@ export function defineKeyCalls(
 }
 
 /**
- * A condition on a lost record, or on one of another topic, expects an offset that no record has. The leader decides this, because
- * the request may have waited for it during a recovery. It still looks the key up, to report the present record or a duplicate.
+ * Makes a condition fail if its record was lost or belongs to another topic, by expecting an impossible offset. The leader does this, as a
+ * recovery may happen while the request waits. The key is still looked up, to report its current record or a duplicate.
  */
 function inPresentTerm(condition: KeyCondition, placed: ReturnType<Placements['partition']>): KeyCondition {
   const { key, expected, term } = condition

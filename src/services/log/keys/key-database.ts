@@ -21,15 +21,15 @@ import {
 
 /** Rows per step of a deletion or a verification. */
 const PAGE_ROWS = 2_000
-/** Compacting a range also flushes LevelDB's write buffer, which does not pay off for fewer rows. */
+/** The fewest deleted rows that trigger a LevelDB compaction. It also flushes the write buffer, which does not pay off for fewer. */
 const COMPACTED_ROWS_MIN = 10_000
 
 /** The open database of all key indexes of a broker. After any error, the caller must destroy it. Writes must not overlap. */
 export class KeyDatabase {
-  /** The generations that served when the broker stopped, by group, until a replica claims them. */
+  /** The stored indexes that were in use when the broker stopped, by Paxos group. Each stays here until its replica takes it over. */
   readonly unclaimed = new Map<number, GenerationHead>()
   readonly #rows: KeyValue
-  /** Generations to delete, and the key from which their rows remain. */
+  /** The obsolete generations (builds of an index) to delete, each with the database key at which its deletion continues. */
   readonly #garbage: { readonly head: GenerationHead; from?: Uint8Array }[] = []
   #lastWrite: number
   #lastGeneration = 0
@@ -40,8 +40,8 @@ export class KeyDatabase {
   }
 
   /**
-   * Each write replaces the numbered row of the write before it. LevelDB can lose a write and keep later ones, and then two
-   * such rows remain. Writes that are lost at the end do no harm, because their heads are lost with them.
+   * Opens the database, and throws if LevelDB has lost a write but kept later ones. Each write replaces the numbered row of the write
+   * before it, so such a loss leaves two of those rows. Losing the last writes is harmless: the stored progress is lost with them.
    */
   static async open(files: DerivedDatabase): Promise<KeyDatabase> {
     const rows = await files.open()
@@ -53,7 +53,7 @@ export class KeyDatabase {
       throw new Error('The database has lost writes.')
     if (writes.length === 0) {
       await rows.batch([putKey(writeKey(0))], { sync: true })
-      // The first row must be in a table, or it could be lost together with the write that replaces it.
+      // Force the first row into a LevelDB table file. Otherwise it could be lost unnoticed, together with the write that replaces it.
       await rows.compact(WRITE_ROWS)
     }
     const database = new KeyDatabase(rows, writes[0] === undefined ? 0 : writeNumberOf(writes[0]))
@@ -85,12 +85,12 @@ export class KeyDatabase {
     return (await this.#rows.scan(scan)).map(recordOffsetOf)
   }
 
-  /** No reader may use the generation from now on. */
+  /** Queues a generation (one build of an index) for deletion. No reader may use it from now on. */
   drop(head: GenerationHead): void {
     this.#garbage.push({ head })
   }
 
-  /** Deletes one page of garbage. */
+  /** Deletes one page of the rows that `drop` has queued for deletion. */
   async sweep(): Promise<void> {
     const [first] = this.#garbage
     if (first === undefined) return
@@ -100,7 +100,7 @@ export class KeyDatabase {
     const isLast = page.length < PAGE_ROWS
     await this.write([
       ...page.map(({ key }) => ({ type: 'del', key }) as const),
-      // A restart must not serve a partly deleted generation.
+      // Until its last row is gone, mark the generation as not serving, so that a restart does not use a partly deleted index.
       isLast ? { type: 'del', key: headRowKey(head.generation) } : putHead({ ...head, isServing: false }),
     ])
     if (!isLast) return void (first.from = page.at(-1)!.key)

@@ -15,19 +15,19 @@ import type { KeyDatabase } from './key-database.ts'
 import { ConditionGuards } from './guards.ts'
 import { rowsOfKey, type GenerationHead } from './rows.ts'
 
-/** The cost that is charged to `pace` for each record. */
+/** For throttling, looking at the key of one record counts as this many bytes. */
 const RECORD_COST = 32
 
 /** What the indexes of a broker share. */
 export interface IndexHost {
-  /** Undefined until it is open. No index has a generation meanwhile. */
+  /** The database of all key indexes. Undefined until it is open, and no index is usable until then. */
   readonly database: KeyDatabase | undefined
   readonly diskReads: WorkQueue
   readonly pace: ScanTools['pace']
   hash(key: Buffer): KeyHash
-  /** The index has work for the indexer. */
+  /** Notifies the indexer that this index has pending work. */
   wake(index: KeyIndex): void
-  /** Deletes the generations of the index. */
+  /** Deletes all stored data of the index. */
   forget(index: KeyIndex): void
   /** The database cannot be trusted, so all indexes are built again. */
   discard(database: KeyDatabase, reason: unknown): void
@@ -53,17 +53,17 @@ export class KeyIndex implements PartitionKeys {
   readonly partition: Partition
   readonly placement: KeyPlacement
   readonly guards: ConditionGuards
-  /** The generation that readers use. Undefined until the indexer has loaded or begun one. */
+  /** The generation (one build of this index) that readers use. Undefined until the indexer has loaded or begun one. */
   serving: GenerationHead | undefined
   /** The generation being built, which replaces `serving` once it has caught up. */
   next: GenerationHead | undefined
-  /** Counts the times that the generations were given up, so that the indexer notices it after a wait. */
+  /** Counts how often the index's data was dropped. The indexer compares it after an `await` to detect that its work is obsolete. */
   epoch = 0
   isStopped = false
   readonly #host: IndexHost
 
   constructor(partition: Partition, placement: KeyPlacement, host: IndexHost) {
-    // Conditional appends may still be queued from before the index was turned off.
+    // Reuse the previous index's guards, because conditional appends may still be queued from before it was turned off.
     this.guards = partition.keys instanceof KeyIndex ? partition.keys.guards : new ConditionGuards()
     this.partition = partition
     this.placement = placement
@@ -92,7 +92,7 @@ export class KeyIndex implements PartitionKeys {
     this.#host.wake(this)
   }
 
-  /** After an unsafe recovery, the new log may have other records at the same offsets. */
+  /** Rebuilds the index after the replica was reset. An unsafe recovery may have put other records at the same offsets. */
   wasReset(): void {
     this.guards.outdateAll()
     this.#host.forget(this)
@@ -129,12 +129,12 @@ export class KeyIndex implements PartitionKeys {
     return this.#host.pace?.(recordCount * RECORD_COST, turnOf(holder))
   }
 
-  /** The holder that is charged for condition checks. There is one per partition, so partitions take turns. */
+  /** The identity under which condition checks are queued and throttled. Each partition has its own, so all get a fair share. */
   get #ownHolder(): Holder {
     return { group: `partition:${this.partition.group}`, caller: '', isAdmin: false }
   }
 
-  /** A row contradicts the log. Returns the error for the reader. */
+  /** Discards the index database because a row contradicts the log. Returns the error for the reader. */
   distrust(reason: string): SynodError {
     const { database } = this.#host
     if (database !== undefined) this.#host.discard(database, reason)

@@ -19,7 +19,7 @@ const CONCURRENT_SURVEYS_MAX = 8
 const STRAY_LOOKUPS_MAX = 200
 const LINEARIZABLE = { consistency: 'linearizable' } as const
 
-/** Which partitions of a topic hold keys of other partitions. */
+/** The progress of asking a topic's partitions whether they hold misplaced keys, which belong in another partition. */
 interface Survey {
   readonly open: Set<number>
   readonly found: number[]
@@ -38,7 +38,7 @@ export class KeyLog {
   readonly #node: Pick<Node, 'registry' | 'router'>
   readonly #log: PartitionLog
   readonly #calls: ReturnType<typeof defineKeyCalls>
-  /** Keyed by the `config` object, so each change of a topic starts a new survey. */
+  /** Caches which partitions hold misplaced keys. Keyed by the `config` object, so each change of a topic invalidates its entry. */
   readonly #surveys = new WeakMap<Topic['config'], Survey>()
 
   constructor(
@@ -82,7 +82,7 @@ export class KeyLog {
     ])
   }
 
-  /** A topic that got its index later may have keys in other partitions than their own. Such a key has no latest value. */
+  /** Throws if one of the keys also has a record in a wrong partition, which is possible if the topic got its index later. */
   async #checkKeys({ topic, partition: home, holder }: Place, keys: readonly TextOrBytes[]): Promise<void> {
     if (!hasKeyIndex(topic.config)) throw keyIndexRequired(topic)
     if (topic.partitions.length === 1 || topic.revision === 1) return
@@ -114,7 +114,7 @@ export class KeyLog {
     return survey.found
   }
 
-  /** Ends at the first failure. The next run asks only the partitions that have not answered. */
+  /** Asks the partitions that have not answered yet whether they hold misplaced keys. Stops at the first failure. */
   async #run({ open, found }: Survey, topic: Topic): Promise<void> {
     const ask = async (partition: number) => {
       if (await this.#ask({ topic, partition, freshness: LINEARIZABLE }, this.#calls.hasStrays, {}))
@@ -131,7 +131,7 @@ export class KeyLog {
     return (await this.#ask(place, this.#calls.latest, { keyBase64 })).batch
   }
 
-  /** A replica that is not current may hold only the beginning of the log, so it never answers. */
+  /** Runs the call at the local replica or the leader. A replica that has not caught up is never used, as it may lack newer values. */
   async #ask<Request, Reply>(
     { topic, partition, freshness, holder }: Place,
     call: Call<Request & KeyReadCall, Reply>,

@@ -70,7 +70,7 @@ export async function untilKeyIsShown(
 export function hasStrays(index: KeyIndex): Promise<boolean> {
   return look(index, undefined, async (view) => {
     let isFound = index.serving?.hasStrays === true
-    // The answer must stay true when an open transaction commits.
+    // Include the records of open transactions, so that the answer stays true when they commit.
     view.isUncommitted = true
     await view.eachUncovered(index.partition.logEnd, (key) => {
       isFound ||= index.partitionOf(key) !== index.placement.partition
@@ -120,7 +120,7 @@ export function tablePart(index: KeyIndex, bounds: TableBounds, holder?: Holder)
   })
 }
 
-/** Starts again if records or rows were removed meanwhile: a key could seem to have no value just as it got a new one. */
+/** Runs a lookup, and retries if records or index rows were removed meanwhile. An updated key could otherwise seem to have no value. */
 async function look<Result>(
   index: KeyIndex,
   holder: Holder | undefined,
@@ -185,7 +185,7 @@ class View {
     return offsets
   }
 
-  /** Visits the keyed records below `untilOffset` that have no rows yet, in order. Errors: 'key-index-behind'. */
+  /** Visits the keyed records below `untilOffset` that are not indexed yet, in order. Errors: 'key-index-behind'. */
   async eachUncovered(untilOffset: number, visit: (key: Buffer, offset: number) => void): Promise<void> {
     let from = Math.max(this.#logStart, this.#head?.untilOffset ?? 0)
     if (untilOffset - from > UNCOVERED.recordsMax) throw this.#index.behind()
@@ -202,7 +202,7 @@ class View {
     }
   }
 
-  /** The last offset behind an open transaction at which the key has a decided record, or may have one if there are too many to search. */
+  /** The offset of the key's last committed record that an open transaction hides. With too much to search, the log's last offset. */
   async lastHidden(key: Buffer): Promise<number | undefined> {
     const { partition } = this.#index
     const { highWatermark, logEnd } = partition
@@ -221,7 +221,7 @@ class View {
     return last
   }
 
-  /** Undefined if the record is gone. Compaction and erasure then have removed the older records of its key too. */
+  /** Loads the key's record at `offset`. Undefined if compaction or erasure has removed it, and with it the key's older records. */
   async recordAt(offset: number, key: Buffer): Promise<EncodedRecord | undefined> {
     const [batch] = (await this.#read(offset, { recordsMax: 1, bytesMax: 1 })).batches
     const [record] = batch === undefined ? [] : encodedRecords(batch, offset, offset + 1)
@@ -235,7 +235,7 @@ class View {
     if (this.isValid) throw this.#index.distrust(reason)
   }
 
-  /** Reads the next records, and waits for the caller's turn to look at them. */
+  /** Reads the next records, and then waits if the caller is being throttled. */
   async scan(fromOffset: number, untilOffset: number) {
     const recordsMax = Math.min(STEP.recordsMax, untilOffset - fromOffset)
     const read = await this.#read(fromOffset, { ...STEP, recordsMax })
@@ -257,7 +257,7 @@ class View {
       isUncommitted: this.isUncommitted,
     }
     const read = await this.#index.partition.read(bounds)
-    // The replica was reset to a shorter log.
+    // A read makes no progress only if the replica was reset to a shorter log.
     if (read.nextOffset <= fromOffset) throw this.#index.behind()
     return read
   }

@@ -33,7 +33,7 @@ export interface GenerationHead {
   readonly rowCount: number
   /** A record in that range has a key that belongs in another partition. */
   readonly hasStrays: boolean
-  /** `Partition.compactionSlot` when the generation began. */
+  /** The slot of the partition's last compaction round when this build of the index began. */
   readonly compactionSlot: number
   /** An entry at or after the last indexed record, and the running checksum of the log up to it. */
   readonly slot: number

@@ -5,7 +5,7 @@ import type { Topic } from '../../../base/topic.ts'
 import type { TransactionRef } from './transaction.ts'
 
 export const COPY_TYPE = 'application/vnd.synod.copy'
-/** The limits of one request. The largest record fits. */
+/** The size limit of one restore request. It is large enough for the largest record. */
 export const COPY_BYTES_MAX = 16 * 1024 * 1024
 export const COPY_SEGMENTS_MAX = 4_096
 /** The offset limit of a restore. It is half of what the key index can store, so that a restored partition can still grow. */
@@ -44,11 +44,11 @@ export interface CopyBounds {
   readonly open: readonly TransactionRef[]
   /** How many transactions have ended here. */
   readonly markedCount: number
-  /** The records below this offset were copied by a round of compaction or by a restore, and no longer name their transactions. */
+  /** The records below this offset were rewritten by compaction or restored from a backup, and no longer carry transaction ids. */
   readonly copiedBelow: number
-  /** Names all entries of the log up to now, by the slot and the chain value of the last. Undefined if the log has no entry. */
+  /** A fingerprint of the log so far: the slot and the chain value of its last entry. Undefined if the log has no entry. */
   readonly history?: string | undefined
-  /** Whether the log has grown from the history that the caller named. Undefined if it named none, or if that entry is gone. */
+  /** Whether this log extends the one whose `history` the caller passed. Undefined if it passed none, or if that entry is gone. */
   readonly hasHistory?: boolean | undefined
 }
 
@@ -85,7 +85,7 @@ export interface CopyReceipt {
   readonly nextOffset: number
   /** The records of the body that the partition has now, including those that it had before. */
   readonly recordCount: number
-  /** A record has reached `beforeMs`. */
+  /** The restore stopped early, at a record that was appended at or after `CopyInput.beforeMs`. */
   readonly isCut: boolean
 }
 
@@ -94,7 +94,7 @@ export interface CopyReceipt {
  * fail with 'upgrade-unfinished', 'topic-deleted', 'no-leader', 'no-quorum' or 'overloaded'.
  */
 export interface LogCopies {
-  /** Linearizable. `history` comes from earlier bounds. */
+  /** Reads the partition's bounds, linearizably. Pass `history` from an earlier result to check that this is still the same log. */
   bounds(place: CopyPlace, history?: string): Promise<CopyBounds>
   /**
    * About 1 MiB of segments, which cover the offsets from `from` up to `next`. `until` defaults to the high watermark.
@@ -134,16 +134,15 @@ export function invalidCopy(detail: string): SynodError {
   return new SynodError('invalid-copy', detail)
 }
 
-/** Error: 'topic-not-restoring'. */
+/** Throws 'topic-not-restoring' unless the topic is being restored. */
 export function requireRestoring({ name, config }: Pick<Topic, 'name' | 'config'>): void {
   if (config.origin !== null) return
   throw new SynodError('topic-not-restoring', `Topic '${name}' has no origin, so it takes no copies.`)
 }
 
 /**
- * Guards work that would go wrong on a partly restored topic: a worker would begin before its group is back, and
- * an erasure would miss the records that are yet to come. An origin can only be cleared, so even old metadata
- * never lets such work begin early. Error: 'topic-restoring'.
+ * Throws 'topic-restoring' while the topic is being restored. A worker would otherwise start before its consumer group is restored, and an
+ * erasure would miss records yet to come. `origin` can only be cleared, so stale metadata never lets such work start early.
  */
 export function requireWhole({ name, config }: Pick<Topic, 'name' | 'config'>): void {
   if (config.origin === null) return

@@ -5,10 +5,7 @@ import type { Freshness } from './log.ts'
 import type { CommittedBatch, TextOrBytes } from './record.ts'
 import type { Selection } from './selection.ts'
 
-/**
- * The latest values of a topic that has a key index. Each call works at any broker. Errors:
- * 'key-index-required', 'key-index-behind', 'key-misplaced'.
- */
+/** Reads the latest values of keys, at any broker. Errors: 'key-index-required', 'key-index-behind', 'key-misplaced'. */
 export interface LatestValues {
   /** A batch of one record. Undefined if the key has no record, or if its latest one is a tombstone. */
   get(request: ValueRequest): Promise<CommittedBatch | undefined>
@@ -47,7 +44,7 @@ export interface TablePart {
 
 /** The offset of a key that has no record, or whose latest record is a tombstone. */
 export const NO_VALUE = -1
-/** Each condition costs the leader a seek. */
+/** The most key conditions in one append. Each costs the leader a seek in the key index. */
 export const CONDITIONS_PER_BATCH_MAX = 100
 
 export function keyIndexRequired({ name }: Pick<Topic, 'name'>): SynodError {

@@ -62,23 +62,23 @@ export interface AppendRequest {
   readonly idempotency: Idempotency | undefined
   /** The offset that the first record must get. */
   readonly expectedOffset: number | undefined
-  /** Only for a topic with a key index. They add the errors of `LatestValues`, and 'key-changed' {keyOffset}. */
+  /** Conditions on the latest records of keys. Needs a key index. Can fail with 'key-changed' {keyOffset}, or as a key lookup can. */
   readonly conditions?: readonly KeyCondition[] | undefined
-  /** Readers get the records only after its commit. It adds 'transaction-ended', 'too-many-transactions' and 'transactions-disabled'. */
+  /** Hides the records until this transaction commits. Errors: 'transaction-ended', 'too-many-transactions', 'transactions-disabled'. */
   readonly transaction?: TransactionRef | undefined
   readonly acks: 'majority' | 'all'
   /** If set, the append stores nothing. It returns the receipt of an earlier attempt, or else fails with this error. */
   readonly refusal?: SynodError | undefined
-  /** The caller whose pool share is charged if the call goes to another broker. Undefined for the broker's own work. */
+  /** The caller whose quota is used if the call is forwarded to another broker. Undefined for the broker's own work. */
   readonly holder?: Holder | undefined
 }
 
 /** An append with conditions is stored only if all of them hold just before its first record. */
 export interface KeyCondition {
   readonly key: TextOrBytes
-  /** The offset of the key's latest record, `NO_VALUE`, or `any` value. */
+  /** The offset that the key's latest record must have. `NO_VALUE` requires that the key has no value, and 'any' that it has one. */
   readonly expected: number | 'any'
-  /** The term in which that record was read. The condition fails if the record has been lost since. */
+  /** The topic's term when the expected record was read. The condition fails if that record has been lost since. */
   readonly term?: string | undefined
 }
 
@@ -104,14 +104,14 @@ export interface ReadBounds {
   readonly waitMs: number
   /** Reads up to `logEnd`, with the records of open and aborted transactions. Not for scans. */
   readonly isUncommitted?: boolean | undefined
-  /** With `isUncommitted` and without a wait: leaves out the records of aborted transactions after all. */
+  /** Makes an `isUncommitted` read leave out the records of aborted transactions. Only for reads that do not wait. */
   readonly skipsAborted?: boolean | undefined
   readonly signal: AbortSignal | undefined
-  /** The caller whose pool share is charged for disk reads and forwarding. Undefined for the broker's own work. */
+  /** The caller whose quota is used for disk reads and forwarding. Undefined for the broker's own work. */
   readonly holder?: Holder | undefined
 }
 
-/** A read with `selection` or `isBackward` is a scan. It returns sparse batches. */
+/** The options of a scan: a read with `selection` or `isBackward`. The batches that it returns can have gaps between their offsets. */
 export interface ScanOptions {
   /**
    * Records that do not match are left out like gaps. A wait ends at a match, at its timeout, or when the scan has reached its
@@ -157,7 +157,7 @@ export interface ReadResult {
   readonly highWatermark: number
   /** The offset that the next record gets. It may be missing if it equals `highWatermark`. */
   readonly logEnd?: number | undefined
-  /** The replica is not current, and no other could be asked. The log may go on far beyond `highWatermark`. */
+  /** The replica has not caught up with a leader, and no other could be asked. The log may go on far beyond `highWatermark`. */
   readonly isPartial?: boolean
   /** The replica reaches no leader, so other replicas may be receiving records that it does not get. */
   readonly isLeaderless?: boolean
@@ -165,7 +165,7 @@ export interface ReadResult {
   readonly scanned?: Scanned | undefined
 }
 
-/** Where a log ends for a reader. A replica has these fields too. */
+/** The offset at which a reader must stop: the high watermark, or the log's end for an uncommitted read. `log` can be a replica. */
 export function readableEnd(
   log: Pick<ReadResult, 'highWatermark' | 'logEnd'>,
   isUncommitted: boolean | undefined,
@@ -184,7 +184,7 @@ export type StartPosition =
 
 export type LogPosition =
   | StartPosition
-  /** `ReadResult.logEnd`. */
+  /** The offset that the next record gets. It lies beyond the high watermark while a transaction is open. */
   | { readonly kind: 'end' }
   /** The first record whose own timestamp is at or after the time, or is the highest. `NO_RECORD` if there is none. */
   | {
@@ -195,7 +195,7 @@ export type LogPosition =
 
 export const NO_RECORD = -1
 
-/** Errors: 'topic-read-only', 'topic-closed', 'transactions-disabled'. */
+/** Throws 'topic-read-only', 'topic-closed' or 'transactions-disabled' if the topic's settings forbid the append. */
 export function requireWritableTopic(topic: Topic, isTransactional: boolean): void {
   if (topic.config.origin !== null) {
     throw new SynodError(

@@ -4,9 +4,9 @@ import type { StoredState } from '../../../replication/replica/row-machine.ts'
 import { tableByNumber, type Table } from '../../../replication/replica/table.ts'
 import type { Marker, TransactionRef } from './transaction.ts'
 
-/** The limit per participant. A partition remembers more producers than this, so it can always evict one. */
+/** The most open transactions per participant. A partition remembers more producers than this, so it always has one it can evict. */
 export const OPEN_TRANSACTIONS_MAX = 5_000
-/** How many ended transactions are remembered (fewer in simulators). A write to a forgotten one stays hidden until an inquiry aborts it. */
+/** Ended transactions to remember (fewer in simulators). A late write to a forgotten one stays hidden, and is eventually aborted. */
 export const ENDED_TRANSACTIONS = { max: 10_000 }
 
 export interface OpenTransaction<Held> extends TransactionRef {
@@ -100,7 +100,7 @@ export class Participation<Held> {
     return this.#ended.get(producerId)?.serial ?? 0
   }
 
-  /** The coordinator begins no transaction before all markers of the last one are applied. So an earlier one is a stray. */
+  /** Aborts the producer's older open transaction. It can only be a late write, as all markers are applied before the next begins. */
   #abortBefore(producerId: number, serial: number): void {
     const open = this.#open.get(producerId)
     if (open !== undefined && open.serial < serial) this.#close(open, false)

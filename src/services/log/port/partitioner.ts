@@ -4,7 +4,7 @@ import type { TopicConfig } from '../../../base/topic-settings.ts'
 
 export type Partitioner = TopicConfig['partitioner']
 
-/** The result must never change: clients compute it too (clients/CONFORMANCE.md). */
+/** Chooses the partition of a key. The result must never change, because clients compute it too (clients/CONFORMANCE.md). */
 export function hashPartition(partitioner: Partitioner, key: TextOrBytes, partitionCount: number): number {
   if (partitionCount === 1) return 0
   return (partitioner === 'murmur2' ? murmur2(Buffer.from(key)) & 0x7fffffff : crc32(key)) % partitionCount

@@ -16,14 +16,14 @@ export function isHeaderText(value: TextOrBytes | null): boolean {
     : isUtf8(value) && !CONTROL.test(asBuffer(value).toString())
 }
 
-/** The form that HTTP gives a body without a content type. */
+/** Detects whether a value is JSON, text or bytes, as the HTTP API does for a body without a content type. */
 export function formOfValue(value: Uint8Array): RecordForm {
   if (!isUtf8(value)) return 'bytes'
   const first = value[skipBlank(value, 0)]
   return (first === OPEN_BRACE || first === OPEN_BRACKET) && hasJsonSyntax(value) ? 'json' : 'text'
 }
 
-/** Why a record that a caller sent in a stored format is invalid, as it may be forged. The text completes "The record …". */
+/** Validates a record that a caller sent already encoded. Returns what is wrong, as text that completes "The record …", or undefined. */
 export function contentFault({
   form,
   value,

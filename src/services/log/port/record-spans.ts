@@ -17,7 +17,7 @@ export const ABSENT = -1
 
 /** The positions of a record's numbers in `fields`, counted from its first. */
 export const SPAN = { key: 0, keyLength: 1, value: 2, valueLength: 3, headerCount: 4, headers: 5 } as const
-/** The numbers that each header takes in `fields`. */
+/** How many elements of `RecordSpans.fields` one header takes: a position and a length, for both its name and its value. */
 export const HEADER_SPAN = 4
 
 /** Where in `fields` the record after the one at `at` begins. */

@@ -11,7 +11,7 @@ export type RecordHeader = readonly [name: string, value: TextOrBytes | null]
 
 /** A record as a producer sends it. */
 export interface RecordDraft {
-  /** With `unknown`, readers detect the form, so that producers do not wait for the detection. */
+  /** The kind of the value. With 'unknown', it is detected on reading, so that producers do not wait for the detection. */
   readonly form: RecordForm | 'unknown'
   readonly key: TextOrBytes | undefined
   /** Empty for a tombstone. */
@@ -108,7 +108,7 @@ export function kafkaIdempotency(producerId: number, epoch: number, seq: number)
   return { kind: 'producer', id: `kafka:${producerId}`, epoch, seq, isKafka: true }
 }
 
-/** Undefined for other producers. */
+/** Extracts the number from a producer id of the form `kafka:N`. Undefined for any other id. */
 export function kafkaProducerIdOf(id: string): number | undefined {
   return /^kafka:(?:0|[1-9]\d{0,15})$/.test(id) ? Number(id.slice('kafka:'.length)) : undefined
 }

@@ -63,7 +63,7 @@ export function parseSelection(
     throw reject('A key prefix is empty.', 'To read all records, leave the prefix out.')
   const decoded = keysBase64.map((text) => {
     const key = Buffer.from(text, 'base64')
-    // A '+' that was not percent-encoded arrives as a space, which the decoder would skip.
+    // Validate by encoding again. The decoder would silently skip a space, which is how an unescaped '+' in a URL arrives.
     if (
       key.toString('base64url') ===
       text
@@ -109,9 +109,9 @@ function sortedSet(texts: readonly string[]): string[] {
   return [...new Set(texts)].sort()
 }
 
-/** A selection that is ready to test records. Its strings have one character for each byte. */
+/** A compiled selection, which tests records. It keeps keys and prefixes as latin1 strings, with one character per byte. */
 class Matcher {
-  /** Every match has one of `selectedKeys`, so an index of keys can find them all. */
+  /** The selection has exact keys and no prefixes, so the key index can find all its matches. */
   readonly isByKeys: boolean
   readonly hasFilter: boolean
   readonly #keys: ReadonlySet<string>
@@ -137,7 +137,7 @@ class Matcher {
     return this.matchesKey(key === undefined ? undefined : Buffer.from(key)) && this.passesFilter(record)
   }
 
-  /** The first half of `matches`. It needs no decoded record. */
+  /** Tests a key against the selection's keys and prefixes. This needs no decoded record. */
   matchesKey(key: Buffer | undefined): boolean {
     if (this.#keys.size === 0 && this.#prefixes.length === 0) return true
     if (key === undefined) return false
@@ -145,7 +145,7 @@ class Matcher {
     return this.#keys.has(bytes) || this.#prefixes.some((prefix) => bytes.startsWith(prefix))
   }
 
-  /** The second half of `matches`. It adds the filter's steps to `work`. */
+  /** Tests the record against the selection's filter, and adds the number of evaluation steps to `work`. */
   passesFilter(record: StoredRecord, work = { steps: 0 }): boolean {
     if (!this.hasFilter) return true
     const searchable = new Searchable(record)

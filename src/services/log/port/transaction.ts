@@ -1,6 +1,6 @@
 /** Identifies the transaction that a write belongs to. It is plain JSON. */
 export interface TransactionRef {
-  /** Above 0 and below 2^53. The coordinator's shard follows from it, so an inquiry needs nothing else. */
+  /** Above 0 and below 2^53. It determines the coordinator's shard, so a participant needs nothing else to ask for the outcome. */
   readonly producerId: number
   /** Each transaction of a producer has a higher serial than those before it. The first is above 0. */
   readonly serial: number
@@ -27,13 +27,13 @@ export interface HeldBack {
   readonly offset: number
   /** When that record was appended, in epoch milliseconds. */
   readonly sinceMs: number
-  /** The number of offsets from there to the end of the log. */
+  /** The number of offsets from the high watermark to the end of the log. */
   readonly count: number
 }
 
 export const HELD_BACK_HINT = 'To see its owner, or to abort it: synod transaction list'
 
-/** The text stays the same while the transaction is open, so a status that contains it does not keep changing. */
+/** Describes the open transaction that blocks readers. The text is stable, so a status that contains it does not keep changing. */
 export function heldBackText({ transaction, offset, sinceMs }: HeldBack): string {
   const since = new Date(sinceMs).toISOString().replace(/\.\d+/, '')
   return `Transaction ${transaction} has been open since ${since}, and holds back all records from offset ${offset} on.`
@@ -42,7 +42,7 @@ export function heldBackText({ transaction, offset, sinceMs }: HeldBack): string
 /** Tells a participant how a transaction has ended. It may arrive late, more than once, or without any write before it. */
 export interface Marker extends TransactionRef {
   readonly isCommit: boolean
-  /** Kafka's clients expect that the first such marker takes one offset in a partition. */
+  /** Whether the marker uses up one offset in a partition, as Kafka's clients expect. A repeated marker never does. */
   readonly takesOffset: boolean
 }
 

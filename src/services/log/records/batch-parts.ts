@@ -14,7 +14,7 @@ import {
   writeFixedHeader,
 } from './record-batch.ts'
 
-/** Readers get a larger batch in parts. A part ends with the record that reaches `PART_BYTES`. */
+/** A batch above this size is split into parts for readers. A part ends with the record that reaches `PART_BYTES`. */
 const WHOLE_BYTES_MAX = 5 * 1024 * 1024
 const PART_BYTES = 1024 * 1024
 
@@ -23,7 +23,7 @@ export function isOversized(body: Uint8Array): boolean {
   return (body[1]! & LONG) !== 0 || body.length > WHOLE_BYTES_MAX
 }
 
-/** Copies the records into smaller batches. Their sequence numbers are those of their own first records. */
+/** Splits a large batch into smaller copies. Each gets the producer sequence number of its own first record. */
 export function splitBatch(body: Uint8Array): Buffer[] {
   const bytes = asBuffer(body)
   const { appendedAtMs, recordCount, idempotency, transaction, contentStart } = peekBatch(bytes)

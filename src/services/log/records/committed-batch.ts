@@ -119,7 +119,7 @@ class GapBatch extends DenseBatch {
   }
 }
 
-/** Fills the caches from offset `from` up to `next`, where a restore has left a gap. */
+/** A placeholder batch for the offsets from `from` up to `next`, where a restore left a gap. The caches need contiguous batches. */
 export function gapBatch(from: number, next: number, place: LogPlace): CommittedBatch {
   return new GapBatch(from, next, place)
 }

@@ -28,7 +28,7 @@ export interface DroppedRange {
   readonly below: number
 }
 
-/** What a leader must know of a round that another one has begun. */
+/** What a new leader needs to know to continue a compaction round that an earlier leader began. */
 export interface RoundPlan {
   /** A checksum of the settings that the round follows. */
   readonly rules: number
@@ -44,17 +44,17 @@ export const PROGRESS_FIELDS = {
   dropped: listOf(u8, struct<DroppedRange>({ from: u64, below: u64 })),
 }
 
-/** A round is named by the slot of its `begin`. */
+/** The fields of each kind of compaction entry. `round` identifies a round by the slot of its `begin` entry. */
 interface StepFields {
-  /** The round replaces all records before this entry. It ends any unfinished round. */
+  /** Starts a round, which will replace all records before this entry. Any unfinished round is abandoned. */
   readonly begin: RoundPlan
-  /** `batch` is sparse. `index` counts the batches of the round, so that a repeated entry has no effect. */
+  /** Stores one batch of survivors. `index` numbers the batches of the round, so that a repeated entry has no effect. */
   readonly copy: { readonly round: number; readonly index: number; readonly batch: Uint8Array }
   /** Readers get the round's batches from now on. It has no effect unless the round has exactly `batchCount` of them. */
   readonly activate: { readonly round: number; readonly batchCount: number } & CompactionProgress
-  /** The leader's log begins after this slot, and so must that of every replica. */
+  /** Makes every replica drop its log entries up to and including this slot, as the leader already has. */
   readonly free: { readonly throughSlot: number }
-  /** Trims inside a batch, where no log can begin. It belongs to no round. */
+  /** Hides the records below an offset in the middle of a batch, where the log cannot be cut. It is not part of a round. */
   readonly hide: { readonly beforeOffset: number }
   /** Appends records with given offsets and times (../copies/DESIGN.md). It belongs to no round, and is the only step that takes offsets. */
   readonly restore: { readonly segment: Uint8Array }
@@ -66,7 +66,7 @@ export type CompactionStep = {
 
 /** The first byte of a step's DATA entry. A batch begins with its version instead. */
 const TAG = 0xc0
-/** The second byte is the index in this list. It is stored: only add to its end. */
+/** A step's second byte is the index of its kind in this list. That byte is stored on disk, so only add to the end. */
 export const STEP_KINDS = ['begin', 'copy', 'activate', 'free', 'hide', 'restore'] as const
 const HEAD_BYTES = 2
 const LAYOUTS: { readonly [Kind in keyof StepFields]: Layout<StepFields[Kind]> } = {

@@ -21,11 +21,11 @@ import {
 
 /** The parts of a batch that the state machine needs. */
 export interface OfferedBatch extends BatchHeader {
-  /** `contentChecksum`, or 0 if no rule compares it. */
+  /** The checksum of the records, for detecting retries. It is 0 for batches without idempotency fields, and for Kafka producers. */
   readonly checksum: number
   /** The highest timestamp that its producer gave, if any. */
   readonly highestMs: number | undefined
-  /** Some records have only their append time. */
+  /** At least one record has no timestamp from its producer. */
   readonly hasUntimed: boolean
 }
 
@@ -101,7 +101,7 @@ function contentWith(
 /** The batch of a DATA entry. A malformed batch yields undefined, identically on every replica. */
 export function batchOf(entry: Entry): OfferedBatch | undefined {
   if (entry.kind !== ENTRY_KIND.DATA) return undefined
-  // Newer brokers give such a batch offsets. Skipping it here would shift all later ones.
+  // Fail on a batch in a newer format. Newer brokers assign it offsets, so skipping it here would shift all later offsets.
   if (hasUnknownFlag(entry.body))
     throw unknownFeature(`batch flags ${entry.body[1]} of version ${entry.body[0]}`)
   try {
@@ -148,8 +148,8 @@ export function decide(view: DuplicateView, batch: OfferedBatch, atMs: number): 
 }
 
 /**
- * What an earlier attempt of a refused batch has stored, if anything. A resumed ingest groups its lines differently, and learns from
- * 'out-of-order' how many are stored. 'other-records' means that the same request was cut into other records, or placed differently.
+ * For a refused batch, reports what an earlier attempt has stored, if anything. 'out-of-order' tells a resumed upload, whose batches may
+ * differ, how many records are stored. 'other-records' means that the same request was split or partitioned differently before.
  */
 export function earlierAttempt(view: DuplicateView, batch: OfferedBatch, atMs: number) {
   const { idempotency } = batch

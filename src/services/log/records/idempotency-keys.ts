@@ -13,9 +13,9 @@ export interface DedupWindow {
   readonly dedupWindowCount: number
 }
 
-/** Immutable. */
+/** What a partition remembers about the batch that used an idempotency key. Immutable. */
 export interface KeyState {
-  /** The 32 bytes as a latin1 string: a quarter of a Buffer's memory, and compared with ===. */
+  /** The request's SHA-256 as a latin1 string, which takes a quarter of a Buffer's memory and can be compared with ===. */
   readonly fingerprint: string
   readonly checksum: number
   readonly recordCount: number
@@ -59,7 +59,7 @@ export function fingerprintText(fingerprint: Uint8Array): string {
 /** Limits expiry per apply, so that the first append after a long pause does not block the event loop. */
 export const AGED_KEYS_PER_APPLY_MAX = 64
 
-/** The idempotency keys of one partition. The oldest is first, because corrected append time never decreases. */
+/** The idempotency keys of one partition, oldest first. They expire in that order, even if a clock has stepped back. */
 export class KeyTable extends StateTable<KeyState> {
   readonly #window: DedupWindow
   readonly #timeSteps: TimeSteps
@@ -85,7 +85,7 @@ export class KeyTable extends StateTable<KeyState> {
     return atMs - sinceMs <= this.#window.dedupWindowMs
   }
 
-  /** Called with the append time of each DATA entry. */
+  /** Removes expired idempotency keys. Called with the append time of each DATA entry. */
   forgetAged(atMs: number): void {
     let left = AGED_KEYS_PER_APPLY_MAX
     for (const [key, state] of this.entries) {

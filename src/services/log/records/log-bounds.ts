@@ -2,7 +2,7 @@ import type { Checkpoint } from '../../../consensus/paxos/state.ts'
 import { machineFailure } from '../../../replication/replica/state-machine.ts'
 import type { RecordMachine } from './record-machine.ts'
 
-/** The bounds reach the replica through its partition, because the replica is created after them. */
+/** Gives `LogBounds` access to the replica through its partition, because the replica is created after the bounds. */
 interface ReplicaOwner {
   readonly replica: { readonly paxos: { readonly logStart: Checkpoint } }
 }
@@ -25,7 +25,7 @@ export class LogBounds {
     return this.#partition.replica.paxos.logStart
   }
 
-  /** `logStart`, or the start of its batch. A TRIM entry may name this offset. */
+  /** The first readable offset, rounded down to the start of its batch. It is a valid offset for a TRIM entry. */
   get trimmedBelow(): number {
     const { shownFrom, rounds } = this.#machine
     return rounds.hasBegun ? shownFrom : Math.max(this.#partition.replica.paxos.logStart.offset, shownFrom)
@@ -56,7 +56,7 @@ export class LogBounds {
     return this.#partition.replica.paxos.logStart.slot <= this.#machine.rounds.state.freeThrough
   }
 
-  /** `holdsTrimmed` or `holdsReplaced`, in one call, because every turn of the replica asks. */
+  /** Whether this replica has yet to free trimmed or compacted records. Both checks are inlined, because this runs in every turn. */
   get holdsRemoved(): boolean {
     const { offset, slot } = this.#partition.replica.paxos.logStart
     return offset < this.#machine.shownFrom || slot <= this.#machine.rounds.state.freeThrough
@@ -68,7 +68,7 @@ export class LogBounds {
     return hiddenBelow > Math.max(this.trimmedBelow, rounds.state.active.below)
   }
 
-  /** Whether the replica was reset to the start of a round, and has not applied that round's end yet. */
+  /** Whether older records are missing: the replica was reset to the start of a compaction round, and has not applied its end yet. */
   get lacksRecords(): boolean {
     const { rounds } = this.#machine
     if (!rounds.hasBegun) return false
@@ -84,7 +84,7 @@ export class LogBounds {
     return (offset <= shownFrom || slot - 1 <= rounds.state.freeThrough) && slot - 1 <= appliedSlot
   }
 
-  /** Throws a `MachineFailure`, which stops only this replica. Wrong bounds would make it free records that readers need. */
+  /** Checks the order of the bounds, as wrong ones would free needed records. Throws `MachineFailure`, which stops only this replica. */
   assertOrder(): void {
     const { shownFrom, hiddenBelow, restoredBelow, stableOffset, nextOffset, appliedSlot } = this.#machine
     const { compactedBelow, active, freeThrough } = this.#machine.rounds.state

@@ -59,7 +59,7 @@ export class PartitionTransactions {
     return this.#gapsBelow.value
   }
 
-  /** Readers skip the gaps of a restore like markers. */
+  /** Records that a restore has left gaps below `offset`. Readers skip them in the same way as transaction markers. */
   addGapsBelow(offset: number): void {
     this.#gapsBelow.raise(offset)
   }
@@ -110,14 +110,14 @@ export class PartitionTransactions {
     if (this.#firstOpen === undefined) this.#findFirstOpen()
   }
 
-  /** Returns whether the marker takes `offset`. */
+  /** Applies a transaction marker at the log's end, `offset`. Returns whether the marker uses up that offset. */
   mark(marker: Marker, offset: number): boolean {
     const takesOffset = this.#participation.mark(marker) && marker.takesOffset
     if (takesOffset) this.#gapsBelow.raise(offset + 1)
     return takesOffset
   }
 
-  /** Only `Participation` calls this. */
+  /** Ends a transaction, and remembers its offsets if it was aborted. Only `Participation` calls this. */
   finish({ producerId, held }: OpenTransaction<Span>, isCommit: boolean): void {
     if (held.first === this.firstOpenOffset) this.#findFirstOpen()
     if (isCommit) return
@@ -127,7 +127,7 @@ export class PartitionTransactions {
     this.#gapsBelow.raise(held.end)
   }
 
-  /** Readers no longer get the appended batches below this offset. */
+  /** Forgets the aborted transactions below this offset, once a trim or compaction has removed their batches. */
   forgetBelow(offset: number): void {
     for (const [producerId, spans] of this.#abortedByProducer) {
       const goneCount = firstIndex(spans.length, (at) => spans[at]!.end > offset)

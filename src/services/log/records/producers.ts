@@ -9,22 +9,22 @@ export const REMEMBERED_BATCHES_MAX = 5
 /** The sequence numbers of a Kafka producer wrap here. */
 const KAFKA_SEQ_LIMIT = 2 ** 31
 
-/** Sequence numbers count records, and both ends are inclusive. With gaps, a whole batch has one number. */
+/** A producer's recent batch, kept to detect retries. The sequence range is inclusive. With `Producer-Gaps`, a batch has one number. */
 interface RememberedBatch {
   readonly firstSeq: number
   readonly lastSeq: number
-  /** Undefined if the batch repeated the work of an earlier epoch. */
+  /** Undefined if the batch was not stored, because an earlier epoch of the producer had already reached its sequence number. */
   readonly baseOffset: number | undefined
   readonly appendedAtMs: number
   /** `contentChecksum` of its body. */
   readonly checksum: number
 }
 
-/** Immutable. */
+/** What a partition remembers about one producer, to detect duplicates. Immutable. */
 export interface ProducerState {
   readonly epoch: number
   readonly lastSeq: number
-  /** The highest number that any epoch has stored. Only a producer with gaps has it. */
+  /** The highest sequence number that any epoch has stored. Set only for a producer that may skip numbers (`Producer-Gaps`). */
   readonly storedSeq?: number
   /** The slot of its newest batch. It determines the eviction order. */
   readonly lastSlot: number
@@ -41,7 +41,7 @@ export interface ProducerClaim {
   readonly checksum: number
 }
 
-/** Only 'append' stores the batch. */
+/** The result of checking a batch for duplicates. Only with 'append' is the batch stored. */
 export type Decision =
   | { readonly kind: 'append' }
   | Duplicate
@@ -63,9 +63,9 @@ interface Duplicate {
 export const APPEND: Decision = { kind: 'append' }
 
 /**
- * See docs/protocol-leaders.md#deduplication. A producer may start with any epoch, and each epoch starts at sequence 0. A batch
- * entirely before the remembered ones is a duplicate. A batch that overlaps a remembered one without matching it is
- * rejected, because treating it as a duplicate would silently lose records.
+ * Checks a producer's batch for duplicates (docs/protocol-leaders.md#deduplication). A producer may start with any epoch, and each epoch
+ * starts at sequence 0. A batch entirely before the remembered ones is a duplicate. A batch that overlaps a remembered one without matching
+ * it is rejected, because treating it as a duplicate would silently lose records.
  */
 export function decideProducer(state: ProducerState | undefined, claim: ProducerClaim): Decision {
   const hadGaps = state?.storedSeq !== undefined
@@ -90,8 +90,9 @@ export function decideProducer(state: ProducerState | undefined, claim: Producer
 }
 
 /**
- * Kafka's clients do not send a batch again once a later one is acknowledged, so an unremembered batch is a fault. They may
- * rebuild a batch for a retry, so its bytes are not compared. A producer may go on if the table may have evicted it.
+ * Checks a Kafka producer's batch for duplicates. An old batch that is not remembered is an error, because Kafka's clients never resend a
+ * batch once a later one is acknowledged. Bytes are not compared, because a retry may rebuild the batch. An unknown producer may continue
+ * at any sequence number if it may have been evicted.
  */
 export function decideKafkaProducer(
   state: ProducerState | undefined,
@@ -112,8 +113,8 @@ export function decideKafkaProducer(
 }
 
 /**
- * Numbers continue across epochs. A new epoch may repeat earlier numbers with any content, because repeated work need not
- * give the same bytes. Within an epoch only an exact retry is a duplicate: anything else would be lost silently.
+ * Checks for duplicates of a producer whose sequence numbers may skip and continue across epochs. A new epoch may repeat numbers with any
+ * content, as redone work can differ. Within an epoch only an exact retry is a duplicate, or records would be lost silently.
  */
 function decideWithGaps(state: ProducerState, claim: ProducerClaim): Decision {
   if (claim.epoch < state.epoch) return { kind: 'fenced', currentEpoch: state.epoch }
@@ -141,12 +142,12 @@ export function seqAfter(
   return isKafka === true ? (seq + count) % KAFKA_SEQ_LIMIT : seq + count
 }
 
-/** Whether a claim that is not fenced comes after all that the producer has sent, so that it cannot be a retry. */
+/** Whether a batch has a higher epoch or sequence number than the producer's last, so it cannot be a retry. It must not be fenced. */
 export function isNewClaim(state: ProducerState, claim: ProducerClaim): boolean {
   return claim.epoch > state.epoch || claim.seq > state.lastSeq
 }
 
-/** The state after a new claim was accepted at `position`. */
+/** The producer's state after a new batch was accepted at `position`. */
 export function afterAppend(
   state: ProducerState | undefined,
   claim: ProducerClaim,

@@ -18,7 +18,7 @@ import {
   writeRecord,
 } from './record-codec.ts'
 
-/** A batch with more records is long. Readers get it in parts, so none of them decodes or sends more at once. */
+/** The most records in a batch that readers get. A larger ("long") batch is split, so that no reader decodes or sends more at once. */
 export const RECORDS_PER_BATCH_MAX = 1_000
 /** Bytes of UTF-8. */
 export const PRODUCER_ID_BYTES_MAX = 64
@@ -49,18 +49,18 @@ const VERSION = 1
 const BY_PRODUCER = 1
 const BY_KEY = 2
 const EXPECTS_OFFSET = 4
-/** Only together with `BY_PRODUCER`. */
+/** Flag: the producer may skip sequence numbers. Valid only together with `BY_PRODUCER`. */
 const WITH_GAPS = 8
-/** Never proposed by a producer: such a batch holds copies of records that have offsets already. */
+/** Flag: each record has its own offset and append time. Such a batch holds copies of stored records; producers never send one. */
 export const SPARSE = 16
 export const SPARSE_ROW_BYTES = 16
 export const LONG = 32
-/** Only together with `BY_PRODUCER`. */
+/** Flag: duplicates are detected by Kafka's rules. Valid only together with `BY_PRODUCER`. */
 const BY_KAFKA_RULES = 64
 const IN_TRANSACTION = 128
 const TRANSACTION_BYTES = 17
 const MARKER = { is: 1, commits: 2, takesOffset: 4 }
-/** No flag is left, so the next extension takes one of the versions up to here. */
+/** The highest version number reserved for future batch formats. All flag bits are in use, so an extension needs a new version. */
 const RESERVED_VERSION_MAX = 15
 const BOTH = BY_PRODUCER | BY_KEY
 const APPENDED_AT = 2
@@ -110,7 +110,7 @@ export type BatchFields = Omit<BatchDraft, 'records'>
 /** Allocates a batch and writes its header. The caller fills the rest with the record lengths and the records. */
 export function startBatch(fields: BatchFields, recordCount: number, recordsBytes: number): Buffer {
   invariant(recordCount > 0, 'A batch has at least one record.')
-  // The table of idempotency keys counts records in 16 bits.
+  // A batch with an idempotency key has a lower limit, because the table of those keys stores the record count in 16 bits.
   const countMax = fields.idempotency?.kind === 'key' ? RECORDS_PER_BATCH_MAX : RECORDS_PER_APPEND_MAX
   if (recordCount > countMax) {
     const hint = `Send at most ${countMax} records in one batch.`
@@ -143,7 +143,7 @@ function idempotencyLength({ idempotency }: BatchFields, recordCount: number): n
   }
   requireCounter(idempotency.epoch, 'Producer-Epoch')
   requireCounter(idempotency.seq, 'Producer-Seq')
-  // Near 2^53 a sum would be rounded back into the range.
+  // Check for overflow by subtracting. Near 2^53, a sum could be rounded back into the safe range.
   if (idempotency.seq > Number.MAX_SAFE_INTEGER - (recordCount - 1)) {
     const hint = 'Continue with a higher Producer-Epoch, from Producer-Seq 0.'
     throw new SynodError(
@@ -235,7 +235,7 @@ export function isMarkerBatch(body: Uint8Array): boolean {
   return transaction !== undefined && isMarker(transaction)
 }
 
-/** Reads only these fields. Throws `MalformedBatchError`. */
+/** Decodes only the transaction fields of a batch. Undefined if it has none. Throws `MalformedBatchError`. */
 export function transactionOf(body: Uint8Array): TransactionRef | Marker | undefined {
   if ((body[1]! & IN_TRANSACTION) === 0) return undefined
   const bytes = asBuffer(body)

@@ -15,7 +15,7 @@ import { SynodError } from '../../../base/errors.ts'
 /** Limits of the stored format. The API and topic settings may impose lower ones. */
 export const VALUE_BYTES_MAX = 8 * 1024 * 1024
 export const HEADERS_PER_RECORD_MAX = 0xffff
-/** A record beyond these limits uses the wide encoding. HTTP's limits are lower. */
+/** The limits of the compact record encoding. A record beyond them is stored with wider length fields. HTTP's limits are lower. */
 const NARROW_MAX = {
   keyBytes: 64 * 1024,
   headers: 128,
@@ -98,7 +98,7 @@ function isWide({ key, headers }: RecordDraft): boolean {
   return false
 }
 
-/** A unit of UTF-16 takes at most three bytes, so a short field needs no measuring. */
+/** Whether the field has more than `bytesMax` bytes. Short fields are not measured: a UTF-16 unit takes at most 3 bytes of UTF-8. */
 function exceeds(field: TextOrBytes, bytesMax: number): boolean {
   return 3 * field.length > bytesMax && Buffer.byteLength(field) > bytesMax
 }
@@ -166,7 +166,7 @@ export function writeRecord(into: Buffer, record: RecordDraft, start: number): n
   return at + record.value.length
 }
 
-/** The first byte of a record that comes as a span. */
+/** Computes the flags byte, with which a stored record begins, for the record at index `span` of `RecordSpans.fields`. */
 export function spanFlags(fields: readonly number[], span: number, timestampMs: number): number {
   return (
     WIDE |
@@ -183,7 +183,7 @@ class RecordReader {
   readonly #end: number
   #at: number
   #isWide = false
-  /** Set by `headerCount`. */
+  /** How many of the record's headers come from its request's trace context or CloudEvent. Set by `headerCount`. */
   inheritedCount = 0
 
   constructor(bytes: Buffer, start: number, end: number) {
@@ -279,7 +279,7 @@ export function checkRecordEncoding(
   return timestampMs
 }
 
-/** Adds the record that lies between `start` and `end` of the spans' bytes. Throws `MalformedBatchError`. */
+/** Parses the record at `bytes[start..end)`, and appends its timestamp and field positions to the lists. Throws `MalformedBatchError`. */
 export function addSpan({ bytes, timestamps, fields }: RecordSpans, start: number, end: number): void {
   const reader = new RecordReader(bytes, start, end)
   const flags = reader.flags()
@@ -302,7 +302,7 @@ export function addSpan({ bytes, timestamps, fields }: RecordSpans, start: numbe
   fields[span + SPAN.valueLength] = end - reader.at
 }
 
-/** A copy of a checked record with headers, as it would be encoded without the inherited ones. Undefined if it has none. */
+/** Copies a valid record with headers, minus the trace and CloudEvent headers from its request. Undefined if it has none of those. */
 export function recordWithoutInherited(bytes: Buffer, start: number, end: number): Buffer | undefined {
   const reader = new RecordReader(bytes, start, end)
   const flags = reader.flags()

@@ -58,7 +58,7 @@ export class RecordMachine extends RowMachine<AppliedBatch> implements Duplicate
   readonly #restoredBelow = new Cell(this.stored, 13, u64, 0)
   #location: BatchLocation | undefined
 
-  /** The window must be the same on every replica and for the whole life of the group. */
+  /** `window` limits how long idempotency keys are remembered. It must be the same on every replica, and must never change. */
   constructor(window: DedupWindow) {
     super()
     this.#keys = new KeyTable(this.stored, window, this.timeSteps)
@@ -78,7 +78,7 @@ export class RecordMachine extends RowMachine<AppliedBatch> implements Duplicate
     return Math.min(this.#nextOffset, this.transactions.firstOpenOffset)
   }
 
-  /** The append time of the last applied batch, including duplicates. It decreases only at one of `timeSteps`. */
+  /** The append time of the last applied batch, including duplicates. It decreases only when a clock has stepped far back. */
   get lastAppendedAtMs(): number {
     return this.#lastAppendedAtMs
   }
@@ -93,12 +93,12 @@ export class RecordMachine extends RowMachine<AppliedBatch> implements Duplicate
     return this.#shownFrom.value
   }
 
-  /** Like `shownFrom`, for a trim inside a batch. These records stay on disk as long as the rest of their batch. */
+  /** Records below this offset are hidden by a trim in the middle of a batch. They stay on disk as long as the rest of that batch. */
   get hiddenBelow(): number {
     return this.#hiddenBelow.value
   }
 
-  /** Below this offset, the records of one entry may have different times. */
+  /** The records below this offset were restored from a backup, so those of one entry may have different append times. */
   get restoredBelow(): number {
     return this.#restoredBelow.value
   }
@@ -195,7 +195,7 @@ export class RecordMachine extends RowMachine<AppliedBatch> implements Duplicate
     this.timeSteps.add({ offset: this.#nextOffset, fromMs: this.#lastAppendedAtMs, toMs })
   }
 
-  /** The location covers the segment's whole range, and has the time of its latest record. */
+  /** Appends a segment of a backup. Its location in the index covers its whole offset range, and has the time of its latest record. */
   #applySegment(stored: Uint8Array, slot: Slot): AppliedBatch {
     const segment = offeredSegment(stored)
     if (segment === undefined) return CONTROL
@@ -251,7 +251,7 @@ export class RecordMachine extends RowMachine<AppliedBatch> implements Duplicate
     }
   }
 
-  /** A new owner that repeats work stores nothing, but it must still fence the former owner. */
+  /** Records the epoch and sequence of a duplicate that redoes an older epoch's work, so that the older producer is still fenced. */
   #rememberRepeatedWork(
     { idempotency, recordCount, checksum }: OfferedBatch,
     slot: Slot,

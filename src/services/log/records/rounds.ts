@@ -36,7 +36,7 @@ interface State extends CompactionProgress {
   readonly freeThrough: number
   /** The bytes of all survivors since the active round began, including those of rounds that did not finish. */
   readonly copiedBytes: number
-  /** The end of the log when the last of them was appended. */
+  /** The log's end offset when the last batch of survivors was appended. */
   readonly copiedAtOffset: number
 }
 
@@ -102,7 +102,7 @@ export class Rounds {
     return active.slot > 0 || unfinished.slot > 0
   }
 
-  /** The batches of the active round, in the order of their offsets. The first ones may be trimmed. */
+  /** The batches of the last completed compaction round, in offset order. The first ones may be trimmed. */
   get survivors(): readonly SurvivorBatch[] {
     return this.#survivors
   }
@@ -121,12 +121,12 @@ export class Rounds {
     return firstIndex(this.#survivors.length, (at) => this.#survivors[at]!.endOffset > offset)
   }
 
-  /** The bytes of survivors that a log which shows the offsets from `shownFrom` on may still hold. */
+  /** The bytes of compaction's copies that the log may still hold if it is trimmed to the offset `shownFrom`. */
   copiedBytes(shownFrom: number): number {
     return shownFrom > this.state.copiedAtOffset ? 0 : this.state.copiedBytes
   }
 
-  /** `at` is the step's slot, and the end of the log there. */
+  /** Applies a compaction step. `at` has the slot of the step's entry, and the log's end offset at that slot. */
   apply(step: Exclude<CompactionStep, { kind: 'hide' | 'restore' }>, at: RoundStart): void {
     const state = this.state
     switch (step.kind) {
@@ -149,7 +149,7 @@ export class Rounds {
 
   #copy({ round, index, batch: body }: Extract<CompactionStep, { kind: 'copy' }>, at: RoundStart): void {
     const state = this.state
-    // Even a copy without effect takes space.
+    // Count the bytes first: even a `copy` entry that is ignored below takes space in the log.
     this.#state.set({ ...state, copiedBytes: state.copiedBytes + body.length, copiedAtOffset: at.below })
     if (!this.#isUnfinished(round) || index !== this.#unfinished.length) return
     const sparse = committedBatch(body, 0)

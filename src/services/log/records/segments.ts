@@ -22,9 +22,9 @@ import {
   writeInt53,
 } from './record-codec.ts'
 
-/** A reader of one record loads its whole segment. A segment ends with the record that reaches this size. */
+/** Segments are small, because reading one record loads its whole segment. A segment ends with the record that reaches the size. */
 const SEGMENT_BYTES = { usual: 256 * 1024, max: 1024 * 1024 }
-/** No topic allows more than `VALUE_BYTES_MAX` for key, headers and value together. The rest is for the lengths of the headers. */
+/** The largest encoded record. Key, headers and value together never exceed `VALUE_BYTES_MAX`; the rest is for the headers' lengths. */
 const STORED_RECORD_BYTES_MAX = VALUE_BYTES_MAX + 1024 * 1024
 /** The last time that RFC 3339 can express. */
 const APPENDED_AT_MS_MAX = Date.UTC(9999, 11, 31, 23, 59, 59, 999)
@@ -33,7 +33,7 @@ const APPENDED_AT_MS_MAX = Date.UTC(9999, 11, 31, 23, 59, 59, 999)
 export interface SegmentTimes {
   /** The latest append time, or undefined without records. */
   readonly lastMs: number | undefined
-  /** As in `Stretch`. Undefined if no producer gave a timestamp. */
+  /** The highest timestamp, and the most by which a timestamp is ahead of its append time. Undefined if no producer gave one. */
   readonly stamps: { readonly highestMs: number; readonly leadMs: number } | undefined
 }
 
@@ -71,7 +71,7 @@ function checkSegment(segment: Segment): SegmentTimes {
   }
 }
 
-/** Also checks the values and content types, which readers get unescaped. Error: 'invalid-copy'. */
+/** Validates a segment and returns its records. It checks values and content types too, which readers get unescaped ('invalid-copy'). */
 export function checkedRecords(segment: Segment): EncodedRecord[] {
   checkSegment(segment)
   const records = recordsOfSegment(segment)
@@ -120,13 +120,13 @@ export function segmentsBetween(segments: readonly Segment[], from: number, unti
   })
 }
 
-/** The same offsets, with gaps in place of these ranges, which are in order. */
+/** Removes the records in `ranges`, which must be ascending. Each segment keeps its offset range, and gets gaps instead. */
 export function segmentsWithout(
   segments: readonly Segment[],
   ranges: readonly (readonly [from: number, next: number, ...unknown[]])[],
 ): Segment[] {
   let index = 0
-  /** Call this with ascending offsets. */
+  /** The start of the first removed range that ends after `offset`. Call it with ascending offsets. */
   const firstRemovedFrom = (offset: number): number => {
     while ((ranges[index]?.[1] ?? Infinity) <= offset) index++
     return ranges[index]?.[0] ?? Infinity

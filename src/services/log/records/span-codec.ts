@@ -10,7 +10,7 @@ import {
   writeInt53,
 } from './record-codec.ts'
 
-/** Like `encodeBatch`. Each record uses the wide encoding, and readers detect its form. */
+/** Encodes a batch from records given as positions in a buffer. They get wide length fields, and readers detect each value's kind. */
 export function encodeSpans(batch: BatchFields, spans: RecordSpans): Buffer {
   const { timestamps, fields } = spans
   let recordsBytes = 0

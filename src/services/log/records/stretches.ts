@@ -3,7 +3,7 @@ import type { StoredState } from '../../../replication/replica/row-machine.ts'
 import { tableByNumber, type Table } from '../../../replication/replica/table.ts'
 
 export const STRETCHES_MAX = 1_024
-/** A search reads `min` in one step anyway. Sizes are capped, because a restore can leave a gap of 2^47 offsets. */
+/** Size limits of a `Stretch` of the log. A search reads `min` in one step anyway; `max` is for a restore's gaps of up to 2^47 offsets. */
 export const STRETCH_BYTES = { min: 256 * 1024, max: 2 ** 50 }
 /** The estimated size of a record in a batch without timestamps, whose bytes the machine does not count. */
 const ASSUMED_RECORD_BYTES = 256
@@ -19,7 +19,7 @@ export interface Stretch {
 }
 
 const scratch = Buffer.alloc(8)
-/** Timestamps can be negative, and their differences can exceed 2^53. */
+/** Stores a number as a 64-bit float, because timestamps can be negative and their differences can exceed 2^53. */
 const DOUBLE: Layout<number> = {
   write(to, value) {
     scratch.writeDoubleBE(value)
@@ -37,12 +37,12 @@ const TAG = 12
 const STRETCH = struct<Stretch>({ from: u64, end: u64, bytes: u64, highestMs: DOUBLE, leadMs: DOUBLE })
 
 /**
- * Tells a search where producers' timestamps can be (../DESIGN.md#timestamps). It learns only of batches that have any, so other
- * appends pay nothing. It decides no outcome.
+ * A coarse index for searches by producer timestamp: offset ranges, each with its highest timestamp (../DESIGN.md#timestamps). Only batches
+ * with timestamps update it, so other appends cost nothing. It never affects the result of an append.
  */
 export class Stretches {
   readonly #table: Table<number, Stretch>
-  /** In order, and without gaps. */
+  /** The offset ranges with their timestamp bounds, in offset order and without gaps. */
   #list: Stretch[] = []
 
   constructor(stored: StoredState) {
@@ -50,7 +50,7 @@ export class Stretches {
     stored.onRestore(() => (this.#list = [...this.#table.values()]))
   }
 
-  /** All stretches of a log that ends at `end`, and whose last append time is `lastMs`. */
+  /** The timestamp bounds of all offset ranges of a log that ends at `end`, and whose last append time is `lastMs`. */
   upTo(end: number, lastMs: number): Stretch[] {
     const rest = this.#untimed(end, lastMs)
     return rest === undefined ? [...this.#list] : [...this.#list, rest]
@@ -69,12 +69,12 @@ export class Stretches {
     if (last?.end === offset) this.#put(this.#list.length - 1, { ...last, end })
   }
 
-  /** The last stretch stays, because it says where the records without timestamps begin. */
+  /** Drops the ranges below `offset`, except for the last range: its end shows where the records without timestamps begin. */
   forgetBelow(offset: number): void {
     while (this.#list.length > 1 && this.#list[0]!.end <= offset) this.#table.delete(this.#list.shift()!.from)
   }
 
-  /** The records after the last stretch have their append times as timestamps. */
+  /** A range for the records after the last stored range. They have no producer timestamps, so their append times are used. */
   #untimed(end: number, lastMs: number): Stretch | undefined {
     const from = this.#list.at(-1)?.end ?? 0
     if (from >= end) return undefined

@@ -8,7 +8,7 @@ const STEPS_MAX = 32
 const TAG = 4
 
 interface Step {
-  /** The first offset after the step. */
+  /** The first offset that was appended after the clock stepped back. */
   readonly offset: number
   readonly fromMs: number
   readonly toMs: number
@@ -34,9 +34,9 @@ export class TimeSteps {
   }
 
   /**
-   * The time from which the record at `offset` ages; it never falls as offsets rise. While the time before a step lies
-   * in the future, the clock was ahead, and earlier records age from the step. Otherwise the step itself may have been
-   * the mistake, so later records count as no older than those before it.
+   * The record's append time, corrected for clocks that stepped back. It never falls as offsets rise. If the time before a step is still in
+   * the future, the clock was ahead, so earlier records are dated no later than the step. Otherwise the step itself may have been the
+   * mistake, so later records count as no older than those before it.
    */
   correctedMs(offset: number, appendedAtMs: number, nowMs: number): number {
     let timeMs = appendedAtMs

@@ -100,7 +100,7 @@ export class Cleanup {
     this.trimming.configure(this.#config)
   }
 
-  /** See `Partition.trim`. */
+  /** Removes the records below `beforeOffset`, even in the middle of a batch. Resolves with the new first offset of the log. */
   async trim(beforeOffset: number, timeoutMs: number): Promise<number> {
     const { replica, machine, bounds, records } = this.#parts
     this.trimming.checkHeldBack(beforeOffset)
@@ -117,7 +117,7 @@ export class Cleanup {
     return bounds.logStart
   }
 
-  /** Call this after any entry but an append. Turns that only append then need not compute the bounds. */
+  /** Makes the end of this turn check for removed records. Call it after any entry but an append; appends skip that check. */
   mayHaveRemoved(): void {
     this.#checkedStart = -1
   }

@@ -58,7 +58,7 @@ export class CommittedRecords {
     this.batches = source.open(this)
   }
 
-  /** See `LogBounds.appendedFrom`. */
+  /** The first offset still served from its original batch. Earlier batches were trimmed, or rewritten by compaction. */
   get appendedFrom(): number {
     return this.#bounds.appendedFrom
   }
@@ -68,13 +68,13 @@ export class CommittedRecords {
     this.batches.close()
   }
 
-  /** Errors: 'offset-trimmed', and the one with which the partition stopped. */
+  /** Throws the error with which the partition stopped, if it has, or 'offset-trimmed' if the offset is below the log's start. */
   check(offset: number): void {
     if (this.#stopError !== undefined) throw this.#stopError
     if (offset < this.#bounds.logStart) throw offsetTrimmed(offset, this.#bounds.logStart)
   }
 
-  /** Like `check`, for a load that is under way. */
+  /** Throws if a running disk load must end: the partition has stopped, or a trim or compaction has removed the offset's batch. */
   checkReadable(offset: number): void {
     this.check(offset)
     const start = this.#bounds.stored
@@ -103,7 +103,7 @@ export class CommittedRecords {
     )
   }
 
-  /** Like `findShown`, or undefined if that needs the disk or more than one step. */
+  /** The cached batches that a reader may see, starting at `from`. Undefined if one cache lookup finds none. */
   shownInMemory(from: number, limits: ShownLimits): Found | undefined {
     const batches = this.batches.inMemory(from, limits)
     if (batches === undefined) return undefined
@@ -115,7 +115,7 @@ export class CommittedRecords {
   async findShown(from: number, limits: ShownLimits): Promise<Found> {
     for (let [next, steps, bytes] = [from, 0, 0]; ;) {
       const all = await this.find(next, limits)
-      // A trim or a round has overtaken the read, so the machine may no longer know that these records were aborted.
+      // Read again if a trim or compaction removed a transactional batch meanwhile: it is no longer known whether it was aborted.
       const isOvertaken = (batch: CommittedBatch) =>
         transactionOf(batchBody(batch)) !== undefined && batch.endOffset <= this.#bounds.appendedFrom
       if (all.batches.some(isOvertaken)) continue
@@ -166,7 +166,7 @@ export class CommittedRecords {
 
   async #survivorsFrom(from: number, limits: ReadLimits): Promise<Found> {
     const { rounds } = this.#parts.machine
-    // Another round may end during this read.
+    // Capture the list of survivors now, because another compaction round may replace it during this read.
     const { survivors, state } = rounds
     const batches: CommittedBatch[] = []
     let index = rounds.indexAt(from)
@@ -189,7 +189,7 @@ export class CommittedRecords {
         const batch = committedBatch(step.batch, wanted.baseOffset, { slot: wanted.slot })
         return batch.offsetOf(0) === wanted.baseOffset ? batch : undefined
       }
-      // A replica may apply an entry before its own disk has it.
+      // If the entry is missing, wait for a flush and read again: a replica may apply an entry before its own disk has it.
       const timeout = { clock: host.loop.clock, ms: FLUSH_WAIT_MS, error: unavailable }
       const batch = (await read()) ?? (await this.#parts.replica().flushed(timeout).then(read))
       if (batch === undefined) throw unavailable()
@@ -219,7 +219,7 @@ export class CommittedRecords {
     const timeOf = (location: BatchLocation) => this.#timeOf(location, nowMs)
     return this.#retried(undefined, async () => {
       const end = machine.nextOffset
-      // This comes first, because the cache may evict these batches during the search.
+      // Search the batches that are not indexed yet first, because the cache may evict them during the search on disk.
       const newest = this.batches.unindexedLocations().find((each) => timeOf(each) >= timeMs)
       const location = (await host.store.findTime(this.group, timeMs, timeOf)) ?? newest
       const offset = Math.min(location?.baseOffset ?? end, machine.nextOffset)
@@ -236,7 +236,7 @@ export class CommittedRecords {
     })
   }
 
-  /** Like `offsetAt`, but it also looks inside of a restored entry. So the log cannot begin at its result. */
+  /** Finds the first record at or after the time. Unlike `offsetAt`, it can point inside a restored entry, where no log can begin. */
   async recordAt(timeMs: number): Promise<number> {
     const offset = Math.max(await this.offsetAt(timeMs), this.#bounds.logStart)
     if (offset < this.#bounds.appendedFrom || offset >= this.#parts.machine.restoredBelow) return offset

@@ -10,7 +10,7 @@ interface Sample {
   readonly atMs: number
 }
 
-/** Decides whether the end of this replica's log may stand for the end of the partition (DESIGN.md#reading). */
+/** Decides whether this replica is current: close enough to its leader to tell readers where the log ends (DESIGN.md#reading). */
 export class OwnLag {
   readonly #paxos: Observed
   readonly #clock: Pick<Clock, 'nowMs'>
@@ -39,7 +39,7 @@ export class OwnLag {
     this.#sample = slot > paxos.commit ? { slot, atMs: this.#clock.nowMs() } : undefined
   }
 
-  /** The log now ends at a checkpoint, which may be far below the end of the partition. */
+  /** Marks the replica as not caught up after a reset. Its log now ends at a checkpoint, which may be far behind the leader. */
   wasReset(): void {
     this.#backlogEnd = Infinity
   }

@@ -46,7 +46,7 @@ interface RecordResources extends CleanupResources {
 
 type PartitionOptions = GroupStart & RecordResources & { readonly config: TopicConfig }
 
-/** The kind of all groups that hold users' records. */
+/** Defines how to open and replay the Paxos groups that hold users' records. */
 export function recordsKind(resources: Omit<RecordResources, 'replays' | 'rounds'>): GroupKind<Partition> {
   const turns = { replays: new OneAtATime(), rounds: new OneAtATime() }
   return {
@@ -63,7 +63,7 @@ export class Partition implements HostedGroup, Participant {
   keys: PartitionKeys | undefined
   readonly #self: BrokerId
   readonly #machine: RecordMachine
-  /** Only these are kept, because the other options would hold the recovered entries and rows in memory. */
+  /** The constructor options that are needed later. Keeping all options would hold the recovered entries and rows in memory. */
   readonly #shared: Pick<PartitionOptions, 'host' | 'time' | 'configureKeys'>
   readonly #records: CommittedRecords
   readonly #batches: ReplicaBatches
@@ -130,7 +130,7 @@ export class Partition implements HostedGroup, Participant {
     return this.#machine.nextOffset
   }
 
-  /** Undefined unless a transaction is open. */
+  /** Describes the records that an open transaction hides from readers. Undefined if no transaction is open. */
   get heldBack(): HeldBack | undefined {
     return this.#machine.transactions.heldBack(this.logEnd)
   }
@@ -144,12 +144,12 @@ export class Partition implements HostedGroup, Participant {
     return this.#config.origin !== null && this.#machine.takesCopies
   }
 
-  /** See `CopyBounds`. An erasure that finds only trimmed records raises it too. */
+  /** A number that grows whenever compaction or an erasure may have removed records, even ones that were already trimmed. */
   get rewrite(): number {
     return this.#machine.rounds.state.freeThrough
   }
 
-  /** See `CopyBounds`. */
+  /** The records below this offset were rewritten by compaction or restored from a backup, and no longer carry transaction ids. */
   get copiedBelow(): number {
     return Math.max(this.#machine.rounds.state.active.below, this.#machine.restoredBelow)
   }
@@ -158,7 +158,7 @@ export class Partition implements HostedGroup, Participant {
     return this.#machine.transactions.markedCount
   }
 
-  /** See `CommittedRecords.entryAt`. */
+  /** Reads the entry of an applied slot. Undefined if it is trimmed or damaged. */
   entryAt(at: number): Promise<Entry | undefined> {
     return this.#records.entryAt(at)
   }
@@ -177,7 +177,7 @@ export class Partition implements HostedGroup, Participant {
     return this.#machine.rounds.state.active.slot
   }
 
-  /** See `CompactionProgress.dropped`. */
+  /** The offset ranges in which records were removed without being superseded: erased records and expired tombstones. */
   get dropped(): readonly DroppedRange[] {
     return this.#machine.rounds.state.dropped
   }
@@ -187,7 +187,7 @@ export class Partition implements HostedGroup, Participant {
     return this.#ownLag.isCurrent
   }
 
-  /** What the background work of this replica waits for. */
+  /** Why this replica's retention, compaction or erasure is failing, if it is. */
   get problem(): string | undefined {
     return this.#cleanup.problem
   }
@@ -268,7 +268,7 @@ export class Partition implements HostedGroup, Participant {
       : { ...receipt, isHeldBack: true }
   }
 
-  /** The marker takes no offset if the topic refuses transactions, so merely enlisting such a topic leaves no gap in it. */
+  /** Appends a transaction marker. It takes no offset if the topic refuses transactions, so that such a topic gets no gaps. */
   async applyMarker(marker: Marker, timeoutMs: number): Promise<void> {
     const takesOffset = marker.takesOffset && this.#config.transactions && !this.isRestoring
     const body = encodeMarker({ ...marker, takesOffset })
@@ -304,7 +304,7 @@ export class Partition implements HostedGroup, Participant {
       await readers.wait(bounds, this.#shared.host.loop.clock)
     }
     if (this.#stopError !== undefined) throw this.#stopError
-    // A live reader gets the batch that was just applied, without another wait.
+    // Try the cache synchronously first, so that a reader at the end of the log gets the newest batch without another `await`.
     const { batches, nextOffset }: Found =
       from >= readableEnd(this, isUncommitted)
         ? { batches: [], nextOffset: from }
@@ -317,27 +317,27 @@ export class Partition implements HostedGroup, Participant {
     return this.isCurrent ? read : { ...read, isPartial: true }
   }
 
-  /** Errors: 'offset-trimmed', and the one with which the partition stopped. */
+  /** Throws the error with which the partition stopped, if it has, or 'offset-trimmed' if the offset is below the log's start. */
   checkReadable(offset: number): void {
     this.#records.check(offset)
   }
 
-  /** See `CommittedRecords.recordAt`. The result may lie beyond the high watermark. */
+  /** The offset of the first record that was appended at or after the time. It may lie beyond the high watermark. */
   offsetAt(timeMs: number): Promise<number> {
     return this.#records.recordAt(timeMs)
   }
 
-  /** See `CommittedRecords.isCertain`. */
+  /** Whether readers are sure to get this batch, although an earlier open transaction may hide it for now. */
   isCertain(batch: CommittedBatch): boolean {
     return this.#records.isCertain(batch)
   }
 
-  /** See `CommittedRecords.locations`. */
+  /** The offset ranges and append times of up to `countMax` batches, starting with the batch that covers a committed offset. */
   locations(offset: number, countMax: number): Promise<readonly BatchLocation[]> {
     return this.#records.locations(offset, countMax)
   }
 
-  /** Leader only. See `PartitionLog.erase`. */
+  /** Leader only. Starts an erasure, or polls it. Returns undefined until it is done. */
   erase(erasure: Erasure): Erased | undefined {
     return this.#cleanup.compactor.erase(erasure)
   }
@@ -367,8 +367,8 @@ export class Partition implements HostedGroup, Participant {
    */
   #stamp(body: Uint8Array): void {
     if (isCompactionStep(body)) return
-    // A marker must not move the time past the records that a restore has yet to bring.
-    // Any other batch comes from a broker that already knows of the end of the restore.
+    // During a restore, a marker reuses the last append time, so that time does not move past the records yet to be restored. Other batches
+    // need no such care: they come from a broker that knows that the restore has ended.
     if (this.isRestoring && isMarkerBatch(body)) return setAppendedAt(body, this.#machine.lastAppendedAtMs)
     const nowMs = this.#shared.time.nowMs()
     this.#stampedMs = Math.max(
@@ -397,7 +397,7 @@ export class Partition implements HostedGroup, Participant {
     this.#uncommittedReaders?.reached(this.logEnd)
   }
 
-  /** Appends do not wait for a voter that has left the in-sync set. */
+  /** Resolves the `acks=all` appends that all in-sync replicas have. A voter that has left the in-sync set is not waited for. */
   #checkAllAcks(): void {
     if (!this.replica.isLeader || this.#stopError !== undefined) return this.#allInSyncAcks.giveUp()
     const moment = this.#shared.host.loop.clock.moment()

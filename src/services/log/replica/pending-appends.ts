@@ -10,10 +10,7 @@ export const ALL_ACKS_MAX = 10_000
 
 const DECISION_POLL_MS = 10
 
-/**
- * Leader only. Resolves when the entries that are in the log now are applied, including those whose callers have
- * given up. Errors: 'overloaded'.
- */
+/** Leader only. Waits until all entries now in the log are applied, even those whose callers gave up. Errors: 'overloaded'. */
 export async function proposalsDecided(replica: AnyReplica, clock: Clock, timeoutMs: number): Promise<void> {
   const deadlineMs = clock.nowMs() + timeoutMs
   await replica.readBarrier()
@@ -29,7 +26,7 @@ export class RunningAppends {
   /** Exists from the moment at which the partition stops accepting appends. */
   #closed: Waiters<'finished'> | undefined
 
-  /** Errors: 'no-leader' after `close`, so that the router tries again at the next leader. */
+  /** Counts a new append. After `close` it throws 'no-leader', so that the router tries again at the next leader. */
   enter(): void {
     if (this.#closed !== undefined) throw REFUSALS.transferring()
     this.#count++
@@ -60,7 +57,7 @@ export class AllInSyncAcks {
     return this.#waiters.count
   }
 
-  /** Call this before proposing, so that the error 'overloaded' guarantees that nothing was stored. */
+  /** Counts an append against the limit. Call it before proposing, so that 'overloaded' guarantees that nothing was stored. */
   reserve(): void {
     if (this.#reservedCount >= ALL_ACKS_MAX) throw REFUSALS.full()
     this.#reservedCount++
@@ -82,7 +79,7 @@ export class AllInSyncAcks {
     this.#waiters.wakeThrough(slot)
   }
 
-  /** This replica lost leadership or stopped, so it no longer tracks the followers. */
+  /** Fails all waiting appends with 'outcome-unknown'. Call it when this replica has lost leadership or stopped. */
   giveUp(): void {
     this.#waiters.rejectAll(onlyOnMajority('The leader changed'))
   }

@@ -4,7 +4,7 @@ import type { BrokerId } from '../../../base/ids.ts'
 export const INTERVAL_MS = 5_000
 /** A replica remembers this many complete intervals, and the current one. */
 export const INTERVALS_MAX = 180
-/** A longer gap starts a new run, so that a rarely used partition stores no zeros. */
+/** After more intervals than this without records, a new series of counts starts, so that an idle partition stores no zeros. */
 const GAP_MAX = 8
 
 export function intervalAt(timeMs: number): number {
@@ -44,13 +44,13 @@ export class RateHistory {
     if (gap !== 0) this.#expire(interval)
   }
 
-  /** The runs that are still remembered in the interval `now`. */
+  /** The series of record counts that have not expired as of the interval `now`. */
   runs(now: number): readonly Readonly<RateRun>[] {
     if (this.#runs.length > 0) this.#expire(now)
     return this.#runs
   }
 
-  /** Also drops runs from the distant future, which a wrong clock has left behind. */
+  /** Drops the counts that are too old, and those far in the future, which come from a wrong clock. */
   #expire(now: number): void {
     const oldest = now - INTERVALS_MAX
     this.#runs = this.#runs.filter((run) => lastOf(run) >= oldest && run.first <= now + INTERVALS_MAX)
@@ -66,7 +66,7 @@ function lastOf({ first, counts }: RateRun): number {
   return first + counts.length - 1
 }
 
-/** Adds a run to `counts`, whose first element stands for the interval `first`. */
+/** Adds the per-interval record counts of `run` to `counts`, whose first element stands for the interval `first`. */
 export function addRun(counts: number[], first: number, run: Pick<RateRun, 'first' | 'counts'>): void {
   const shift = run.first - first
   const end = Math.min(counts.length, shift + run.counts.length)

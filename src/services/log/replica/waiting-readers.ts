@@ -3,7 +3,7 @@ import type { Timers } from '../../../base/time/clock.ts'
 import { Waiters } from '../../../base/time/waiters.ts'
 import type { ReadBounds } from '../port/log.ts'
 
-/** The limit of readers that wait for new records of one partition, at the high watermark and again at `logEnd`. */
+/** The most readers that may wait for new records of one partition. Committed and uncommitted readers are counted separately. */
 export const READERS_MAX = 100_000
 
 /** The readers that wait until a partition's high watermark (or its `logEnd`) has passed their offset. */
@@ -15,7 +15,7 @@ export class WaitingReaders {
     this.#end = end
   }
 
-  /** Errors: 'overloaded'. */
+  /** Waits up to `waitMs` for a record at `fromOffset`. Fails with 'overloaded' if too many readers are waiting. */
   wait({ fromOffset, waitMs, signal }: ReadBounds, clock: Timers): Promise<void> {
     return this.#waiters.next(fromOffset, waitMs, clock, signal)
   }

@@ -6,7 +6,7 @@ import type { TimeSteps } from '../records/time-steps.ts'
 
 export type RecordTime = Pick<ClusterTime, 'nowMs' | 'settlesInMs'>
 
-/** The time until timestamps may prove an age of `ageMs`: the clock has then settled, or has itself run steadily for that long. */
+/** The time until the wall clock can be trusted to measure an age of `ageMs`: once it has settled, or has run steadily that long. */
 export function trustedInMs({ settlesInMs }: RecordTime, ageMs: number): number {
   return settlesInMs - Math.max(0, CLOCK_SETTLE_MS - ageMs)
 }
@@ -30,7 +30,7 @@ export class CheckpointAges {
     this.#steps = steps
   }
 
-  /** Followers call this too, so that a change of leader does not restart the count. */
+  /** Notes when each checkpoint was first seen. Followers call this too, so that a change of leader does not reset the ages. */
   observe({ checkpoints }: Checkpoints): void {
     for (const checkpoint of checkpoints) this.#knownForMs(checkpoint)
   }
@@ -38,7 +38,7 @@ export class CheckpointAges {
   /** The same checkpoints, with the times that retention may rely on. */
   dated({ logStart, checkpoints }: Checkpoints, nowMs: number, isSettled: boolean): Checkpoints {
     return {
-      // This timestamp only decides when to create a checkpoint, which deletes nothing.
+      // Always trust the timestamp of the log's start. It only decides when to create a checkpoint, which deletes nothing.
       logStart: this.#dated(logStart, nowMs, true),
       checkpoints: checkpoints.map((checkpoint) => this.#dated(checkpoint, nowMs, isSettled)),
     }
@@ -46,7 +46,7 @@ export class CheckpointAges {
 
   #dated(checkpoint: Checkpoint, nowMs: number, usesDate: boolean): Checkpoint {
     const { offset, lastAppendedAtMs } = checkpoint
-    // A duplicate can step the time without adding a record, so the checkpoint may be on either side of a step.
+    // Take the later of two times, as the checkpoint may be on either side of a clock step: a duplicate can cause one and add no offset.
     const dateMs = Math.max(
       this.#steps.correctedMs(offset - 1, lastAppendedAtMs, nowMs),
       this.#steps.correctedMs(offset, 0, nowMs),

@@ -12,7 +12,7 @@ import type { Replica } from '../../../replication/replica/replica.ts'
 import { TrimmedSlotError } from '../../../replication/storage/storage-errors.ts'
 import type { AddChore } from './trimming.ts'
 
-/** Trims that follow each other closely share one replay. */
+/** The delay before the log is replayed to free trimmed records, so that trims in quick succession share one replay. */
 const DELAY_MS = 1_000
 /** The log start moves after at most this many bytes, so that a full disk gets space early and a restart loses little work. */
 const STEP_BYTES = 256 * 1024 * 1024
@@ -68,7 +68,7 @@ export class LateCheckpoints {
     return replays
       .run(() => this.#step())
       .catch((error: unknown) => {
-        // A trim has overtaken the replay, and the next one begins further on.
+        // Ignore that a trim has removed the entries being replayed. The next replay begins further on.
         if (!(error instanceof TrimmedSlotError)) throw error
       })
   }
@@ -91,7 +91,7 @@ export class LateCheckpoints {
     )
   }
 
-  /** Undefined if the checkpoint was dropped meanwhile. */
+  /** Loads a checkpoint into a new state machine. Undefined if the checkpoint was dropped meanwhile. */
   async #restore(base: Checkpoint): Promise<RecordMachine | undefined> {
     const { replica, host } = this.#parts
     const parts: Uint8Array[] = []
@@ -107,8 +107,8 @@ export class LateCheckpoints {
   }
 
   /**
-   * Applies the entries through the slot `through`, and those below `offset` or one step of them. Undefined if they are not all on disk
-   * yet. A log never begins on the way to a round, because a replica that is reset there would take the older records for trimmed.
+   * Replays the log from `base` into a new checkpoint. Undefined if the entries are not all on disk yet. It may stop short of `offset`
+   * after `STEP_BYTES`, but never short of the slot `through`: a replica that is reset there would take older records for trimmed.
    */
   async #replay(
     machine: RecordMachine,
@@ -136,7 +136,7 @@ export class LateCheckpoints {
         const next = configurationOf(entry)
         if (next !== undefined && next.number > configuration.number) configuration = next
       }
-      // The machine would otherwise remember every row that has changed.
+      // Discard the list of changed rows, which would otherwise grow during the whole replay.
       machine.takeRows()
     }
     const { appliedSlot, nextOffset, lastAppendedAtMs } = machine

@@ -6,7 +6,7 @@ import type { TopicConfig } from '../../../base/topic-settings.ts'
 /** Checkpoints divide the retained log into this many segments (docs/protocol-leaders.md#trimming). */
 const SEGMENTS = CHECKPOINTS_MAX
 const SEGMENT_BYTES_MIN = 1024 * 1024
-/** A checkpoint stores all rows of the state machine. A segment is at least this many times larger than they are. */
+/** The log between two checkpoints is at least this many times the size of the state machine, which each checkpoint stores. */
 const LOG_PER_TABLE_BYTES = 4
 
 /** The extent of a partition's log at its leader. */
@@ -19,7 +19,7 @@ export interface RetainedExtent {
   readonly shownFrom: number
   /** The approximate size of the state machine's rows. */
   readonly tableBytes: number
-  /** The bytes of the log that are copies from rounds of compaction. They do not count as retained here, so no trim takes too much. */
+  /** The bytes of the records that compaction has copied. They do not count towards the size limit, or trims would take too much. */
   readonly copiedBytes?: number
   /** Retention waits at this offset, because an open transaction has kept the later records from all readers. */
   readonly stableOffset?: number
@@ -28,7 +28,7 @@ export interface RetainedExtent {
 /** Either propose a TRIM entry, which marks a checkpoint and may trim, or wait until `againAtMs`. */
 export type RetentionStep =
   | { readonly kind: 'trim'; readonly trim: Trim }
-  /** Epoch milliseconds. Infinity means: until the next append. */
+  /** Nothing to do until `againAtMs`, in epoch milliseconds. Infinity means until the next append. */
   | { readonly kind: 'rest'; readonly againAtMs: number }
 
 type Rules = Pick<TopicConfig, 'retentionMs' | 'retentionBytes' | 'cleanup' | 'onFull'>
@@ -49,7 +49,7 @@ export function nextRetentionStep(
   const lastOffset = Math.min(due?.offset ?? -1, extent.stableOffset ?? Infinity)
   const base =
     due?.offset === lastOffset ? due : extent.checkpoints.findLast(({ offset }) => offset <= lastOffset)
-  // A replica without this checkpoint keeps its log longer, but `beforeOffset` hides the same records there.
+  // Trim once all in-sync voters reach the checkpoint. A replica that lacks it frees its log later, but hides the same records.
   if (base !== undefined && base.slot - 1 <= reached())
     return { kind: 'trim', trim: { upTo: base.slot - 1, beforeOffset: base.offset } }
   if (isMarkDue(bounds, extent, nowMs)) return { kind: 'trim', trim: ONLY_MARK }
@@ -61,8 +61,8 @@ const ONLY_MARK: Trim = { upTo: 0, beforeOffset: 0 }
 const BLOCKED_MS = 1_000
 
 /**
- * The bytes to drop from a log whose first checkpoint is too far away, as it is after retention was set or lowered. While
- * records arrive, cuts are a segment apart, so that the checkpoints that they leave can take over. `isExact` allows no surplus.
+ * The bytes to trim from a log whose first checkpoint is too far away, as after retention was set or lowered. Unless `isExact`, it is 0
+ * until the excess reaches the distance between checkpoints, so that these trims leave checkpoints at the usual spacing.
  */
 export function surplusBytes(rules: Rules, extent: RetainedExtent, isExact: boolean): number {
   const { bytes, segmentBytes } = boundsOf(rules, extent)
@@ -73,7 +73,7 @@ export function surplusBytes(rules: Rules, extent: RetainedExtent, isExact: bool
   return isExact || (surplus >= segmentBytes && firstBytes > 2 * segmentBytes) ? surplus : 0
 }
 
-/** The bytes to drop from the start of `survivorBytes` that a round has kept. Like `surplusBytes`, it waits for a whole segment. */
+/** The bytes of compacted records to trim for the size limit. Unless `isExact`, 0 until that is the distance between checkpoints. */
 export function surplusSurvivorBytes(
   rules: Rules,
   extent: RetainedExtent,
@@ -123,7 +123,7 @@ function boundsOf(
   const deletes = cleanup === 'delete' || cleanup === 'compact-delete'
   const ms = deletes ? retentionMs : null
   const segmentBytes = retentionBytes === null ? null : retentionBytes / SEGMENTS
-  // Users trim such a topic manually. That frees space only if there are checkpoints.
+  // A topic that rejects records when full is not trimmed by size. It still needs checkpoints, so that manual trims free space.
   if (onFull === 'reject') return { ms, bytes: null, segmentBytes }
   if (!deletes || retentionBytes === null || segmentBytes === null)
     return { ms, bytes: null, segmentBytes: null }

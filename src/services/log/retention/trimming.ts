@@ -31,7 +31,7 @@ const PRODUCER_BYTES = 200
 const KEY_BYTES = 120
 const ABORTED_BYTES = 40
 
-/** Creates a chore of one partition. Its owner polls it at the end of each turn, and gets a turn after each run. `work` is a noun. */
+/** Creates a background task of a partition; `work` names it ('retention'). Poll it after each turn. Each run wakes the replica. */
 export type AddChore = (
   work: string,
   run: ChoreSpec['run'],
@@ -60,11 +60,11 @@ export class Trimming {
   readonly #chore: Chore
   /** The bytes of the tombstones that this replica has accepted since the partition became full. */
   #deletionBytes = 0
-  /** Retention has changed, and the next cut by size or by age must apply it without the usual allowance. */
+  /** Set when the retention settings change: the next trim by size or by age then applies the limit exactly, without tolerance. */
   #isExact = { bytes: false, age: false }
-  /** The earliest monotonic times of the next cuts. */
+  /** The earliest monotonic times for the next trims between checkpoints, by size and by age. */
   #cutAtMs = { bytes: 0, age: 0 }
-  /** The size of the log when a cut last found no offset to trim at, because of one large batch. */
+  /** The size of the log when a search last found no offset to trim at, because of one large batch. */
   #searchedBytes = 0
   /** The monotonic time of the next time-based check. */
   #dueMs = Infinity
@@ -107,13 +107,13 @@ export class Trimming {
     if (this.#config.onFull === 'trim') return Infinity
     const { logStart, end, copiedBytes = 0 } = this.#extent()
     const { state, survivorBytes } = this.#machine.rounds
-    // The copy of a round must not fill the partition. It counts only when the records that it replaces are gone.
+    // Compaction's copies count only once the records that they replace are freed, so that compacting cannot fill the partition.
     const countedBytes = logStart.slot > state.active.slot ? survivorBytes : 0
     const logBytes = end.logBytes - Math.max(0, copiedBytes - countedBytes)
     return bytesBelowLimit(this.#config, { logStart, end: { ...end, logBytes } })
   }
 
-  /** Deleting keys is the way to free space in a compacted topic, so a full one still takes some tombstones. Error: 'topic-full'. */
+  /** Throws 'topic-full' if the partition is full. A compacted one still takes some tombstones, because deleting keys frees space. */
   checkRoom(batch: Uint8Array): void {
     const { freeBytes } = this
     if (freeBytes > 0) {
@@ -158,7 +158,7 @@ export class Trimming {
     await this.#propose({ upTo: 0, beforeOffset }, timeoutMs)
   }
 
-  /** A follower has nothing to do but forget a failure from its time as the leader. */
+  /** Runs retention at the leader after each turn. A follower only notes new checkpoints, and clears any error from when it led. */
   turnEnded(isLeader: boolean): void {
     this.#dueMs = Infinity
     this.#ages.observe(this.#replica.paxos)
@@ -179,7 +179,7 @@ export class Trimming {
     }
     const step = nextRetentionStep(this.#config, extent, wallMs, () => this.#reached())
     if (step.kind === 'trim') return this.#propose(step.trim, PROPOSE_TIMEOUT_MS)
-    // A cut is measured from the log start, so it waits until the records of the last one are freed.
+    // Trim between checkpoints only after the records of the last trim are freed, because sizes are measured from the log's start.
     const cutting = holdsTrimmed
       ? undefined
       : (this.#cutSurvivors(extent) ?? this.#cutBySize(extent) ?? this.#cutByAge(extent, wallMs))
@@ -221,7 +221,7 @@ export class Trimming {
     })
   }
 
-  /** Trims between checkpoints if the oldest record has outlived its retention by two segments. */
+  /** Trims between checkpoints if the oldest record has outlived its retention by twice the time between checkpoints. */
   #cutByAge({ end }: RetainedExtent, wallMs: number): Promise<void> | undefined {
     const limit = ageLimit(this.#config)
     const first = this.#bounds.trimmedBelow
@@ -235,7 +235,7 @@ export class Trimming {
     })
   }
 
-  /** Schedules a turn if the time has not come. */
+  /** Whether `atMs` has been reached. If not, schedules the replica to wake up then. */
   #isDue(atMs: number): boolean {
     if (atMs <= this.#clock.nowMs()) return true
     this.#dueMs = Math.min(this.#dueMs, atMs)
@@ -246,7 +246,7 @@ export class Trimming {
     const isExact = this.#isExact
     const cutAtMs = this.#cutAtMs
     const beforeOffset = Math.min(await find(), this.#machine.stableOffset)
-    // A change of the settings replaces both objects. The offset may then be beyond the new retention.
+    // Give up if the settings changed during the search, which replaces `#isExact`. The offset may not fit the new retention.
     if (isExact !== this.#isExact) return
     if (beforeOffset > this.#machine.shownFrom) await this.hide(beforeOffset, PROPOSE_TIMEOUT_MS)
     isExact[kind] = false

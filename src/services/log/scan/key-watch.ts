@@ -5,11 +5,11 @@ import { selectedKeys, type Selection } from '../port/selection.ts'
 import { encodedRecords } from '../records/committed-batch.ts'
 import { keyOfRecord } from '../records/record-codec.ts'
 
-/** A key stays in the map at least this long after its last read, so that its reader finds it again. */
+/** A key stays watched at least this long after its last read, so that a returning reader need not scan for what it missed. */
 export const KEY_LINGER_MS = 10_000
-/** The limit of keys without a reader, in all partitions. No caller is charged for them. */
+/** The most keys that stay watched without a reader, over all partitions. They count against no caller's quota. */
 const IDLE_KEYS_MAX = 50_000
-/** The offsets that a key remembers. A reader that is further behind has to scan. */
+/** How many recent offsets are remembered for each watched key. A reader that is further behind has to scan. */
 const OFFSETS_MAX = 32
 /** The pause after a read that returned nothing without having waited. */
 const PAUSE_MS = 100
@@ -25,20 +25,20 @@ export interface WatchCommons {
 /** Reads all records of the partition from an offset, and waits up to `KEY_LINGER_MS` for the first. */
 type Follow = (fromOffset: number, signal: AbortSignal) => Promise<ReadResult>
 
-/** All keys with one hash. */
+/** The readers and the recent offsets of a watched key. Keys with the same hash share one entry. */
 interface WatchedKey {
   readonly readers: Set<KeyReader>
-  /** `offsets` has all records of this key from here up to the watch's position. */
+  /** From this offset on, `offsets` lists all records of this key that have been read so far. */
   since: number
   offsets: number[]
-  /** No reader has come since the last sweep. */
+  /** No reader has asked for this key since the last sweep, so the next sweep removes it. */
   isStale: boolean
 }
 
 /** One read's registration with a watch. */
 export interface KeyReader {
   readonly keys: readonly WatchedKey[]
-  /** Present while the reader waits: it collects the offsets of each of its keys in the records that end the wait. */
+  /** Set while the reader waits. It collects the offsets of newly arrived records, in one list for each of the reader's keys. */
   news: (readonly number[])[] | undefined
   newest: ReadResult | undefined
 }
@@ -68,7 +68,7 @@ export class KeyWatch {
     return this.#abort.signal.aborted
   }
 
-  /** Call `leave` when the read is over. */
+  /** Registers a reader for the keys of the selection. Call `leave` when the read is over. */
   enter(selection: Selection): KeyReader {
     const keys: WatchedKey[] = []
     const reader: KeyReader = { keys, news: undefined, newest: undefined }
@@ -111,8 +111,8 @@ export class KeyWatch {
   }
 
   /**
-   * Waits for a record that may have one of the reader's keys. Without one, the result has no batches, and covers all that the watch
-   * has ruled out. Errors: those that end the watch.
+   * Waits for a record that may have one of the reader's keys. If none arrives, the result has no batches, and its `nextOffset` says how
+   * far the log was checked. Rejects if the watch fails or is stopped.
    */
   async next(
     reader: KeyReader,
@@ -131,7 +131,7 @@ export class KeyWatch {
     }
   }
 
-  /** Waiting readers get the error. */
+  /** Stops following the partition, and rejects the waiting readers with `error`. */
   stop(error: unknown): void {
     if (this.isEnded) return
     this.#failure = { error }
@@ -174,7 +174,7 @@ export class KeyWatch {
       if (all.length > OFFSETS_MAX) key.since = all.at(-OFFSETS_MAX - 1)! + 1
       key.offsets = all.slice(-OFFSETS_MAX)
       for (const reader of key.readers) {
-        // A reader that an earlier read has woken finds these offsets when it asks again.
+        // Skip a reader that is not waiting, or that an earlier read has already woken. It finds these offsets when it asks again.
         if (reader.news === undefined || (reader.newest ??= read) !== read) continue
         reader.news.push(offsets)
         this.#waiters.wake(reader)
@@ -212,7 +212,7 @@ function hashesOf(selection: Selection, seed: number): readonly number[] {
   return known.hashes
 }
 
-/** FNV-1a in 30 bits, which V8 stores without allocating. The map needs no copy of a key, and readers compare the real one. */
+/** Hashes a key with FNV-1a to 30 bits, which V8 stores without allocating. Collisions are harmless: readers compare the real key. */
 function hashOf(key: Buffer, seed: number): number {
   let hash = seed
   for (let at = 0; at < key.length; at++) hash = Math.imul(hash ^ key[at]!, 0x01000193)

@@ -20,14 +20,14 @@ export function scanFieldsOf(request: ScanRequest): Partial<ScanRequest> | undef
 
 export interface ScanTools {
   readonly nowMs: () => number
-  /** Charges work to the event loop, in bytes sent, and returns a promise if the work has to wait. `turn` names the caller. */
+  /** Throttles work on the event loop; returns a promise if it must wait. `cost` 1 is like sending a byte. `turn` names the caller. */
   readonly pace?: ((cost: number, turn: string) => Promise<void> | undefined) | undefined
 }
 
-/** The costs that are charged to `pace`. One step of a filter costs about 1. */
+/** The estimated CPU costs by which scans are throttled. Evaluating one step of a filter costs about 1. */
 const COST = { record: 48, filteredRecord: 256, filteredByte: 16, slice: 16 * 1024 }
 
-/** Ordinary filters stay below this. A record that takes more steps counts as larger against the scan's and the caller's limits. */
+/** A record whose filter takes more steps per byte than this counts as larger for scan and rate limits. Ordinary filters stay below. */
 const STEPS_PER_BYTE = 128
 
 /** The state of one scan: where it is, what it has found, and what it has spent. Its caller supplies the batches. */
@@ -43,7 +43,7 @@ export class RecordScan {
   readonly #found: EncodedRecord[] = []
   readonly #scanned = { records: 0, bytes: 0 }
   #foundBytes = 0
-  /** Work that was charged and not done yet. It is negative after a record that cost more than expected. */
+  /** The work that the scheduler has granted and the scan has not done yet. Negative after a record that cost more than expected. */
   #credit = 0
   #isLate = false
 
@@ -119,7 +119,7 @@ export class RecordScan {
     return COST.record + (bytes.length >> 3)
   }
 
-  /** Work is charged before it is done. Otherwise all readers that one batch wakes would scan it in the same iteration. */
+  /** Asks the scheduler before doing a slice of work. Otherwise all readers that a batch wakes would scan it in one loop iteration. */
   #prepay(expected: number, countLeft: number): Promise<void> | undefined {
     const { holder } = this.#request
     const credit = Math.max(expected, Math.min(COST.slice, expected * countLeft))

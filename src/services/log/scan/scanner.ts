@@ -11,7 +11,7 @@ import { TimestampSearch, type TimestampPosition } from './timestamp-search.ts'
 
 /** The size of each plain read. */
 export const SCAN_STEP = { recordsMax: 10_000, bytesMax: 256 * 1024 }
-/** The offsets that a backward scan reads first. It adapts that number to the size of the records. */
+/** How many offsets a backward scan reads in its first step. Later steps adapt that number to the size of the records. */
 const FIRST_WIDTH = 16
 /** Offsets in one request to the index. */
 const CANDIDATES = { min: 16, max: 256 }
@@ -35,7 +35,7 @@ export class Scanner {
     this.#index = index
   }
 
-  /** See `LogPosition`. */
+  /** The offset of the first record whose producer timestamp is at or after a time, or is the highest. `NO_RECORD` if there is none. */
   findTimestamp(partition: Partition, position: TimestampPosition, holder = OWN_WORK): Promise<number> {
     return new TimestampSearch(partition, position, { ...this.#tools, queue: this.queue, holder }).run()
   }
@@ -57,7 +57,7 @@ export class Scanner {
     return Math.max(read.logStart, read.nextOffset - missing)
   }
 
-  /** Errors: 'overloaded'. */
+  /** Queues and runs a filtered or backward read of the partition. Fails with 'overloaded' if the queue is full. */
   scan(partition: Partition, request: ScanRequest): Promise<ReadResult> {
     return this.queue.run(request.holder ?? OWN_WORK, async () => {
       const { highWatermark, isCurrent } = partition
@@ -79,7 +79,7 @@ class Walk {
   readonly #partition: Partition
   readonly #request: ScanRequest
   readonly #index: KeyOffsets | undefined
-  /** The batch of the latest candidate. */
+  /** The batch that was last loaded to check a single offset. It is kept because the next offset may be in it too. */
   #batch: CommittedBatch | undefined
 
   constructor(scan: RecordScan, partition: Partition, request: ScanRequest, index: KeyOffsets | undefined) {
@@ -115,7 +115,7 @@ class Walk {
       await this.#useIndex(goal)
       await this.#stepBack(goal)
     } catch (error) {
-      // The records that were trimmed meanwhile are no longer part of the log.
+      // If a trim has overtaken the scan, end with what was found: the older records are no longer part of the log.
       if (!hasCode(error, 'offset-trimmed')) throw error
     }
   }
@@ -124,7 +124,7 @@ class Walk {
     return this.#index?.coveredEnd(this.#partition) ?? 0
   }
 
-  /** A log is read forwards, so this reads a window that ends at the scan's position, and then the one before it. */
+  /** Scans backwards to `goal`. The log can only be read forwards, so this reads ranges of offsets, each before the previous one. */
   async #stepBack(goal: number): Promise<void> {
     const scan = this.#scan
     for (let width = FIRST_WIDTH; scan.position > goal && !scan.isOver;) {
@@ -139,7 +139,7 @@ class Walk {
         for (const { byteLength } of read.batches) bytes += byteLength
       }
       if (reached < scan.position) {
-        // These bytes do not count, because a scan must not end before it has moved. Each retry halves the window.
+        // The range was too large: retry with at most half of it. Its bytes are not counted, or the scan could end without progress.
         width = Math.max(1, Math.floor(Math.min((scan.position - low) / 2, reached - low)))
         continue
       }
@@ -148,7 +148,7 @@ class Walk {
     }
   }
 
-  /** Moves to `goal`, unless the scan is over or the index fails to cover the way. */
+  /** Advances the scan to `goal` by using the key index. Stops early if the scan is over, or the index does not cover the range. */
   async #useIndex(goal: number): Promise<void> {
     const scan = this.#scan
     const { isBackward } = scan

@@ -37,7 +37,7 @@ export class SelectedReads {
     return new SelectedRead(this, request as SelectedRequest).run()
   }
 
-  /** The watch of the request's partition. With `start`, a read that has reached the end of the log, it begins one if needed. */
+  /** The partition's `KeyWatch`, which follows it for readers of keys. If none runs, starts one at `start`, a read at the log's end. */
   watchOf({ topic, partition }: ReadRequest, start?: ReadResult): KeyWatch | undefined {
     const { group } = topic.partitions[partition]!
     const running = this.#watches.get(group)
@@ -47,7 +47,7 @@ export class SelectedReads {
     const watch = new KeyWatch(this.#commons, start, async (fromOffset, signal) => {
       const wait = { waitMs: KEY_LINGER_MS, signal, isFollowing: true }
       const read = await this.parts.log.read({ topic, partition, fromOffset, ...SCAN_STEP, ...wait })
-      // Records in memory come without a turn of the event loop.
+      // Throttle while catching up, because reads from the cache never yield to the event loop.
       if (read.nextOffset < read.highWatermark) await this.parts.pace?.(SCAN_STEP.bytesMax / 2, 'key watches')
       return read
     })
@@ -56,7 +56,7 @@ export class SelectedReads {
     return watch
   }
 
-  /** Ends the partition's watch, which would rule out offsets that get new records. Its readers try again. */
+  /** Stops watching the partition's keys when its offsets may be reused, or new records would be skipped. The readers try again. */
   forget(group: GroupId): void {
     const error = new SynodError('replica-behind', 'The partition has begun a new term.', {
       retryAfterMs: 100,
@@ -145,9 +145,9 @@ class SelectedRead {
 
   async #stepByKeys(): Promise<ReadResult> {
     const { isFollowing, freshness } = this.#request
-    // The reader enters before it scans, so that the watch covers what arrives meanwhile.
+    // Register with the key watch before scanning, so that it notes the records that arrive during the scan.
     this.#enter()
-    // The watch may lag, which only a reader that keeps reading can accept.
+    // Scan at a replica first, as the key watch may lag. Only a subscriber without a freshness requirement can skip that.
     const needsFresh = this.#latest === undefined && (isFollowing !== true || freshness !== undefined)
     if (this.#entered === undefined || needsFresh) {
       const read = await this.#scanAtReplica()
@@ -194,7 +194,7 @@ class SelectedRead {
     this.#entered = watch && { watch, reader: watch.enter(this.#request.selection) }
   }
 
-  /** The watch may be ahead of the nearest replica, so this asks for one that has all records up to `end`. */
+  /** Scans up to `end`, at a replica that has all records up to there. The nearest replica may be behind the key watch. */
   #scanUpTo(end: number, candidates?: readonly number[]): Promise<ReadResult> {
     const freshness: Freshness = { consistency: 'local', afterOffset: end - 1 }
     return this.#scanAtReplica({ freshness, candidates, untilOffset: this.#within(end) })

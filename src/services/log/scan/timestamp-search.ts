@@ -11,7 +11,7 @@ import type { ScanTools } from './scan.ts'
 export type TimestampPosition = Extract<LogPosition, { kind: 'timestamp' }>
 
 const STEP = { recordsMax: 2_000, bytesMax: 256 * 1024, waitMs: 0, signal: undefined }
-/** The cost that is charged to `pace` for each record. */
+/** For throttling, looking at one record counts as this many bytes. */
 const RECORD_COST = 32
 /** The time limit of a search. It is shorter than the caller's timeout. */
 const SEARCH_MS_MAX = 4_000
@@ -41,7 +41,7 @@ export class TimestampSearch {
     this.#deadlineMs = tools.nowMs() + SEARCH_MS_MAX
   }
 
-  /** Errors: 'overloaded'. */
+  /** Returns the offset of the matching record, or `NO_RECORD`. Fails with 'overloaded' if the search takes too long. */
   async run(): Promise<number> {
     const { timestampMs, isUncommitted } = this.#position
     const { logStart, stretches } = this.#partition
@@ -70,7 +70,7 @@ export class TimestampSearch {
     return this.#best.offset
   }
 
-  /** The record that gave the stretch its highest timestamp may be gone or hidden, so this widens the search step by step. */
+  /** Searches one offset range for a higher timestamp. It widens step by step, as the range's highest record may be gone or hidden. */
   async #improveIn(stretch: Stretch): Promise<void> {
     for (let [end, belowMs] = [stretch.end, 0]; end > stretch.from; belowMs = 16 * belowMs || 1_000) {
       const timeMs = Math.max(stretch.highestMs - belowMs, this.#best.timestampMs)
@@ -94,7 +94,7 @@ export class TimestampSearch {
     return timestampMs > best.timestampMs || (timestampMs === best.timestampMs && offset < best.offset)
   }
 
-  /** The offset at which to start searching. Earlier records of the stretch were appended too early for their timestamps to match. */
+  /** Where in the offset range to start searching. Earlier records were appended too early for their timestamps to reach `timeMs`. */
   async #startFor(timeMs: number, { from, leadMs }: Stretch): Promise<number> {
     return Math.max(from, await this.#step(() => this.#partition.offsetAt(timeMs - leadMs)))
   }
@@ -106,7 +106,7 @@ export class TimestampSearch {
       const fromOffset = next
       const page = await this.#step(async () => {
         const read = await this.#partition.read({ ...STEP, fromOffset, isUncommitted, holder })
-        // The replica was reset to a shorter log.
+        // Stop if the read made no progress, which means that the replica was reset to a shorter log.
         next = read.nextOffset > fromOffset ? read.nextOffset : end
         const records = read.batches.flatMap((batch) => encodedRecords(batch, fromOffset, end))
         await pace?.(RECORD_COST * (records.length || STEP.recordsMax), turnOf(holder))

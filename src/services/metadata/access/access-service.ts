@@ -33,7 +33,7 @@ export interface AccessOptions extends StartupGateOptions {
   readonly log: Logger
   readonly wallMs: () => number
   readonly clusterSecrets: () => readonly Buffer[]
-  /** The setting `insecure`. */
+  /** The broker setting `insecure`, which opens a cluster without keys to all callers. */
   readonly isInsecure: boolean
 }
 
@@ -75,7 +75,7 @@ export class AccessService implements Access {
     })
     this.use = new CredentialUse(clock, options.wallMs)
     group.events.on('change', ({ kind }) => {
-      // A member that other machines can reach closes a cluster without keys.
+      // Broker changes affect rights too: a cluster without keys requires credentials once other machines can reach one of its brokers.
       if (kind === 'access-changed' || kind === 'broker-changed') this.changed()
     })
     this.#lastUsed = calls.define({
@@ -92,7 +92,7 @@ export class AccessService implements Access {
       run: async (slot, { timeoutMs }) => {
         await group.reached(slot, timeoutMs)
         if (this.#reacting.size > 0) await Promise.all(this.#reacting)
-        // Otherwise a crash could make this broker forget a revocation that it has confirmed.
+        // Flush before confirming, or a crash could make this broker forget a revocation that it has confirmed.
         await group.replica.flushed({ clock, ms: timeoutMs, error: notStored })
         return undefined
       },
@@ -276,7 +276,7 @@ export class AccessService implements Access {
       const confirmed = await calls.askAll(brokers, this.#applied, slot, { timeoutMs: PROPAGATE_MS })
       return brokers.filter((broker) => !confirmed.has(broker))
     }
-    // This broker goes first, because the members that it knows may be out of date.
+    // Wait for this broker first, so that its list of the other brokers is up to date.
     const own = await unconfirmed([calls.self])
     const others = new Set([...group.metadata.brokers().map(({ id }) => id), ...group.voters])
     others.delete(calls.self)

@@ -18,12 +18,12 @@ export interface StartupGateOptions {
   readonly isLocal: boolean
 }
 
-/** Keeps a broker from identifying callers while it may have missed a revocation without being reported as behind. */
+/** Holds back authentication at a broker that is starting, joining or removed, because it may have missed a revocation. */
 export class StartupGate {
   readonly #options: StartupGateOptions
   readonly #catchingUp = new Waiters<0>()
   readonly #catchUpUntilMs: number
-  /** A new store knows no keys, which must not look like a cluster that has none. */
+  /** Whether the store had metadata at startup. A new store knows no keys, which must not be mistaken for a cluster that has none. */
   readonly #hadMetadata: boolean
   #isCurrent = false
 
@@ -39,7 +39,7 @@ export class StartupGate {
     this.#catchingUp.wake(0)
   }
 
-  /** Returns a promise only if the caller has to wait. Error: 'no-leader'. */
+  /** Checks that this broker may authenticate callers. Returns a promise only if the caller has to wait. Error: 'no-leader'. */
   pass(): Promise<void> | undefined {
     if (!this.#isCurrent) return this.#passAtStart()
     this.#requireMembership()
@@ -47,12 +47,12 @@ export class StartupGate {
   }
 
   /**
-   * A key may have been revoked while this broker was down. Without a controller, the broker goes on with the keys that
-   * it knows: otherwise the loss of one majority would make every topic unreadable.
+   * Waits briefly for the metadata to catch up, because a key may have been revoked while this broker was down. Without a controller, the
+   * broker goes on with the keys that it knows: otherwise losing the metadata's majority would make every topic unreadable.
    */
   async #passAtStart(): Promise<void> {
     const { clock, controller } = this.#options
-    // A fenced broker does not register, but it can still catch up.
+    // Catch up explicitly. A fenced broker does not register with the controller, so it would not catch up that way.
     controller.catchUp().then(
       () => this.caughtUp(),
       () => {},
@@ -63,7 +63,7 @@ export class StartupGate {
     this.#requireMembership()
   }
 
-  /** A revocation waits only for members, so a broker that is joining or was removed must not accept credentials. */
+  /** Throws if this broker is joining or was removed. It must not accept credentials then, because revocations do not wait for it. */
   #requireMembership(): void {
     const { group, calls } = this.#options
     const membership = group.metadata.broker(calls.self)?.membership ?? 'removed'
@@ -75,7 +75,7 @@ export class StartupGate {
     const { group, isLocal, hasLostWrites } = this.#options
     const { appliedSlot, access } = group.metadata
     if (!this.#hadMetadata || appliedSlot < group.heldAccessSlot) return false
-    // Opening the cluster to other machines is too risky on stale knowledge.
+    // If no keys are stored, trust that only on a local-only broker. Stale metadata must not open the cluster to other machines.
     return access.isEmpty ? isLocal : !hasLostWrites()
   }
 }

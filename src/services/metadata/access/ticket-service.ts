@@ -35,7 +35,7 @@ export class TicketService {
     return this.store.create(principal, origin)
   }
 
-  /** Errors: 'unauthenticated'. */
+  /** Uses up the ticket at the broker that created it, and returns its identity. Errors: 'unauthenticated'. */
   async redeem({ text, isFrom }: NonNullable<PresentedCredentials['ticket']>): Promise<Identity> {
     const { calls } = this.#options
     const { broker, digest } = locateTicket(text)

@@ -15,7 +15,7 @@ export interface LogBound {
 export interface DiskCheck {
   readonly operation: string
   readonly bounds: readonly LogBound[]
-  /** A broker that has dropped the entries purges its store, once for each name. */
+  /** The id of a request to purge deleted data from the store's files. A broker that has dropped the entries purges once per id. */
   readonly purge: string | undefined
 }
 
@@ -59,7 +59,7 @@ export class DiskChecks {
   #check({ operation, bounds, purge: name }: DiskCheck): DiskState {
     const { metadata, store, clock } = this.#node
     const isRunning = (id: string) => metadata.operation(id)?.state === 'running'
-    // A broker that knows the operation has also applied every earlier deletion and move.
+    // Report 'behind' until this broker knows the operation. Only then has it applied every earlier deletion and move.
     if (!this.isReady || !isRunning(operation)) return { kind: 'behind' }
     const held = bounds.find(({ group, throughSlot }) => (store.firstSlot(group) ?? Infinity) <= throughSlot)
     if (held !== undefined) return { kind: 'behind', group: held.group }

@@ -18,7 +18,7 @@ export class Eraser {
     this.#chore = host.chores.add({ subject: () => 'The work on erasures', run: () => this.#round() })
   }
 
-  /** Call it while an erasure runs. Without one, no timer is set. */
+  /** Starts the loop over the running erasures, if it is idle. The loop stops by itself when none is left. */
   wake(): void {
     if (this.#runs.size === 0) this.#chore.wake()
   }

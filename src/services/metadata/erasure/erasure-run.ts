@@ -9,9 +9,9 @@ import type { ReconcilerHost } from '../operations/reconciler-host.ts'
 import type { Operation } from '../port/operation.ts'
 import type { DiskChecks, DiskState, LogBound } from './disk-checks.ts'
 
-/** Each of these partitions is rewritten, so an erasure works on only a few at a time. */
+/** The most partitions that one erasure works on at a time. It is low because each partition is rewritten. */
 const PARTITIONS_AT_ONCE = 8
-/** An obstacle is reported after this long, because most resolve themselves. */
+/** How long an erasure must be blocked before the reason is reported. Most problems resolve themselves. */
 const PATIENCE_MS = 2_000
 const WHOLE_LOG = Number.MAX_SAFE_INTEGER
 
@@ -43,7 +43,7 @@ export class ErasureRun {
   readonly #rounds = new Map<GroupId, { readonly slot: number; readonly configuration: number }>()
   /** The highest count of erased records that a leader of each partition has given. */
   readonly #recordCounts = new Map<GroupId, number>()
-  /** The brokers that have dropped the entries. One that falls silent stays here, or each restart would make all purge again. */
+  /** The brokers that have dropped the erased entries. An unresponsive one stays listed, or each restart would make all purge again. */
   readonly #dropped = new Set<BrokerId>()
   /** The purge that the brokers are asked for, and the brokers that had dropped the entries before it. */
   #purge: { readonly name: string; readonly brokers: string } | undefined
@@ -71,7 +71,7 @@ export class ErasureRun {
     const nowMs = clock.nowMs()
     if (obstacle !== this.#obstacle.text) this.#obstacle = { text: obstacle, sinceMs: nowMs }
     const isLasting = obstacle !== undefined && nowMs - this.#obstacle.sinceMs >= PATIENCE_MS
-    // A broker may be down for days, while more and more erasures wait for it.
+    // Poll less often while blocked: a broker may be down for days, while more and more erasures wait for it.
     if (isLasting && done <= operation.stepsDone) this.#dueMs = nowMs + PATIENCE_MS / 2
     const problem = isLasting ? `The operation is waiting. ${obstacle}`.slice(0, 1_000) : undefined
     const stepsDone = Math.min(done, operation.stepsTotal - 1)
@@ -95,7 +95,7 @@ export class ErasureRun {
       return isOpen ? { ...found, beforeOffset } : []
     })
     if (open.length === 0) return undefined
-    // Another round raises the bounds, so earlier confirmations no longer count.
+    // Another compaction round means more entries to drop, so discard the brokers' earlier confirmations.
     this.#dropped.clear()
     this.#purge = undefined
     const able = open.filter(({ placement }) => hasMajority(placement, metadata, peers.isVoting))
@@ -104,7 +104,7 @@ export class ErasureRun {
     const polls = polled.map(
       async ({ topic, placement: { partition, group, configuration, replicas }, beforeOffset }) => {
         try {
-          // An internal topic has keys of its own, and has already replaced the records that must go.
+          // Compact an internal topic instead of erasing keys. It has keys of its own, and has already superseded the records that must go.
           const scope = isInternalTopic(topic.name) ? { keyHashes: [], compacts: true } : { keyHashes }
           const erased = await log.erase(topic, partition, { id: this.#id, ...scope, beforeOffset })
           if (erased !== undefined) {

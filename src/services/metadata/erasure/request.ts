@@ -32,7 +32,7 @@ export async function requestErasure(
   internal: ErasureScope['partitions'] = [],
 ): Promise<Operation> {
   rejectInternalTopic(name)
-  // A stale copy of the metadata could lack partitions.
+  // Catch up first, because stale metadata could lack some of the topic's partitions.
   await controller.catchUp()
   const topic = metadata.topic(name)
   const problem =

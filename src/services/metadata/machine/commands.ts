@@ -68,7 +68,7 @@ export function encodeCommand(command: MetadataCommand): Uint8Array {
 export function encodeProposal(command: MetadataCommand, level: number): Uint8Array {
   const invalid = invalidSetting(command)
   if (invalid !== undefined) throw configError(invalid)
-  // A newer broker may forward a request that this version cannot read. In the log, it would stop this broker.
+  // Check that this version can read the command back. It may come from a newer broker, and in the log it would stop this one.
   const read = readCommand(encodeCommand(command))
   if (typeof read !== 'object') throw notAccepted(read ?? 'this command')
   const definition = definitionOf(command.kind)!
@@ -86,7 +86,7 @@ export function decodeCommand(body: Uint8Array): MetadataCommand | undefined {
   return read
 }
 
-/** Error: IncompatibleVersionError. */
+/** Decodes a command, checks its author's rights, and applies it. Throws IncompatibleVersionError if it needs a newer version. */
 export function applyCommand(body: Uint8Array, tables: Tables): MetadataApplied {
   const command = decodeCommand(body)
   if (command === undefined)
@@ -140,7 +140,7 @@ export function authorProblem(command: MetadataCommand, access: AccessTable): Co
   }
 }
 
-/** Expiry is not checked, because apply has no clock. */
+/** Whether the author of a command has the required right. Expiry is not checked, because the state machine has no clock. */
 function isAllowed(
   by: Author,
   requirement: Requirement,
@@ -148,7 +148,7 @@ function isAllowed(
   access: AccessTable,
 ): boolean {
   if (by.principal === CLUSTER_SECRET) return true
-  // Commands do not carry claims. The broker's decision holds as long as the rules that it used are unchanged.
+  // Commands carry no JWT or certificate claims, so trust the receiving broker's check as long as the issuer's rules are unchanged.
   if (by.issuer !== undefined) return access.issuerTable.get(by.issuer.name)?.version === by.issuer.version
   if (by.keyId === undefined) return access.isEmpty
   return permits(access.key(by.keyId)?.grants ?? [], requirement, { topic })

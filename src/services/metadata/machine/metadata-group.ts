@@ -9,7 +9,7 @@ import { changesAccess, encodeProposal, type MetadataCommand } from './commands.
 import type { Metadata } from './metadata.ts'
 import type { MetadataApplied, MetadataEvent, MetadataOutcome } from './outcomes.ts'
 
-/** The metadata is small and all other groups depend on it, so its replicas may lag less (docs/protocol.md#synchronize). */
+/** Gives the metadata group priority and a lower lag limit: it is small, and all groups depend on it (docs/protocol.md#synchronize). */
 const PRIORITY = { tuning: { maxLagSlots: 100 }, isUrgent: true }
 export const METADATA_TIMEOUT_MS = 5_000
 export const WAITING_MAX = 10_000
@@ -22,7 +22,7 @@ export class MetadataGroup extends MachineGroup<Metadata, MetadataApplied> {
    */
   readonly events = new EventEmitter<{ change: [MetadataEvent]; applied: [MetadataApplied] }>()
   readonly waiting = new AppliedWaiters()
-  /** The last slot that was stored but not applied at the start, and that may change keys or issuers. */
+  /** Among the entries that were stored but not yet applied at startup, the last slot that may change keys or issuers. */
   readonly heldAccessSlot: number
   readonly #clock: Clock
 

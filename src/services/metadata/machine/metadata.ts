@@ -51,7 +51,7 @@ export class Metadata extends RowMachine<MetadataApplied> {
     return this.#tables.cluster.level
   }
 
-  /** The founding brokers that have not registered yet. A new cluster stays at the lowest level until they have. */
+  /** The cluster's initial brokers that have not registered yet. A new cluster stays at the lowest feature level until they have. */
   get awaitedFounders(): readonly BrokerId[] {
     return this.#tables.cluster.awaitedFounders
   }
@@ -73,7 +73,7 @@ export class Metadata extends RowMachine<MetadataApplied> {
     return this.#tables.access
   }
 
-  /** By `webhookKey`. */
+  /** All webhooks, keyed by `topic/name`. */
   get webhooks(): Pick<Tables['webhooks'], 'size' | 'get' | 'values'> {
     return this.#tables.webhooks
   }
@@ -183,12 +183,12 @@ export class Metadata extends RowMachine<MetadataApplied> {
     return this.#tables.formerRequests.find(requestId)
   }
 
-  /** A dry run, which changes nothing. */
+  /** Why the command would be rejected now, if it would. This is a dry run, which changes nothing. */
   problemOf(command: MetadataCommand): CommandProblem | undefined {
     return commandProblem(command, this.#tables, this.level)
   }
 
-  /** Error: IncompatibleVersionError. The broker must then stop without storing this slot's rows. */
+  /** Applies the next entry. If it throws IncompatibleVersionError, the broker must stop without storing this slot's rows. */
   apply(entry: Entry): MetadataApplied {
     invariant(entry.slot === this.#appliedSlot + 1, 'Slots are applied one after the other.', entry.slot)
     const applied = entry.kind === ENTRY_KIND.DATA ? applyCommand(entry.body, this.#tables) : IGNORED
@@ -197,12 +197,12 @@ export class Metadata extends RowMachine<MetadataApplied> {
     return applied
   }
 
-  /** A replay passes through old levels, so only registration checks the lower bound. */
+  /** Throws if the feature level is too new. Only registration rejects one that is too old, as a replay passes through old levels. */
   #checkLevel(): void {
     if (this.level > this.supportedLevels.max) throw unsupportedLevel(this.level, this.supportedLevels)
   }
 
-  /** The order of an object's fields depends on whether this replica has restored it from a row. */
+  /** Checksums a row with its JSON fields sorted, because their order depends on whether this replica has restored the row. */
   override checksumOf({ key, value }: Row): number {
     const sorted = JSON.stringify(JSON.parse(Buffer.from(value!).toString(), withSortedFields))
     return super.checksumOf({ key, value: Buffer.from(sorted) })
@@ -236,7 +236,7 @@ function* resetEvents(before: Tables, after: Tables): Generator<MetadataEvent> {
     for (const { group } of now?.id === topic.id ? topic.partitions : [])
       if (after.topics.partition(group) === undefined) yield { kind: 'partition-reset', topic, former: group }
   }
-  // This event also creates, moves and retires the topic's replicas.
+  // Emit 'topic-altered' for every topic. That also makes the broker create, move and retire the topic's replicas.
   for (const topic of after.topics.all()) yield { kind: 'topic-altered', topic }
   for (const broker of after.members.all()) {
     if (!isDeepStrictEqual(broker, before.members.get(broker.id)))

@@ -31,7 +31,7 @@ export interface CommandResult {
 }
 
 export type MetadataOutcome =
-  /** A duplicate has the result of the first copy, and no events. */
+  /** The command succeeded. A retried command gets the result of its first attempt, and causes no events. */
   | { readonly kind: 'done'; readonly result: CommandResult }
   | { readonly kind: 'rejected'; readonly problem: CommandProblem }
   /** The entry holds no command, or the command's precondition no longer holds. */

@@ -22,7 +22,7 @@ export function isOnOtherStore(placement: PartitionPlacement, member: Member, st
   return replicas.includes(member.id) && (storeOnRecord(placement, member.id) ?? member.store) !== store
 }
 
-/** All partitions for which `isOnOtherStore` holds, by topic name. */
+/** The partitions in which this broker's vote belongs to a store other than `store`, in the order of topic names. */
 export function* onOtherStores(
   topics: Iterable<Topic>,
   member: Member,

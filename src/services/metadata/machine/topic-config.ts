@@ -13,7 +13,7 @@ export function configProblem(config: TopicConfig, replicationFactor: number): C
   return topicSettings.boundsProblem(config) ?? minInSyncProblem(config.minInSync, replicationFactor)
 }
 
-/** Less than a majority would guarantee nothing. More than the replicas would reject every record. */
+/** Checks the range of `minInSync`. Less than a majority would guarantee nothing; more than the replicas would reject every record. */
 function minInSyncProblem(minInSync: number | null, replicationFactor: number): ConfigProblem | undefined {
   const lowest = majority(replicationFactor)
   if (minInSync === null || (minInSync >= lowest && minInSync <= replicationFactor)) return undefined
@@ -30,7 +30,7 @@ export function changeProblem(
   after: TopicConfig,
   replicationFactor: number,
 ): ConfigProblem | undefined {
-  // A restore must not overlap with producers, whose brokers would learn of the new origin a moment too late.
+  // An existing topic cannot start a restore: brokers would learn of it a moment too late, and still accept producers' records.
   if (before.origin === null && after.origin !== null)
     return {
       field: 'origin',
@@ -44,7 +44,7 @@ export function sameConfig(a: TopicConfig, b: TopicConfig): boolean {
   return topicSettings.differences(a, b).length === 0
 }
 
-/** Omits settings above `level`; decoders fill in their defaults. Error: 'upgrade-unfinished' for any other value. */
+/** Omits the settings that need a higher feature level. Throws 'upgrade-unfinished' if one of them differs from its default. */
 export function settingsAt<Config extends ChangeOf<TopicConfig>>(level: number, config: Config): Config {
   return topicSettings.map<TopicConfig & Config>((setting, name) => {
     const value = config[name]

@@ -1,4 +1,4 @@
-// The waits before the controller acts on its own.
+// The grace periods that pass before the controller reacts to a broker that is down, or raises the feature level.
 import type { BrokerId } from '../../../base/ids.ts'
 import { commonLevel } from '../machine/commands/cluster-commands.ts'
 import type { Metadata } from '../machine/metadata.ts'

@@ -9,7 +9,7 @@ export interface MoveRoomParts {
   readonly diskRoom: Pick<DiskRoom, 'reserve'>
 }
 
-/** Reserves the size of a partition on the brokers that a move would add to it. Error: 'not-enough-brokers'. */
+/** Reserves disk space for a partition on the brokers that a move would add to it. Error: 'not-enough-brokers'. */
 export async function reserveMove(
   { inspector, diskRoom }: MoveRoomParts,
   topic: string,
@@ -17,7 +17,7 @@ export async function reserveMove(
   target: readonly BrokerId[],
 ): Promise<void> {
   const added = target.filter((broker) => !placement.replicas.includes(broker))
-  // Without a leader, nothing can be copied yet.
+  // Reserve nothing if the partition has no leader, because nothing can be copied yet.
   const bytes = added.length === 0 ? 0 : ((await inspector.leaderState(placement))?.sizeBytes ?? 0)
   if (bytes === 0) return
   await diskRoom.reserve(added, { name: nameOf(placement), bytes, stage: 'new' }).catch((error: unknown) => {

@@ -25,7 +25,7 @@ export function checkAdmission(spec: OperationSpec, view: LiveView): void {
       if (!placement.replicas.includes(broker)) continue
       const missing =
         missingMajority(topic.name, placement, view) ??
-        // A forced removal may leave a partition with fewer replicas.
+        // A forced removal needs no spare broker, because it may leave a partition with fewer replicas.
         (isForced ? undefined : missingSpareBroker(topic.name, placement, view))
       if (missing !== undefined) throw missing
     }
@@ -50,7 +50,7 @@ function checkForce(broker: BrokerId, isForced: boolean, isBrokerAlive: boolean)
   }
 }
 
-/** New replicas must copy the log, so their brokers must be alive. */
+/** Throws if a move would add a replica on a broker that is down, which could not copy the log. */
 function checkTarget(
   { topic: name, partition, target }: Extract<OperationSpec, { kind: 'move-replicas' }>,
   { metadata, isVoting }: LiveView,

@@ -10,14 +10,14 @@ import { isExplicitMove } from './operation-steps.ts'
 import { assignedBrokers } from '../placement/placement-change.ts'
 import { isOnOtherStore } from '../machine/store-replacement.ts'
 
-/** This broker's current view of all brokers, including itself. See `Peers`. */
+/** The health of all brokers, including this one, as this broker currently sees it. */
 export interface BrokerConditions {
   isVoting(broker: BrokerId): boolean
   /** A broker whose disk is nearly full receives no new replicas. */
   isFull(broker: BrokerId): boolean
 }
 
-/** The view by which operations are admitted: a broker counts only while it runs on its registered store. */
+/** Broker health for deciding whether an operation may start. A broker counts as alive only while it runs on its registered store. */
 export function registeredHealth(peers: Peers): BrokerConditions {
   return { isVoting: peers.isVotingAsRegistered, isFull: peers.isFull }
 }
@@ -33,7 +33,7 @@ export function liveViewOf(metadata: Metadata, { isVoting, isFull }: BrokerCondi
   return { metadata, eligible: metadata.loads().map(({ id }) => id), isVoting, isFull }
 }
 
-/** A partition needs a live majority to change its replicas. */
+/** Returns an error if the partition lacks a live majority, which it needs to change its replicas. */
 export function missingMajority(
   topic: string,
   { partition, replicas }: PartitionPlacement,
@@ -79,7 +79,7 @@ export function missingSpareBroker(
   )
 }
 
-/** A rebalance needs all brokers, or it would plan around one that is only restarting. */
+/** Returns an error if a broker is down. A rebalance needs all brokers, or it would plan around one that is only restarting. */
 export function missingBroker({ eligible, isVoting }: LiveView): SynodError | undefined {
   const dead = eligible.find((broker) => !isVoting(broker))
   if (dead === undefined) return undefined
@@ -95,7 +95,7 @@ export function missingBroker({ eligible, isVoting }: LiveView): SynodError | un
 /** Describes the first partition that blocks a running operation, and what to do about it. */
 export function whyWaiting(operation: Operation, view: LiveView): string | undefined {
   const { state, subject } = operation
-  // The controller reports what an erasure waits for.
+  // Skip erasures: the controller stores the reason why they wait in the operation itself.
   if (state !== 'running' || subject.kind === 'erase') return undefined
   const absent = subject.kind === 'rebalance' ? missingBroker(view) : undefined
   if (absent !== undefined) return `The operation is waiting. ${absent.message} ${absent.hint}`
@@ -119,7 +119,7 @@ function topicsOf({ subject }: Operation, metadata: Metadata): Iterable<Topic> {
   return found === undefined ? [] : [found.topic]
 }
 
-/** A new store cannot vote until it has replaced the old one. */
+/** The view with `broker` counted as not voting. Its new store cannot vote until it has replaced the old one. */
 function without(broker: BrokerId, view: LiveView): LiveView {
   return { ...view, isVoting: (id) => id !== broker && view.isVoting(id) }
 }
@@ -144,7 +144,7 @@ function isConcerned(placement: PartitionPlacement, { id, subject }: Operation, 
   }
 }
 
-/** A move needs a live target: the broker that is already copying, or one that could start. */
+/** Returns an error if a move has no live target broker: the one that is already copying, or one that could start. */
 function missingTarget(
   topic: string,
   placement: PartitionPlacement,

@@ -22,7 +22,7 @@ export interface PlanningSnapshot {
   failureDomainOf(broker: BrokerId): string | undefined
   /** Whether the broker is alive and has free disk space. */
   canTake(broker: BrokerId): boolean
-  /** A partition needs a live majority to change its replicas. */
+  /** Whether the partition has a live majority, which it needs to change its replicas. */
   hasMajority(placement: PartitionPlacement): boolean
 }
 
@@ -90,7 +90,7 @@ function targetWithout(
     : replicas.map((broker) => (broker === subject.broker ? best : broker))
 }
 
-/** Operators cannot change the replicas of an internal topic, so it must not keep a cluster from shrinking. */
+/** Whether a partition may lose a replica if no spare broker exists. Internal topics may, as operators cannot change their replicas. */
 function mayShrink(subject: BrokerOperation, topic: Topic): boolean {
   if (subject.kind === 'repair-broker') return false
   return isInternalTopic(topic.name) || (subject.kind === 'remove-broker' && subject.isForced)
@@ -158,7 +158,7 @@ export function isStuck(subject: BrokerOperation, snapshot: PlanningSnapshot): b
   return false
 }
 
-/** The target number of metadata voters. A cluster with more founders keeps them all. */
+/** The target number of metadata voters. A cluster that was formed with more voters keeps them all. */
 function votersWanted(brokerCount: number): number {
   if (brokerCount <= 2) return brokerCount
   return brokerCount >= 5 ? 5 : 3
@@ -178,9 +178,9 @@ export function controllerVoters(now: {
 }): readonly BrokerId[] | undefined {
   const { voters, staying, self, isVoting } = now
   invariant(staying.length > 0, 'A cluster keeps a broker.')
-  // With fewer than three machines, no choice survives every machine failure, but more voters still survive a process failure.
+  // Allow one voter per machine. With under three machines, allow one per process: that at least survives the failure of a process.
   const placeOf = new Set(staying.map(now.machineOf)).size >= 3 ? now.machineOf : String
-  // The controller is dropped last, because it makes the change. Brokers that are down go first.
+  // Rank the voters to keep: first the controller, because it makes the change, then live brokers, then those that are down.
   const kept = voters
     .filter((broker) => staying.includes(broker))
     .sort(
@@ -203,7 +203,7 @@ function firstOfEachPlace(brokers: readonly BrokerId[], placeOf: (broker: Broker
   return brokers.filter((broker) => !places.has(placeOf(broker)) && places.add(placeOf(broker)))
 }
 
-/** An even number of voters tolerates no more failures than one voter fewer. */
+/** Rounds an even count above 2 down, because an even number of voters tolerates no more failures than one voter fewer. */
 function atMostOdd(count: number): number {
   return count > 2 && count % 2 === 0 ? count - 1 : count
 }

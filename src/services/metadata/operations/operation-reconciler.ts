@@ -27,12 +27,12 @@ import { StoreReplacer } from './store-replacer.ts'
 import { isReplacement } from '../machine/store-replacement.ts'
 import { DownBrokerTracker, LevelRaiser } from './grace-periods.ts'
 
-/** The interval between rounds while operations run, and otherwise. */
+/** The interval of the controller's loop while operations are running. `IDLE_MS` applies when none is. */
 const ROUND_MS = 200
 const IDLE_MS = 1_000
 /** Limits the concurrent moves that the controller plans, since each move copies a whole log. */
 export const CHANGES_MAX = 8
-/** If the target of such a move is down for this long, the move restarts with another broker. */
+/** If the target broker of a move that the controller planned is down for this long, the move restarts with another broker. */
 const ABANDON_AFTER_MS = 10_000
 /** After an operator cancels the restoration of replicas, no new one starts for this long. */
 export const RESTORE_PAUSE_MS = 600_000
@@ -145,7 +145,7 @@ export class OperationReconciler {
     return this.#poller.poll(metadata.changing(), async (placement, state, routed) => {
       const { group, configuration, change, learners } = placement
       invariant(change !== undefined, 'A moving partition has a change.')
-      // The leader counts progress by broker, so it may stem from a store that the broker has lost since.
+      // Wait until all target brokers can vote. The leader tracks progress by broker, so it may refer to a store that is lost by now.
       if (!newBrokersOf(placement).every((broker) => peers.isVoting(broker))) return
       if (change.phase === 'switching')
         await admin.reconfigure(routed, votersOnRecord(placement, change.target, metadata), configuration)
@@ -162,7 +162,7 @@ export class OperationReconciler {
     const { metadata } = this.#host
     if (isReplacement(operation)) return this.#replacements.advance(operation)
     const { subject, id } = operation
-    // The broker that runs an unsafe recovery sends all its commands.
+    // Nothing to drive here: the broker that runs an unsafe recovery sends all its commands itself.
     if (subject.kind === 'replace-store' || subject.kind === 'unsafe-recover') return
     // An erasure waits for slow and dead brokers, so it has its own loop.
     if (subject.kind === 'erase') return this.#host.eraser?.wake()
@@ -238,13 +238,13 @@ export class OperationReconciler {
     return this.#host.metadata.changing().some(({ change }) => change?.operation === operation)
   }
 
-  /** Moves without a majority may stall forever, so they do not count against the limit. */
+  /** How many more moves may start. Moves without a majority may stall forever, so they do not count against the limit. */
   #freeMoves(snapshot: PlanningSnapshot): number {
     const copying = plannedMoves(this.#host.metadata).filter((placement) => snapshot.hasMajority(placement))
     return Math.max(0, CHANGES_MAX - copying.length)
   }
 
-  /** A broker that is removed by force never returns, so explicit moves to it cannot finish. */
+  /** Cancels the moves that operators requested to a broker that is being removed by force, since they can never finish. */
   async #cancelMovesTo(broker: BrokerId): Promise<void> {
     const { metadata, metadataGroup, wallMs, logger } = this.#host
     for (const operation of movesTo(broker, metadata)) {
@@ -260,7 +260,7 @@ export class OperationReconciler {
       .runningOperations()
       .flatMap(({ subject }) => (subject.kind === 'remove-broker' ? [subject.broker] : []))
     const gone = new Set([...leaving, ...metadata.removedBrokers().map(({ id }) => id)])
-    // A founder that has not registered yet votes as well.
+    // The metadata group's voters include initial brokers of the cluster that have not registered yet.
     const voterIds = metadataGroup.voterReplicas.map(({ broker }) => broker)
     const members = new Set([...voterIds, ...metadata.brokers().map(({ id }) => id)])
     const staying = [...members].filter((id) => !gone.has(id)).sort((a, b) => a - b)
@@ -311,7 +311,7 @@ export class OperationReconciler {
     }
   }
 
-  /** Cancelling an automatic operation postpones the next one. Otherwise the next round would restart it. */
+  /** Whether such an operation was cancelled within `withinMs`. Without this check, the controller would restart it at once. */
   #wasCancelled(matches: (subject: Operation['subject']) => boolean, withinMs: number): boolean {
     const { metadata, wallMs } = this.#host
     const nowMs = wallMs()

@@ -29,7 +29,7 @@ export function hasMajority(
   return placement.replicas.filter(hasVote).length >= majority(placement.replicas.length)
 }
 
-/** The moves that the controller has planned. Unlike explicit moves, they accept any target broker. */
+/** The moves that the controller has planned. Unlike those that an operator requested, they accept any target broker. */
 export function plannedMoves(metadata: Changes): PartitionPlacement[] {
   return metadata.changing().filter((placement) => !isExplicitMove(placement, metadata))
 }
@@ -39,7 +39,7 @@ export function newBrokersOf({ change, replicas }: PartitionPlacement): BrokerId
   return change?.target.filter((broker) => !replicas.includes(broker)) ?? []
 }
 
-/** The ids of the explicit moves that add a replica to this broker, excluding reverted ones. */
+/** The operation ids of the moves to this broker that operators have requested, excluding reverted ones. */
 export function movesTo(broker: BrokerId, metadata: Changes): string[] {
   return metadata
     .changing()

@@ -50,7 +50,7 @@ export class Operations {
     by?: Author,
   ): Promise<Operation> {
     const placement = this.#group.metadata.topic(topic.name)?.partitions[partition]
-    // The controller rejects the other cases, and says why.
+    // Reserve disk space only if the partition exists and is not moving. Otherwise the controller rejects the move, and says why.
     if (placement !== undefined && placement.change === undefined)
       await reserveMove(
         this.#room,
@@ -104,7 +104,7 @@ export class Operations {
     return this.#change({ kind: 'cancelOperation', operation: id, by })
   }
 
-  /** For `requestErasure`, which prepares the request. */
+  /** Sends the controller an erasure whose key hashes and offsets `requestErasure` has prepared. */
   startErasure(
     erasure: Omit<CommandOf<'startErasure'>, 'kind' | 'requestId' | 'startedAtMs'>,
   ): Promise<Operation> {

@@ -35,7 +35,7 @@ export function planRebalance(snapshot: PlanningSnapshot, countMax: number): Pla
     .map(({ placement: { group, configuration }, replicas }) => ({ group, configuration, target: replicas }))
 }
 
-/** Fibonacci hashing. */
+/** Maps a group id to a pseudo-random sort key, by Fibonacci hashing. */
 function scatter(group: number): number {
   return Math.imul(group, 0x9e3779b1) >>> 0
 }
@@ -56,7 +56,7 @@ class ReplicaSpread {
     for (const { replicas } of drafts) for (const broker of replicas) this.#add(broker, 1)
   }
 
-  /** Returns the drafts that it has changed. */
+  /** Plans moves in up to `countMax` partitions to even out the brokers' replica counts. Returns the partitions that it has changed. */
   even(drafts: readonly Draft[], countMax: number): Set<Draft> {
     const changed = new Set<Draft>()
     const mean = [...this.#counts.values()].reduce((sum, count) => sum + count, 0) / this.#counts.size
@@ -115,7 +115,7 @@ class ReplicaSpread {
   }
 }
 
-/** Reorders replicas, which copies nothing. Returns the drafts that it has changed. */
+/** Evens out the preferred leaders by reordering replicas, which copies no data. Returns the partitions that it has changed. */
 function evenLeaders(drafts: readonly Draft[]): Draft[] {
   const sets = drafts.map(({ replicas }) => replicas)
   const leaders = balanceLeaders(sets, new Map(), { startsWithFirst: true })

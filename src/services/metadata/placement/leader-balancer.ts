@@ -10,7 +10,7 @@ import type { LeadershipReports } from './leadership-reports.ts'
 import { decideMoves, type Move } from './leader-moves.ts'
 import { TransferBackoff } from './transfer-backoff.ts'
 
-/** The interval between rounds while leaders are balanced, and otherwise. */
+/** The interval between checks while no leader needs to move. `ROUND_MS` applies while transfers are being requested. */
 const IDLE_MS = 10_000
 const ROUND_MS = 1_000
 

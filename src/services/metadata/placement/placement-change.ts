@@ -60,8 +60,8 @@ export function switchOver(placement: PartitionPlacement): PartitionPlacement {
 }
 
 /**
- * A switching change may already have taken effect, so no copy may be deleted. It is reverted instead: one more
- * configuration restores the previous replicas. Returns undefined if there is nothing to cancel.
+ * Cancels a partition's move; returns undefined if there is nothing to cancel. In the 'switching' phase, the voters may already have
+ * changed, so no copy may be deleted. Such a move is reverted instead: one more configuration restores the previous replicas.
  */
 export function cancelChange(placement: PartitionPlacement): PartitionPlacement | undefined {
   const { change, replicas } = placement

@@ -42,7 +42,7 @@ class Domain {
   readonly candidates: Candidate[] = []
   readonly machines = new Set<string>()
   replicaCount = 0
-  /** Replicas of the partition that is being placed. */
+  /** How many replicas of the partition being placed this failure domain has received so far. */
   chosenCount = 0
   draw = 0
 

@@ -66,7 +66,7 @@ function chainFromFullest(leaderships: Leaderships): Chain | undefined {
   return undefined
 }
 
-/** Breadth first: a set that a reached broker leads may be led by any of its other members instead. */
+/** Searches breadth-first for a chain of leader transfers from `from` to a broker with at least two fewer leaderships. */
 function chainFrom(from: BrokerId, { sets, ledBy, countOf }: Leaderships): Chain | undefined {
   const reachedBy = new Map<BrokerId, Move | undefined>([[from, undefined]])
   const queue = [from]

@@ -14,15 +14,15 @@ export interface OperationsPort {
   list(limit?: number): readonly Operation[]
   /** Asks the controller if the id is unknown here. */
   find(id: string): Promise<Operation | undefined>
-  /** Errors: 'reassignment-in-progress', 'not-enough-brokers', 'invalid-config', 'topic-not-found'. */
+  /** Moves a partition to `target`. Errors: 'reassignment-in-progress', 'not-enough-brokers', 'invalid-config', 'topic-not-found'. */
   moveReplicas(topic: Topic, partition: number, target: readonly BrokerId[], by: Author): Promise<Operation>
-  /** Errors: 'not-found', 'reassignment-in-progress', 'would-lose-quorum', 'not-enough-brokers'. */
+  /** Moves all replicas off a broker. Errors: 'not-found', 'reassignment-in-progress', 'would-lose-quorum', 'not-enough-brokers'. */
   drain(broker: BrokerId, by: Author): Promise<Operation>
-  /** Fails like `drain`, and with 'invalid-parameter' for a broker that is alive and needs no force. */
+  /** Drains a broker and removes it. Fails as draining does, and with 'invalid-parameter' if `isForced` is set for a live broker. */
   remove(broker: BrokerId, isForced: boolean, by: Author): Promise<Operation>
   /** A dry run of `rebalance`. Error: 'not-enough-brokers'. */
   planRebalance(): Promise<readonly PlannedMove[]>
-  /** Errors: 'not-enough-brokers', 'reassignment-in-progress', 'upgrade-unfinished'. */
+  /** Evens out replicas and preferred leaders. Errors: 'not-enough-brokers', 'reassignment-in-progress', 'upgrade-unfinished'. */
   rebalance(by: Author): Promise<Operation>
   /**
    * Erases from all disks the records of these keys, and what was trimmed or deleted. Without keys, the topic need not exist. It also
@@ -34,13 +34,13 @@ export interface OperationsPort {
     by: Author,
     internal?: readonly { readonly group: GroupId; readonly beforeOffset: number }[],
   ): Promise<Operation>
-  /** Resolves only when the recovery has ended. Errors: 'would-lose-quorum', 'replica-damaged', 'overloaded'. */
+  /** Runs an unsafe recovery, and resolves only when it has ended. Errors: 'would-lose-quorum', 'replica-damaged', 'overloaded'. */
   recover(request: RecoveryRequest): Promise<Recovery>
   /** Returns a drained broker to service. Errors: 'not-found', 'reassignment-in-progress'. */
   activate(broker: BrokerId, by: Author): Promise<void>
   /** Errors: 'not-found', 'operation-ended'. */
   cancel(id: string, by: Author): Promise<Operation>
-  /** Error: 'upgrade-unfinished'. */
+  /** Raises the cluster's feature level now. Fails with 'upgrade-unfinished' if a broker is too old. */
   finishUpgrade(by: Author): Promise<void>
   /** Resolves when this broker knows the name. Error: 'upgrade-unfinished'. */
   renameCluster(name: string, by: Author): Promise<void>

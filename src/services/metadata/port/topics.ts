@@ -15,7 +15,7 @@ export interface Topics {
   find(name: string, options?: { readonly linearizable: boolean }): Promise<Topic | undefined>
   /** The topic as this broker knows it, which may be an internal one. */
   known(name: string): Topic | undefined
-  /** Like `known`, for the topic that has this partition. */
+  /** The topic whose partition is this Paxos group, according to this broker's metadata. It may be an internal topic. */
   ofGroup(group: GroupId): Topic | undefined
   /** Calls the listener now, and after each change of the topic's settings, terms or partition count. Returns an unsubscribe function. */
   watch(name: string, listener: (topic: Topic) => void): () => void
@@ -71,8 +71,8 @@ export interface Topics {
   /** The Paxos state at the leader, or at the local replica if the leader is unreachable. */
   paxos(topic: Topic, partition: number): Promise<PaxosState & RecentPast>
   /**
-   * Yields the replicas' traces: first the kept history, then any new episodes twice a second. With `slot`, it includes the path of that
-   * slot if it was kept. Errors: 'topic-not-found' once the topic is deleted.
+   * Streams the replicas' Paxos traces: first the retained history, then anything new twice a second. With `slot`, it includes the trace of
+   * that slot if it is still retained. Errors: 'topic-not-found' once the topic is deleted.
    */
   trace(topic: Topic, partition: number, slot: number | undefined): AsyncIterable<readonly Episode[]>
 }
@@ -87,7 +87,7 @@ export interface PartitionState {
   readonly sizeBytes: number | undefined
   /** Compaction or an erasure may have removed records between the offsets. */
   readonly hasGaps?: boolean
-  /** What the retention, the compaction or an erasure of a replica waits for. */
+  /** Why retention, compaction or an erasure is blocked at a replica. */
   readonly problem?: string
   readonly heldBack?: HeldBack
 }

@@ -14,7 +14,7 @@ export interface Webhook {
   readonly topic: string
   readonly name: string
   readonly url: string
-  /** The values may be credentials, so they never leave the cluster except towards `url`. */
+  /** Extra HTTP headers for each delivery. Their values may be credentials, so they never leave the cluster except towards `url`. */
   readonly headers: Readonly<Record<string, string>>
   readonly secret: string
   /** Earlier secrets, newest first. Requests are also signed with each until its `untilMs`, in epoch milliseconds. */

@@ -7,7 +7,7 @@ import type { TextOrBytes } from '../../log/port/record.ts'
 
 export const SCHEDULE_YEARS_MAX = 10
 
-/** Tests lower these. */
+/** The limits on schedules. They are mutable so that tests can lower them. */
 export const SCHEDULE_LIMITS = {
   perTopic: 1_000_000,
   /** The capacity of one shard, which all its topics share. */
@@ -37,7 +37,7 @@ export interface Schedules {
   move(topic: Topic, request: ScheduleTarget & DueTime, holder: Holder): Promise<ScheduleChange>
   /** Errors: 'schedule-not-found'. */
   get(topic: Topic, name: string, holder: Holder): Promise<Schedule>
-  /** By due time, and then in the order of their last changes. */
+  /** Lists a topic's schedules by due time, and then in the order of their last changes. */
   list(topic: Topic, query: ScheduleQuery, holder: Holder): Promise<SchedulePage>
   /** Counts the schedules of the owners whose `Owner.group` is `group`. Sorted by topic. */
   ownedBy(group: string, holder: Holder): Promise<OwnedSchedules[]>
@@ -78,8 +78,8 @@ export interface PutSchedule extends ScheduleTiming {
   /** The record, encoded by `encodeScheduled`. */
   readonly record: string
   /**
-   * Empty, or a short digest of the caller and its idempotency key. A put of this name with the same id changes nothing, until the schedule
-   * has ended or been replaced for `endedMs`.
+   * A short digest of the caller and its idempotency key, or empty without a key. Repeating a put with the same name and id changes
+   * nothing, until `endedMs` after the schedule has ended or been replaced.
    */
   readonly requestId: string
   /** A short digest of the request. A repeated `requestId` with a different fingerprint gets 'idempotency-key-reused'. */
@@ -118,12 +118,12 @@ export interface Schedule {
 /** The position of a schedule in the list of its topic. Each change gives it a new offset. */
 export type SchedulePlace = readonly [dueMs: number, offset: number]
 
-/** A complete list also remembers where the log ended at its first page. */
+/** A paging cursor. With `ScheduleQuery.isComplete`, `since` is where the shard's log ended when the first page was read. */
 export type ListPlace = readonly [...SchedulePlace, since?: number]
 
-/** The changes at the end of a complete list have this due time in their positions, and so come after all other schedules. */
+/** A sentinel due time for paging cursors. It marks the last phase of a listing: the schedules that changed during the paging. */
 export const CHANGES_DUE_MS = 10 ** 15 - 1
-/** How many records of the log one page of those changes examines. */
+/** How many log records are examined per page, when a listing returns the schedules that changed during the paging. */
 export const CHANGES_PER_PAGE = 2_000
 
 export interface ScheduleQuery {

@@ -6,7 +6,7 @@ import type { Account } from './room.ts'
 
 // Each command is safe to repeat, because the router sends it again after a lost reply.
 
-/** A random producer id of this shard. It also identifies the request, so that a repetition fences no producer. */
+/** `freshId` is a random producer id, in case a new one is needed. It also identifies the request, so a retry fences no producer. */
 interface WithFreshId {
   readonly id: string
   readonly freshId: number
@@ -24,18 +24,18 @@ export interface InitCommand extends WithFreshId {
   readonly previous?: ProducerEpoch | undefined
 }
 
-/** Begins a transaction of one call. */
+/** Begins a single-call transaction, which is opened, written and committed within one request. */
 export interface BeginCommand extends WithFreshId {
   readonly kind: 'begin'
   readonly account: Account
   readonly owner?: Owner | undefined
   readonly participants: readonly GroupId[]
-  /** Only with an idempotency key. */
+  /** A hash of the request, to detect the reuse of an idempotency key. Set only if the request has such a key. */
   readonly fingerprint?: string | undefined
 }
 
 interface FromProducer extends ProducerEpoch {
-  /** The `ownerKey` of the caller. A transaction of one call needs none, because only that call can reach it. */
+  /** Identifies the calling principal (`ownerKey`). A single-call transaction needs none, because only that call can reach it. */
   readonly sender?: string | undefined
 }
 
@@ -45,14 +45,14 @@ export interface EnlistCommand extends FromProducer {
   readonly participants: readonly GroupId[]
   /** The `offsetsKey` of each consumer group that gets offsets. */
   readonly groups?: readonly string[] | undefined
-  /** The participants must take part in an open transaction already. */
+  /** Only add `groups`. The command is refused unless all `participants` already belong to an open transaction. */
   readonly addsOnlyGroups?: boolean | undefined
 }
 
 export interface EndCommand extends FromProducer, WithFreshId {
   readonly kind: 'end'
   readonly isCommit: boolean
-  /** The transaction to end. If it is omitted, the command raises the epoch. */
+  /** The serial number of the transaction to end. If omitted (KIP-890), the epoch identifies it, and ending it raises the epoch. */
   readonly serial?: number | undefined
   readonly receipts?: string | undefined
 }
@@ -72,7 +72,7 @@ export type TransactionCommand =
 
 type FieldsOf<Kind> = Record<Exclude<keyof Extract<TransactionCommand, { kind: Kind }>, 'kind'>, true>
 
-/** The replicated fields of each command, for the list of its feature level. */
+/** The fields of each command, listed so that tests can compare them with what each feature level may replicate. */
 export const TRANSACTION_COMMANDS: { readonly [Kind in TransactionCommand['kind']]: FieldsOf<Kind> } = {
   init: {
     id: true,
@@ -109,9 +109,9 @@ export const TRANSACTION_COMMANDS: { readonly [Kind in TransactionCommand['kind'
   recover: {},
 }
 
-/** The id's producer after the command, and the serial of its latest transaction. */
+/** The result of a successful command: the current producer id and epoch, and the serial number of the latest transaction. */
 export interface ProducerGrant extends ProducerEpoch, TransactionRef {
-  /** Only from `begin`: the transaction has committed before. */
+  /** The stored result, if `begin` finds that a transaction with the same idempotency key has already committed. */
   readonly receipts?: string | undefined
 }
 

@@ -7,12 +7,12 @@ import type { Owner } from '../../access/owner.ts'
 import { TRANSACTION_LIMITS, type ProducerEpoch } from '../port/transactions.ts'
 import { accountName, Room, type Account } from './room.ts'
 
-/** The first letter of each id. It keeps Kafka's ids apart from those of the transactions of one call. */
+/** The first letter of each stored id. It separates Kafka's transactional ids from the ids of single-call transactions. */
 export const ID_PREFIX = { kafka: 'k', single: 's' } as const
 
 /** A transaction that is open, or whose markers are on their way. */
 export interface Unfinished {
-  /** The id may get another producer id before the markers are applied. */
+  /** The producer id that began the transaction. The transactional id may get a new one before the markers are applied. */
   readonly producerId: number
   readonly participants: readonly GroupId[]
   /** The `offsetsKey` of each consumer group that it has sent offsets for. Undefined if there is none. */
@@ -24,23 +24,23 @@ export interface Unfinished {
   readonly isCommit?: boolean | undefined
 }
 
-/** What a shard knows about one id. It is immutable, and stored as JSON. */
+/** What a shard knows about one transactional id or idempotency key. It is immutable, and stored as JSON. */
 export interface IdState extends ProducerEpoch {
   readonly id: string
   /** The account that is charged for this id's memory. */
   readonly account: Account
   /** Undefined for a transaction of the brokers themselves. */
   readonly owner?: Owner | undefined
-  /** The `freshId` of the latest `init` or `begin`. */
+  /** The random id of the latest `init` or `begin` command, by which a retry is recognised. */
   readonly request: number
   readonly timeoutMs: number
   readonly usedAtMs: number
   /** The serial of the latest transaction, or 0. */
   readonly serial: number
   readonly unfinished?: Unfinished | undefined
-  /** The latest outcome since `init`, and the producer that asked for it. A timeout has none. */
+  /** How the latest transaction since `init` ended, and which producer asked for that. After a timeout, `by` is undefined. */
   readonly last?: { readonly isCommit: boolean; readonly by?: ProducerEpoch | undefined } | undefined
-  /** The producer that may not have learned of the current epoch, although no other has replaced it. */
+  /** The producer's former id and epoch, if the epoch was raised without another producer taking over. It may still send these. */
   readonly previous?: ProducerEpoch | undefined
   readonly fingerprint?: string | undefined
   readonly receipts?: string | undefined
@@ -67,7 +67,7 @@ export function isEnding(state: IdState): boolean {
 }
 
 const STATE_BYTES = 400
-/** Far more than the real memory, to keep all shards' open transactions below `OPEN_TRANSACTIONS_MAX`, which is not shared fairly. */
+/** The quota cost of an open transaction. It is inflated so that no caller can use up a participant's `OPEN_TRANSACTIONS_MAX`. */
 const UNFINISHED_BYTES = 48 * 1024
 const PARTICIPANT_BYTES = 32
 
@@ -81,7 +81,7 @@ export function stateBytes({ id, account, owner, unfinished, receipts = '' }: Id
     unfinished === undefined
       ? 0
       : UNFINISHED_BYTES + PARTICIPANT_BYTES * unfinished.participants.length + groupsBytes(unfinished.groups)
-  // Keys and the subjects of their tokens are in the account already.
+  // An owner that is a key, or the subject of its token, is not charged separately, because `account` already names it.
   const ownerBytes = owner?.matched === undefined ? 0 : JSON.stringify(owner).length
   return (
     STATE_BYTES + id.length + account[0].length + account[1].length + ownerBytes + openBytes + receipts.length
@@ -94,7 +94,7 @@ const byTime = () => new DeadlineHeap<string>((a, b) => (a < b ? -1 : 1))
 /** The ids of one shard, with their indexes. */
 export class IdTable extends Table<string, IdState> {
   readonly room = new Room()
-  /** By serial. */
+  /** The transactions that are open or still sending markers, by serial number. */
   readonly unfinished = new Map<number, IdState>()
   /** The open transactions, by deadline in shard time. */
   readonly timeouts = byTime()

@@ -1,6 +1,6 @@
 import { addToSum } from '../../../base/collections.ts'
 
-/** The `group` and the `caller` of a `Holder`. */
+/** The party that is charged for memory: a group of callers, such as all users of one key, and one caller within it. */
 export type Account = readonly [group: string, caller: string]
 
 /** The capacity of each shard. Replicas must agree on it, so a change needs a feature level. */
@@ -8,7 +8,7 @@ const ROOM_BYTES = 32 * 1024 * 1024
 /** The fraction that an account may take of the capacity that the others have left, so that some always remains for the next. */
 const SHARE = 7 / 8
 
-/** Counts the memory of a shard's rows by account. Like a pool, it compares groups first, and then their callers. */
+/** Shares a shard's memory fairly. Each group of callers gets a fraction of what others leave free, as does each caller in a group. */
 export class Room {
   readonly #bytes = new Map<string, number>()
   readonly #capacity: number

@@ -20,9 +20,9 @@ import {
 } from './commands.ts'
 import { groupsBytes, IdTable, isEnding, isOpen, isSingle, stateBytes, type IdState } from './id-table.ts'
 
-/** Kafka's epochs have 16 bits with a sign. The last one is kept for a timeout, which cannot draw a new producer id. */
+/** The highest usable epoch. Kafka's maximum, 32,767, is reserved for fencing after a timeout, which cannot pick a new producer id. */
 export const EPOCH_MAX = 32_766
-/** An account that is out of capacity loses its ids that have been idle for this long. Flink, for one, leaves many behind. */
+/** A caller that has used up its quota loses transactional ids that have been idle this long. Flink, for one, leaves many behind. */
 const EVICTABLE_MS = 10 * 60_000
 const EXPIRIES_PER_ENTRY = 1_000
 
@@ -32,7 +32,7 @@ const TAGS = { now: 1, ids: 2, serial: 3 }
 export type Outcome = 'committed' | 'aborted' | 'timed-out'
 
 export interface AppliedCommands {
-  /** One for each command. Only a `ProducerCommand` has a verdict. */
+  /** The result of each command. Undefined for internal commands such as `tick`. */
   readonly results: readonly (Verdict | undefined)[]
   /** The transactions that now need their markers. */
   readonly decided: readonly { readonly serial: number; readonly outcome: Outcome }[]
@@ -61,7 +61,7 @@ export class TransactionMachine extends RowMachine<AppliedCommands> {
     return this.#ids.expiries.firstMs
   }
 
-  /** By serial. */
+  /** The transactions that are open or still sending markers, by serial number. */
   get unfinished(): ReadonlyMap<number, IdState> {
     return this.#ids.unfinished
   }
@@ -90,7 +90,7 @@ export class TransactionMachine extends RowMachine<AppliedCommands> {
     return this.unfinished.get(serial)?.unfinished?.producerId === producerId
   }
 
-  /** What `enlist` would return if it need not add anything. */
+  /** Checks, without writing, that the producer's open transaction already includes all these participants and groups. */
   verify({ id, participants, groups, ...producer }: Omit<EnlistCommand, 'kind'>): Verdict {
     const state = this.#current(id, producer)
     if (typeof state === 'string') return state
@@ -126,7 +126,7 @@ export class TransactionMachine extends RowMachine<AppliedCommands> {
       ids.delete(ids.expiries.first!)
   }
 
-  /** The producer does not know of the abort. With its old epoch it would commit the rest of its work as a new transaction. */
+  /** Aborts without the producer's request, and raises its epoch. Otherwise it would commit its remaining work as a new transaction. */
   #abortUnasked(state: IdState, outcome: Outcome): Verdict {
     const fenced = { epoch: state.epoch + 1, previous: pairOf(state), last: { isCommit: false } }
     return this.#save({ ...this.#decide(state, outcome), ...fenced })
@@ -155,7 +155,7 @@ export class TransactionMachine extends RowMachine<AppliedCommands> {
         this.#finish(command.serial)
         return undefined
       case 'recover':
-        // Participants reject the serials that the lost entries gave out. No shard begins 1,000 transactions in a millisecond.
+        // Skip the serial numbers that lost entries may have issued, which participants would reject. No shard issues 1,000 per ms.
         this.#serial.raise(this.#wallMs * 1_000)
         return undefined
       case 'tick':
@@ -178,7 +178,7 @@ export class TransactionMachine extends RowMachine<AppliedCommands> {
       // The epoch was raised for this producer already. Raising it again would let a late request fence that producer.
       if (isOwn && state.epoch <= EPOCH_MAX) return granted(state)
     }
-    // The id is charged to its latest user. A user that is out of capacity may still take it over.
+    // Charge the id to the new caller. If its quota is full, it still gets the id, and the previous account stays charged.
     const keeper = this.#ids.room.fits(account, stateBytes(state)) ? account : state.account
     const aborted = isOpen(state) ? this.#decide(state, 'aborted') : state
     return this.#save({ ...aborted, ...fields, account: keeper, ...nextEpoch(state, freshId) })
@@ -210,7 +210,7 @@ export class TransactionMachine extends RowMachine<AppliedCommands> {
     return isEnding(state) ? 'busy' : this.#add(state, participants, groups)
   }
 
-  /** Begins a transaction if none is open. */
+  /** Adds participants and groups to the open transaction, and begins one if none is open. */
   #add(state: IdState, wanted: readonly GroupId[], wantedGroups?: readonly string[]): Verdict {
     const { producerId, timeoutMs } = state
     const open = state.unfinished ?? {
@@ -246,7 +246,7 @@ export class TransactionMachine extends RowMachine<AppliedCommands> {
     const hasEnded = isSame(command, state.last?.by)
     if (typeof current === 'string') return hasEnded ? repeated(state, isCommit) : current
     if (isStale) return 'stale'
-    // Under protocol 2, a producer may abort although none of its writes has arrived. The new epoch fences them.
+    // Under KIP-890, a producer may abort before any of its writes has arrived. The new epoch then fences those writes.
     const isEmptyAbort = serial === undefined && !isCommit
     if (!isOpen(state) && !isEmptyAbort) return hasEnded ? repeated(state, isCommit) : 'not-open'
     const by = pairOf(command)
@@ -259,7 +259,7 @@ export class TransactionMachine extends RowMachine<AppliedCommands> {
     const state = this.unfinished.get(serial)
     if (state === undefined || isOpen(state)) return
     const { last, fingerprint } = state
-    // A transaction of one call is kept only if its caller or a retry may still ask for the outcome.
+    // Keep a single-call transaction only if its caller or a retry may still ask for the outcome.
     const isAskedFor = last?.by === undefined || (last.isCommit && fingerprint !== undefined)
     if (isSingle(state) && !isAskedFor) this.#ids.delete(state.id)
     else this.#save({ ...state, unfinished: undefined })
@@ -280,7 +280,7 @@ export class TransactionMachine extends RowMachine<AppliedCommands> {
     return { ...state, unfinished: { ...state.unfinished!, isCommit: outcome === 'committed' } }
   }
 
-  /** Whether the account may store this state in place of the id's present one. */
+  /** Whether the new state fits the caller's quota. If necessary, it first evicts that caller's long-idle transactional ids. */
   #makeRoom(state: IdState): boolean {
     const ids = this.#ids
     const before = ids.get(state.id)
@@ -308,7 +308,7 @@ function belongsTo({ owner }: IdState, key: string | undefined): boolean {
   return owner !== undefined && ownerKey(owner) === key
 }
 
-/** A producer whose id was taken over must learn that it is fenced, as it would from a successor with the same key. */
+/** The error for a caller that does not own the id. A producer whose id was taken over gets 'fenced', as with any successor. */
 function notOwner(state: IdState, { producerId, epoch }: ProducerEpoch): RefusalCause {
   return producerId === state.producerId && epoch < state.epoch ? 'fenced' : 'other-owner'
 }

@@ -5,11 +5,11 @@ import type { Owner, OwnerRights } from '../../access/owner.ts'
 import { mayUseTransactionalId, permits } from '../../access/requirements.ts'
 import type { TransactionRef } from '../../log/port/transaction.ts'
 
-/** The count decides where an id is stored, so it can never change. A producer id modulo this number is its shard. */
+/** The number of shards. It can never change, as it decides where ids are stored: a producer id modulo this number is its shard. */
 export const TRANSACTION_SHARDS = 6
 
 export const TRANSACTION_LIMITS = {
-  /** Flink's ids can contain the names of all chained operators. */
+  /** The longest transactional id. It is generous because Flink's ids can contain the names of all chained operators. */
   idBytes: 2_048,
   timeoutMs: 15 * 60_000,
   participants: 5_000,
@@ -36,7 +36,7 @@ export const TRANSACTION_LIMITS = {
 export interface Transactions {
   /** Returns an id for a producer without transactions. Nothing is stored. */
   newProducerId(): number
-  /** Creates the shards on first use. */
+  /** Finds the shard that coordinates this transactional id. Creates the shards on first use. */
   coordinatorOf(id: string): Promise<ShardPlace>
   /**
    * Fences all earlier producers of the id, and resolves when their last transaction has ended.
@@ -66,21 +66,21 @@ export interface Transactions {
    */
   end(producer: TransactionalProducer, request: EndRequest): Promise<ProducerEpoch>
   describe(id: string, holder: Holder): Promise<TransactionStatus | undefined>
-  /** The ids of some shards, in parts of about 2,000. */
+  /** Lists the transactional ids of the shards that `isWanted` accepts, in batches of about 2,000. */
   list(isWanted: (shard: ShardPlace) => boolean, holder: Holder): AsyncIterable<readonly TransactionSummary[]>
-  /** What each shard has committed by now. Empty if there are no shards yet. Linearizable. */
+  /** A linearizable snapshot of which transactions each shard has decided. Empty if there are no shards yet. */
   cut(holder: Holder): Promise<ShardCut[]>
   /**
-   * Begins a transaction of one call, with all its participants, in one entry. It aborts an unfinished attempt with the same
+   * Begins a single-call transaction, with all its participants, in one entry. It aborts an unfinished attempt with the same idempotency
    * key. Errors: 'idempotency-key-reused', 'too-many-transactions', 'transaction-busy'.
    */
   begin(request: BeginRequest): Promise<SingleTransaction | { readonly receipts: string }>
   /** The transactions that are open or whose markers are on their way, in parts. Their order is stable. */
   unfinished(query: UnfinishedQuery, holder: Holder): AsyncIterable<readonly UnfinishedTransaction[]>
   find(transaction: TransactionRef, holder: Holder): Promise<UnfinishedTransaction | undefined>
-  /** Ends a transaction as its timeout would. Resolves with false if it commits, or is no longer unfinished. */
+  /** Aborts a transaction as its timeout would. Resolves with false if it is committing or already finished. */
   abort(transaction: TransactionRef, holder: Holder): Promise<boolean>
-  /** Aborts the open transactions of one call that this holder has begun. Never rejects: the timeout aborts those that it misses. */
+  /** Aborts all open single-call transactions of this caller. Never rejects: the timeout aborts any that it misses. */
   abortAll(holder: Holder): Promise<void>
 }
 
@@ -111,7 +111,7 @@ export interface TransactionalProducer extends ProducerEpoch {
 export interface InitRequest {
   readonly id: string
   readonly timeoutMs: number
-  /** A producer that recovers from an error names itself, so that it cannot fence its successor (KIP-360). */
+  /** The id and epoch of a producer that is recovering from an error. They keep it from fencing its own successor (KIP-360). */
   readonly previous: ProducerEpoch | undefined
   readonly owner: Owner
   /** The caller may take the id from another owner. */
@@ -122,8 +122,8 @@ export interface InitRequest {
 export interface EndRequest {
   readonly isCommit: boolean
   /**
-   * Under Kafka's protocol 1, the transaction that the caller means. Without it the epoch names the transaction, and the end
-   * raises the epoch (protocol 2).
+   * The serial number of the transaction to end, under Kafka's original transaction protocol. Undefined under KIP-890, where the epoch
+   * identifies the transaction, and ending it raises the epoch.
    */
   readonly serial: number | undefined
 }
@@ -210,7 +210,7 @@ export interface UnfinishedQuery {
 
 export interface UnfinishedTransaction
   extends TransactionRef, Pick<TransactionStatus, 'timeoutMs' | 'partitions'> {
-  /** The transactional id. A transaction of one call has none. */
+  /** The transactional id. A single-call transaction has none. */
   readonly id?: string | undefined
   readonly owner?: Owner | undefined
   /** The groups that the transaction has sent offsets for, omitting those of deleted topics. */

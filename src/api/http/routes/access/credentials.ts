@@ -225,7 +225,7 @@ export const CREDENTIAL_ENDPOINTS: readonly Endpoint[] = [
       path: '/v1/logout',
       operationId: 'logout',
       tags: ['access'],
-      // An expired login must be removable too.
+      // Logout needs no valid credentials, so that an expired login cookie can be removed too.
       access: 'public',
       summary: 'Remove the login cookie from the browser',
       description:

@@ -37,7 +37,7 @@ const ruleGrants = (description: string) =>
 
 const TEXT_LENGTH_MAX = 512
 const PARAMETERS_LENGTH_MAX = 1_024
-/** The console sets these login parameters itself. A secret would be published with the page. */
+/** OAuth parameters that cannot be configured: the console sets them itself, and `client_secret` would be published with its page. */
 const OWN_PARAMETER =
   /^(?:client_(?:id|secret)|code_challenge(?:_method)?|redirect_uri|response_(?:type|mode)|scope|state)$/
 
@@ -46,7 +46,7 @@ const issuerName = z
   .regex(ISSUER_NAME)
   .openapi({ description: 'Your name for the issuer.', example: 'backend' })
 
-// `value` and `audience` can have several types. Generated clients cannot handle `oneOf`, so `specOf` checks them.
+// `value` and `audience` allow several types. They are untyped here and checked in `specOf`, as generated clients cannot handle `oneOf`.
 const ruleSchema = z
   .strictObject({
     claim: text(
@@ -268,7 +268,7 @@ export const ISSUER_ENDPOINTS: readonly Endpoint[] = [
         throw new SynodError('not-found', 'This cluster accepts no JWTs.', {
           hint: 'Use a key, or add an issuer with `synod issuer set`.',
         })
-      // A client cannot contact an issuer whose keys were entered by hand.
+      // Do not advertise issuers whose public keys were entered by hand, because a client cannot contact them for a token.
       const servers = issuers.filter(({ jwks, issuer }) => jwks === undefined && URL.canParse(issuer))
       return c.json(
         {
@@ -296,7 +296,7 @@ function changedIssuerJson({ value, brokersBehind }: Propagated<Issuer>) {
 
 type IssuerJson = z.output<typeof issuerSpecSchema>
 
-/** Checks the rules that involve several fields. Errors: 'invalid-field'. */
+/** Converts a request body to an issuer's settings, and checks the constraints that span several fields. Errors: 'invalid-field'. */
 function specOf(given: IssuerJson): IssuerSpec {
   const spec = uncheckedSpecOf(given)
   for (const [index, rule] of spec.rules.entries()) {
@@ -334,7 +334,7 @@ function uncheckedSpecOf({ kind, rules, blocked = [], issuedAfter, ...trust }: I
     throw invalid("'audience' is missing.", 'Without it, JWTs for any other service would be accepted here.')
   if (jwks !== undefined && (jwksUrl ?? ca) !== undefined)
     throw invalid("'jwks' excludes 'jwksUrl' and 'ca'.", 'Give either the keys, or the way to fetch them.')
-  // The service checks the keys before it stores them.
+  // The cast is safe, because the access service validates the keys before it stores them.
   const given = jwks && { keys: jwks.keys as PublicJwk[] }
   const reading = { audience: audienceOf(audience), audienceClaim, subjectClaim }
   return { kind, issuer, ...reading, algorithms, jwks: given, jwksUrl, ca, login, ...policy }

@@ -12,7 +12,7 @@ import { parseTimestamp } from '../../records/timestamp.ts'
 import { brokersBehind, keyJson, keySchema } from '../access/keys.ts'
 import { ownedWorkJson, ownedWorkSchema } from '../access/owners.ts'
 
-/** A page fits into the body of one restore. */
+/** The size of a page of exported API keys. It is small enough to be sent back as the body of one restore request. */
 const PAGE_BYTES = 48 * 1024
 const KEYS_PER_RESTORE_MAX = 1_000
 

@@ -237,7 +237,7 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
       )
       const { seek, altered = { group, withinMs: 0 } } = await seekGroup(c.env, ref, body, ifRevision)
       const positions = seek.map(({ partition, nextOffset: after }) => {
-        // A partition that was just added starts at 0.
+        // The group has no position yet for a partition that was just added, so use offset 0.
         const { nextOffset: before = 0, heldByKey = 0 } = group.positions[partition] ?? {}
         return { partition, before, after, records: after - before + (after >= before ? heldByKey : 0) }
       })
@@ -252,8 +252,8 @@ export function groupEtag(ref: GroupRef, group: Pick<GroupInfo, 'id' | 'revision
 }
 
 /**
- * Finds the group that a request changes. The shard checks `ref.id` and `ifRevision` again when it applies the change.
- * Errors: 'group-not-found', 'etag-mismatch', and those of `findGroupRef`.
+ * Finds the consumer group that a request changes, and checks If-Match. The shard checks the id and revision again when it applies the
+ * change. Throws if the topic or the group does not exist, or with 'etag-mismatch'.
  */
 async function groupToChange(
   context: RequestContext,

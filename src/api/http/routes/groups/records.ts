@@ -34,7 +34,7 @@ import type { Exchange } from '../../server/context.ts'
 import { reserveUntilSent, sendJson } from '../../server/response.ts'
 import { failuresShape } from './status.ts'
 
-/** delivery:partition@offset */
+/** The format of a decoded page token: `delivery:partition@offset` of the previous page's last record. */
 const PAGE_KEY = /^\d{1,15}:\d{1,5}@\d{1,15}$/
 
 const recordStateSchema = z.enum(RECORD_STATES).openapi({
@@ -290,7 +290,7 @@ function itemJson(
   return withMembers(content, { attempts, reason, holder, leasedAt, nextAttemptAt, parkedAt })
 }
 
-/** Generated clients send empty lists for fields that are not set. */
+/** The records to act on: listed ids, or all in a state. An empty list counts as unset, because generated clients send one by default. */
 function selectionOf({
   action,
   records = [],

@@ -43,12 +43,12 @@ import { progressShape } from './status.ts'
 const PATH = '/v1/topics/{topic}/webhooks/{webhook}'
 const CODES = [...TOPIC_MISSING, 'not-found', 'replica-behind', ...UNREACHABLE] as const
 const LIST_CODES = ['invalid-cursor', 'replica-behind', ...UNREACHABLE] as const
-/** Each item costs a call to its coordinator. */
+/** The page size of a webhook list. It is small, because each webhook's status costs a call to its coordinator. */
 const PAGE_LIMIT = { min: 1, max: 100, default: 100 }
 const PAGE_KEY = /^[\w.-]+\/[\w.-]+$/
 const URL_CHARS_MAX = 1_024
 const HEADERS_MAX = { count: 16, chars: 2_048 }
-/** These headers frame the request or prove its origin, so only the broker sets them. */
+/** Headers that a webhook may not configure. They frame the request or prove its origin, so only the broker sets them. */
 const OWN_HEADER =
   /^(?:host|connection|keep-alive|upgrade|expect|te|trailer|transfer-encoding|content-length|__proto__|webhook-.*|record-.*)$/i
 
@@ -183,7 +183,7 @@ export const WEBHOOK_ENDPOINTS: readonly Endpoint[] = [
     hidesBody: true,
     handle: async (c) => {
       const { url, headers = {}, secret: given, ...fields } = c.req.valid('json')
-      // The path of a URL is often a credential too.
+      // Write only the URL's origin to the audit log, because the path of a webhook URL is often a secret.
       const audited = { origin: new URL(url).origin, headerNames: Object.keys(headers), ...fields }
       checkRecordable(audited)
       for (const [name, value] of Object.entries(audited)) c.env.changes?.set(name, value)
@@ -315,7 +315,7 @@ export const WEBHOOK_ENDPOINTS: readonly Endpoint[] = [
 ]
 
 function isReceiverUrl(text: string): boolean {
-  // The parser would silently drop some of these characters.
+  // Reject whitespace, control and invisible characters first, because the URL parser would silently drop some of them.
   if (!/^https?:\/\/[^\s\p{Cc}\p{Cf}]+$/iu.test(text) || !URL.canParse(text)) return false
   const { username, password, port } = new URL(text)
   return username === '' && password === '' && port !== '0'

@@ -47,7 +47,7 @@ import { abortOnDisconnect } from '../../server/http-connection.ts'
 import { reserveUntilSent, sendJson, sendResponse, type FullResponse } from '../../server/response.ts'
 
 const FETCH_RECORDS = { min: 1, default: 10, max: GROUP_LIMITS.recordsPerDelivery }
-/** Proxies reject response headers of more than a few KiB. */
+/** The most record ids in the Synod-Lost header, because proxies reject response headers of more than a few KiB. */
 const LOST_IN_HEADER_MAX = 100
 const DEFAULT_WAIT_MS = 20_000
 
@@ -280,7 +280,7 @@ function fetchAndSend(
   format: (fetched: Fetched, topicName: string, topicId: string) => FullResponse,
 ): Promise<void> {
   const { incoming, outgoing } = exchange
-  // Some clients cannot send a POST without `{}` or `null`. A longer body has options that would be silently ignored.
+  // Reject a body, whose options would be silently ignored. Allow `{}` and `null`, because some clients cannot POST without one.
   if (Number(incoming.headers['content-length']) > 'null'.length)
     throw new SynodError('invalid-parameter', 'This request takes no body.', {
       hint: 'Put the options into the query, such as ?mode=queue&wait=20s.',
@@ -306,7 +306,7 @@ function fetchAndSend(
   })
 }
 
-/** A delivery may be empty, so that the first request of a loop needs no special case. */
+/** Reads the outcomes of earlier deliveries from the query. Empty tokens are ignored, so a worker's first fetch needs no special case. */
 function settlementsOf(query: FetchInput['query']): Settlement[] | undefined {
   const { done, failed, released, delay: delayMs, reason } = query
   const settlements: Settlement[] = []
@@ -330,7 +330,7 @@ function settlementOf({
   delayMs = RELEASE_DELAY_MS,
   ...given
 }: z.output<typeof settlementSchema>): Settlement {
-  // A 200 would let the worker believe that it has acknowledged the delivery.
+  // Reject a body with no outcome. A 200 would let the worker believe that it has acknowledged the delivery.
   if (Object.keys(given).length === 0)
     throw new SynodError('invalid-field', 'The body does not say what happened to the delivery.', {
       hint: 'Add "rest":"done" to acknowledge all its records, or "extend":true to keep working on them.',
@@ -354,10 +354,10 @@ function valueResponse(fetched: Fetched, _: string, topicId: string): FullRespon
   })
   if (fence !== undefined) headers['Synod-Fence'] = fence
   if (term !== undefined) headers['Synod-Term'] = term
-  // A plain read returns 204 for a tombstone. Here that status means that there is nothing to settle.
+  // Mark a tombstone with a header. A plain read returns 204 for one, but here 204 means that no record was delivered.
   if (record.form === 'tombstone')
     Object.assign(headers, { 'Record-Tombstone': 'true', 'Content-Type': 'application/octet-stream' })
-  // The value is a view. Without a copy, a slow client would keep the whole batch in memory.
+  // Copy the value. It is a view into its batch, all of which a slow client would otherwise keep in memory.
   return { status: 200, headers, body: Buffer.from(record.value) }
 }
 

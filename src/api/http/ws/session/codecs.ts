@@ -15,7 +15,7 @@ import { batchHeads, batchLines, recordHeadJson, recordJson, termMember } from '
 import { headerLength, textFrame, writeHeader } from '../socket/frame.ts'
 import { READ_FRAMES, type ClientFrame, type ClientFrameOf, type ServerFrame } from './session-frames.ts'
 
-/** The envelope of a `records` frame. */
+/** The information that a `records` frame needs besides the records themselves. */
 interface RecordsHead {
   readonly topicName: string
   readonly sid: string
@@ -34,11 +34,11 @@ export interface SessionCodec {
   /** The records of a frame that `read` parsed from `data`. They may be views into it. */
   recordsOf(data: Buffer, frame: ClientFrameOf<'produce'>): PlacedDraft[]
   frame(frame: ServerFrame): Buffer
-  /** `results`: receipts as JSON. */
+  /** Encodes the `produced` frame, the response to a produce. `results` are the receipts, each already serialized as JSON. */
   produced(id: string, results: readonly string[]): Buffer
-  /** One frame with the records of the chunk, in pieces. */
+  /** Encodes the chunk's records as one `records` frame, returned as buffers to write in order. */
   records(chunk: Chunk, head: RecordsHead): readonly Buffer[]
-  /** Like `records`. Only one subscriber of a group gets a record, so nothing is cached. */
+  /** Encodes a `records` frame for a consumer group. It is not cached, because only one subscriber gets each record. */
   groupRecords(records: readonly GroupRecord[], head: GroupRecordsHead): readonly Buffer[]
 }
 
@@ -49,9 +49,9 @@ export interface SessionCodec {
 const FRAMES_HINT = 'GET /asyncapi.json describes the fields of each frame.'
 const LINES_OF = { elements: batchLines, heads: batchHeads } as const
 
-/** A frame up to this size has too few faults to be costly, so it is first validated without preprocessing. */
+/** Frames up to this size are first validated as sent, skipping `beforeValidation`. They cannot have enough errors to make zod slow. */
 const SHORT_FRAME_BYTES = 512
-/** The bounds fit an `ack` whose lists are all full. */
+/** The parsing limits for a client frame. They are large enough for an `ack` with every list at its maximum length. */
 const FRAME: Envelope = {
   kind: 'body',
   sliced: 'records',
@@ -69,8 +69,8 @@ const FRAME: Envelope = {
 }
 
 /**
- * The `records` of a produce stay unparsed, because the caller's rights are not known yet.
- * Errors: 'malformed-json', and 'unknown-field' or 'invalid-field' with a pointer.
+ * Parses and validates a client frame. A produce's `records` stay unparsed, because the caller's rights are not checked yet. Errors:
+ * 'malformed-json', and 'unknown-field' or 'invalid-field' with a JSON pointer.
  */
 export function readFrame(json: Buffer): ClientFrame {
   const { envelope: body, sourceOf } = parseEnvelope(withoutBom(json), FRAME)
@@ -103,12 +103,12 @@ export function readFrame(json: Buffer): ClientFrame {
   throw fieldError('invalid-field', pointer, detail, FRAMES_HINT)
 }
 
-/** The frame `produced`; `results` are receipts as JSON. */
+/** The JSON of a `produced` frame. `results` are the receipts, each already serialized. */
 function producedJson(id: string, results: readonly string[]): string {
   return `{"type":"produced","id":${JSON.stringify(id)},"results":[${results.join(',')}]}`
 }
 
-/** The pieces of a `records` frame. Its records include their values ('elements') or omit them ('heads'). */
+/** The JSON of a `records` frame, as a list of buffers. Record values are included for `form` 'elements', and omitted for 'heads'. */
 function recordsJson(chunk: Chunk, head: RecordsHead, form: keyof typeof LINES_OF): readonly Buffer[] {
   const parts = chunk.batches.flatMap((batch): Buffer[] => {
     const encoded = encodedOnce(batch, form, () =>
@@ -199,7 +199,7 @@ export const BINARY_CODEC: SessionCodec = {
     ),
 }
 
-/** Most clients use the same subscription ids, so clients at the same position can share a message. */
+/** Encodes a binary `records` message, and caches it. Most clients use the same subscription ids, so those at one position share it. */
 function recordsMessage(chunk: Chunk, head: RecordsHead): readonly Buffer[] {
   const { sid, epoch, cursor } = head
   return cachedEncoding(chunk, 'binaryFrame', `${epoch} ${cursor} ${sid}`, () => {
@@ -229,7 +229,7 @@ function split(data: Buffer): { readonly header: Buffer; readonly values: Buffer
   return { header: data.subarray(LENGTH_BYTES, end), values: data.subarray(end) }
 }
 
-/** Errors: those of `parseBatch` for the header; 'invalid-field' if the values do not match the header. */
+/** Pairs the records in a binary produce's JSON header with the raw values after it. Throws for an invalid record or a wrong size. */
 function draftsWithValues(data: Buffer, { records }: ClientFrameOf<'produce'>): PlacedDraft[] {
   const { values } = split(data)
   const { list, sourceOf } = parseRecordList(records)
@@ -291,7 +291,7 @@ function invalid(pointer: string, detail: string): SynodError {
   return fieldError('invalid-field', pointer, detail, 'GET /asyncapi.json describes binary frames.')
 }
 
-/** The default comes first. */
+/** The WebSocket subprotocols of a session. The first is the default. */
 export const SUBPROTOCOLS = ['synod.v1.json', 'synod.v1.bin'] as const
 
 const CODECS: Readonly<Record<(typeof SUBPROTOCOLS)[number], SessionCodec>> = {

@@ -18,7 +18,7 @@ export class SessionAccess {
   readonly #session: SessionControl
   readonly #origin: PresentedCredentials
   #isEnded = false
-  /** This session's slot in the pool of unauthenticated sessions. */
+  /** This session's reservation in the pool that limits the number of unauthenticated sessions. */
   #waiting: Claim | undefined
   #deadline: Timer | undefined
   #unwatch: (() => void) | undefined
@@ -43,7 +43,7 @@ export class SessionAccess {
     }
   }
 
-  /** Call it when the socket has closed. */
+  /** Stops watching the credentials, and releases the session's timer and reservations. Call it when the socket has closed. */
   end(): void {
     this.#isEnded = true
     this.#deadline?.cancel()
@@ -62,13 +62,13 @@ export class SessionAccess {
     this.#lose(this.#unauthenticated(detail))
   }
 
-  /** Later frames wait for the outcome, so a client need not wait for `authenticated`. */
+  /** Handles an `auth` frame. Later frames are held until it is checked, so a client need not wait for the `authenticated` reply. */
   authenticate({ id, token }: ClientFrameOf<'auth'>): void {
     const { caller, connection } = this.#link
     this.#deadline?.cancel()
     const wasAnonymous = caller.principal.id === ANONYMOUS
     const accept = (principal: Principal): void => this.#accept(principal, id)
-    // After a failed renewal, the old credentials remain in force. Wrong ones never leave a session anonymous.
+    // Wrong credentials close an anonymous session. If the session was already authenticated, its old credentials remain in force.
     const reject = (error: unknown): void => {
       if (wasAnonymous) return this.#lose(error, id)
       this.#link.auditError(error, 'frame:auth')
@@ -88,7 +88,7 @@ export class SessionAccess {
     this.#waiting = connection.account.claim('waitingSessions')
     connection.account.grow(this.#waiting, 1)
     connection.limitInput(AUTH_BYTES_MAX, () => this.rejectOversized())
-    // The network may be to blame, so the close code lets the client try again.
+    // Close the session if `auth` does not arrive in time. The close code allows a reconnect, because the network may be to blame.
     this.#deadline = caller.options.timers.later(() => {
       const detail = `The session sent no credentials within ${AUTH_MS_MAX / 1_000} s.`
       this.#session.lockOut(this.#unauthenticated(detail), CLOSE_CODE.EXPIRED)
@@ -108,7 +108,7 @@ export class SessionAccess {
     this.#link.send({ type: 'authenticated', id, principal, expiresInMs })
   }
 
-  /** Errors: 'rate-limited', and those of `Caller.watch`. */
+  /** Starts the session for an identified caller, and sends `welcome`. Throws if it has too many streams or its credentials are invalid. */
   #admit(): void {
     const { caller, connection } = this.#link
     this.#countStream()
@@ -122,7 +122,7 @@ export class SessionAccess {
     this.#session.welcome()
   }
 
-  /** An anonymous session that authenticates becomes a stream of its new principal. Errors: 'rate-limited'. */
+  /** Counts the session against its current principal's `streams` limit, instead of the previous one's. Errors: 'rate-limited'. */
   #countStream(): void {
     const closeStream = this.#link.caller.meter.openStream()
     this.#closeStream?.()

@@ -292,7 +292,7 @@ const events = z
     description: 'Events of a feed. The first such frame has the `id` of the `watch` frame.',
   })
 
-/** The client frames as they are documented. */
+/** The schemas of all client frames, as the API documents show them. */
 export const CLIENT_FRAMES = {
   subscribe,
   credit: grant,
@@ -322,7 +322,7 @@ export const SERVER_FRAMES = {
   events,
 } as const
 
-/** For example, `subscribe` becomes SubscribeFrame. */
+/** The name of a frame's schema in the API documents: `subscribe` becomes SubscribeFrame. */
 export function frameSchemaName(frame: string): string {
   return `${frame.charAt(0).toUpperCase()}${frame.slice(1)}Frame`
 }
@@ -381,7 +381,7 @@ export type ClientFrame = {
 }[keyof typeof READ_FRAMES]
 export type ClientFrameOf<Type extends ClientFrame['type']> = Extract<ClientFrame, { type: Type }>
 export type SubscriptionState = z.infer<typeof heartbeat>['subs'][number]
-/** `records` and `produced` are written from encoded parts, never from objects. */
+/** Any frame that the broker sends, except `records` and `produced`, which are assembled from pre-encoded JSON. */
 export type ServerFrame = {
   [Name in Exclude<keyof typeof SERVER_FRAMES, 'records' | 'produced'>]: z.infer<(typeof SERVER_FRAMES)[Name]>
 }[Exclude<keyof typeof SERVER_FRAMES, 'records' | 'produced'>]

@@ -27,7 +27,7 @@ export class SessionLink {
     if (this.connection.isOpen) this.connection.write([this.codec.frame(frame)])
   }
 
-  /** `isIdempotent`: the frame had a producer, so a retry is safe even if it was stored. */
+  /** Sends an `error` frame. `isIdempotent`: the failed produce had a producer id, so a retry is safe even if it was stored. */
   sendError(error: unknown, about: ErrorSubject, isIdempotent = false): void {
     this.#report(() => {
       const problem = { ...describeError(this.caller, error, isIdempotent) }
@@ -46,14 +46,14 @@ export class SessionLink {
 
 /** The operations on a session that are available to its components. */
 export interface SessionControl {
-  /** The caller has been identified, so the session may begin. */
+  /** Sends the `welcome` frame, which begins the session once the caller is identified. */
   welcome(): void
   sendHeartbeat(): void
   /** Sends the error, and closes the session. */
   fail(error: unknown, about: ErrorSubject, code: number): void
-  /** Like `fail`, for a session that has lost its credentials. `id` names the frame that caused this. */
+  /** Sends the error and closes a session that has no valid credentials. `id` identifies the frame that caused this, if any. */
   lockOut(error: unknown, code: number, id?: string): void
-  /** A running subscription has ended with this error, which the client has been sent. */
+  /** Notifies the session that a running subscription has failed. The error was already sent to the client. */
   subscriptionFailed(error: unknown): void
   close(code: number, reason: string): void
 }

@@ -16,13 +16,13 @@ export const OWN_PRODUCERS_MAX = 64
 type ProduceFrame = ClientFrameOf<'produce'>
 type Producer = NonNullable<ProduceFrame['producer']>
 
-/** The produces of one session. */
+/** Handles the `produce` frames of one WebSocket session. */
 export class SessionProduces {
   readonly #link: SessionLink
   readonly #session: SessionControl
   /** The highest epoch that this session has used, by producer id. */
   readonly #epochs = new Map<string, number>()
-  /** The latest pending lookup, by topic. */
+  /** The latest pending metadata lookup for each topic. Later produces wait for it, which keeps them in order. */
   readonly #lookups = new Map<string, Promise<unknown>>()
   #count = 0
   #isFenced = false
@@ -57,7 +57,7 @@ export class SessionProduces {
     if (this.#count === PRODUCES_MAX || !claim.take(data.length))
       return link.sendError(new SynodError('overloaded', 'Too many produces are in progress.'), { id })
     this.#count++
-    // A producer with gaps stands for one input partition. Losing that partition must not end the whole session.
+    // Fencing a producer closes the session, except with `gaps`: such a producer serves one input partition, which may simply have moved.
     const ownProducer = producer?.gaps === true ? undefined : producer
     if (ownProducer !== undefined) this.#remember(ownProducer)
     const idempotency = producer === undefined ? undefined : ({ kind: 'producer', ...producer } as const)
@@ -66,7 +66,7 @@ export class SessionProduces {
     try {
       write = new ProduceRequest(caller, frame.topic, data.length)
       const records = codec.recordsOf(data, frame)
-      // The leader checks a condition before it queues the records, so later produces would overtake them.
+      // Make later produces wait for a conditional one. They would otherwise overtake it while the leader checks its condition.
       const hold = records.some(({ expected }) => expected !== undefined)
         ? new Promise<void>((resolve) => (release = resolve))
         : undefined
@@ -90,7 +90,7 @@ export class SessionProduces {
     this.#whenFinished?.()
   }
 
-  /** Lookups of one topic complete in order, so that a later produce cannot overtake one that waits for the controller. Later lookups also wait for `hold`. */
+  /** Resolves a topic's lookups in order, so that no produce overtakes one that waits for the controller. Later ones also await `hold`. */
   async #inOrder(topicName: string, found: Promise<Topic>, hold?: Promise<void>): Promise<Topic> {
     const before = this.#lookups.get(topicName)
     const scheduled = before === undefined ? found : Promise.allSettled([before, found])
@@ -115,7 +115,7 @@ export class SessionProduces {
     if (this.#epochs.size > OWN_PRODUCERS_MAX && oldest !== undefined) this.#epochs.delete(oldest)
   }
 
-  /** If this session started the newer epoch itself, a fenced request is merely late. */
+  /** Whether another instance has fenced this producer. If this session started the newer epoch itself, the request was merely late. */
   #isTakenOver(error: unknown, producer: Producer | undefined): boolean {
     if (!hasCode(error, 'producer-fenced') || producer === undefined) return false
     return (this.#epochs.get(producer.id) ?? producer.epoch) <= producer.epoch

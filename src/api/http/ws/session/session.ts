@@ -29,7 +29,7 @@ interface FrameTerms<Frame> {
   readonly needs: 'nothing' | 'subscription' | ((frame: Frame) => Need)
 }
 
-/** A new client frame does not compile without an entry. */
+/** The rate-limit cost and the required right of each client frame. The compiler demands an entry for every frame type. */
 const FRAME_TERMS: { readonly [Type in ClientFrame['type']]: FrameTerms<ClientFrameOf<Type>> } = {
   auth: { cost: 'request', needs: 'nothing' },
   ping: { cost: 'small', needs: 'nothing' },
@@ -42,7 +42,7 @@ const FRAME_TERMS: { readonly [Type in ClientFrame['type']]: FrameTerms<ClientFr
   ack: { cost: 'small', needs: 'subscription' },
   release: { cost: 'small', needs: 'subscription' },
   drain: { cost: 'small', needs: 'subscription' },
-  // A pause restarts the reading of all partitions, like a seek.
+  // `pause` costs a full request, because it restarts the reading of all partitions, as a seek does.
   pause: { cost: 'request', needs: 'subscription' },
 }
 
@@ -58,8 +58,8 @@ export class Session implements ServedSocket, SessionControl {
   #heartbeatAtMs: number
 
   /**
-   * Without a codec, the client offered only unsupported subprotocols, and gets an error as a text frame. `origin` has the facts of
-   * the connection, for the credentials of `auth` frames.
+   * `codec` is undefined if the client offered only unsupported subprotocols; it then gets an error in a text frame. `origin` describes the
+   * connection (such as its address), for checking the credentials of later `auth` frames.
    */
   constructor(
     caller: RequestContext,
@@ -95,7 +95,7 @@ export class Session implements ServedSocket, SessionControl {
     this.#access.start()
     const hasLeft = await closed
     this.#access.end()
-    // After `goaway`, a client closes in order to continue on another broker.
+    // A client that closes deliberately leaves its consumer groups, except during shutdown, when it is moving to another broker.
     await this.#subscriptions.endAll(
       hasLeft && !this.#link.caller.service.closing.aborted ? 'leave' : 'detach',
     )
@@ -103,7 +103,7 @@ export class Session implements ServedSocket, SessionControl {
 
   sweep(nowMs: number): void {
     this.#connection.sweep(nowMs)
-    // A stalled message must not occupy its pool forever.
+    // Time out a partly received message, so that it cannot hold pooled memory forever.
     const { bodyTimeoutMs } = this.#link.caller.options
     if (this.#connection.unfinished.isLate(nowMs, bodyTimeoutMs)) {
       const detail = `A frame did not end within ${bodyTimeoutMs} ms.`
@@ -158,7 +158,7 @@ export class Session implements ServedSocket, SessionControl {
     else this.#connection.giveUp(code, reason)
   }
 
-  /** Does not wait for the client's close frame, which a caller without rights may never send. */
+  /** Closes a session without valid credentials. Subscriptions end at once, because the client may never send its close frame. */
   lockOut(error: unknown, code: number, id?: string): void {
     this.#link.auditError(error, 'openSession')
     this.fail(error, { id }, code)
@@ -192,7 +192,7 @@ export class Session implements ServedSocket, SessionControl {
     return cost
   }
 
-  /** Undefined if the session has failed, before this frame or because of it. */
+  /** Parses a client frame. Returns undefined if the session has already failed, or fails because of this frame. */
   #read(data: Buffer, isBinary: boolean): ClientFrame | undefined {
     if (this.#hasFailed || this.#produces.isFenced) return undefined
     try {
@@ -212,7 +212,7 @@ export class Session implements ServedSocket, SessionControl {
       caller.authorize(need)
     } catch (error) {
       this.#link.auditError(error, `frame:${frame.type}`, pathOf(need, caller))
-      // With a sid, the error would end a running subscription that happens to have the same one.
+      // Include the subscription id only if it is not in use. Otherwise the error would end a running subscription with the same id.
       const isNew = 'sid' in frame && !this.#subscriptions.has(frame.sid)
       this.#link.sendError(error, { id: frameIdOf(frame), sid: isNew ? frame.sid : undefined })
       return false

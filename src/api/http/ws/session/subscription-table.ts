@@ -15,7 +15,7 @@ import {
 
 /** Concurrent subscriptions per session. */
 export const SUBSCRIPTIONS_MAX = 64
-/** The limit on pending start lookups, including those of subscriptions that have since ended, and groups that are being left. */
+/** The most pending subscribes, seeks and group departures per session. Those of subscriptions that have since ended count too. */
 const STARTS_MAX = SUBSCRIPTIONS_MAX
 
 type StartFrame = ClientFrameOf<'subscribe' | 'watch'>
@@ -24,7 +24,7 @@ interface Entry {
   readonly sid: string
   readonly subscription: SessionSubscription
   readonly unwatch: () => void
-  /** The id of its pending `subscribe`, `watch` or `seek`. */
+  /** The request id of this subscription's unanswered `subscribe`, `watch` or `seek` frame. */
   pendingId: string | undefined
   isEnding: boolean
 }
@@ -58,7 +58,7 @@ export class SubscriptionTable {
     })
   }
 
-  /** The subscription ends when the caller no longer meets `need`, even while it is starting. */
+  /** Starts a subscription. It ends as soon as the caller loses the right `need`, even while it is still starting. */
   subscribe(frame: StartFrame, need: Need): void {
     const { id, sid } = frame
     if (this.has(sid)) {
@@ -77,7 +77,7 @@ export class SubscriptionTable {
     try {
       unwatch = this.#link.caller.watch(need, { end: (error) => this.#drop(entry, error, entry.pendingId) })
     } catch (error) {
-      // Only the credentials can have failed since the frame was checked: they have just expired.
+      // The frame was authorized a moment ago, so the credentials must have just expired. Close the whole session.
       return this.#session.lockOut(error, closeCodeOf(error))
     }
     const subscription = this.#open(frame, (error) => this.#fail(entry, error))
@@ -86,12 +86,12 @@ export class SubscriptionTable {
     void this.#track(entry, id, subscription.start(), (error) => this.#drop(entry, error, id))
   }
 
-  /** Ignores an unknown sid: the grant may have been in flight when the subscription ended. */
+  /** Adds flow-control credit to a subscription. An unknown `sid` is ignored: the frame may have been in flight when it ended. */
   grant(frame: ClientFrameOf<'credit'>): void {
     this.#entries.get(frame.sid)?.subscription.grant(frame)
   }
 
-  /** A frame without an id has no response, so its error ends the subscription. The client must not miss it. */
+  /** Passes a frame to a group subscription. If a frame without a request id fails, the subscription ends, so that the client notices. */
   toGroup(frame: GroupFrame, frameBytes: number): void {
     const { sid } = frame
     const id = frame.type === 'ack' ? frame.id : undefined
@@ -107,7 +107,7 @@ export class SubscriptionTable {
     reject(new SynodError('invalid-field', `The subscription '${sid}' belongs to no group.`, { hint }))
   }
 
-  /** A failed seek leaves the subscription unchanged. */
+  /** Moves a subscription to another position. A failed seek leaves it unchanged. */
   seek(frame: ClientFrameOf<'seek'>): void {
     const { id, sid } = frame
     const entry = this.#entries.get(sid)
@@ -124,7 +124,7 @@ export class SubscriptionTable {
     if (entry === undefined || entry.isEnding) return this.#link.sendError(unknownSid(sid), { id })
     const ending = this.#end(entry, rest === 'released' ? 'release' : 'leave')
     if (ending !== undefined) await ending
-    // A pending ack has failed, so `end` would wrongly imply that all acks are stored.
+    // If a pending ack failed meanwhile, reply with an error. An `end` frame would wrongly imply that all acks are stored.
     if (!this.#isCurrent(entry)) return this.#link.sendError(unknownSid(sid), { id })
     this.#entries.delete(sid)
     this.#link.send({ type: 'end', id, sid })
@@ -198,7 +198,7 @@ export class SubscriptionTable {
     return this.#entries.get(entry.sid) === entry
   }
 
-  /** Sends an error if too many starts are pending. */
+  /** Sends an error and returns true if the session has too many pending subscribe or seek requests. */
   #rejectsStart(id: string): boolean {
     if (this.#startCount + this.#endings.size < STARTS_MAX) return false
     const detail = `The session already has ${STARTS_MAX} pending subscribe or seek requests.`

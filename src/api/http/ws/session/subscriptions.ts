@@ -23,7 +23,7 @@ import { GroupSocket, type Pings } from '../socket/group-socket.ts'
 import type { ClientFrameOf, ServerFrame, SubscriptionState } from './session-frames.ts'
 import type { SessionLink } from './session-link.ts'
 
-/** Small, since a subscription without credit keeps one chunk in memory. */
+/** The most bytes that a subscription reads at once. It is small, because they stay in memory while the client has no credit. */
 const CHUNK_BYTES_MAX = 64 * 1024
 const RECORDS_PER_PING = 100
 /** The memory of a pending ack, besides its frame. */
@@ -37,19 +37,19 @@ type Fail = (error: unknown) => void
 
 /** A session's interface to a subscription to a topic, a group or a feed. */
 export interface SessionSubscription {
-  /** Resolves when the response to its first frame is sent. */
+  /** Starts the subscription. Resolves once the reply to its `subscribe` or `watch` frame is sent. */
   start(): Promise<void>
   /** The state to report in a `heartbeat` frame. Undefined if there is nothing to report. */
   state(): Omit<SubscriptionState, 'sid'> | undefined
   grant(grant: Credit): void
-  /** The function that moves the subscription, or the reason why it cannot be moved. Undefined until it has started. */
+  /** Returns the function that performs a seek, or an error if seeking is unsupported. Undefined until the subscription has started. */
   seeker(): Seek | SynodError | undefined
   toGroup?(frame: GroupFrame, frameBytes: number): Promise<void>
-  /** The broker is shutting down. */
+  /** Notifies the subscription that the broker is shutting down. */
   announceClose?(): void
   /** Sends no more records. */
   stop(): void
-  /** Gives up its work, after `stop`. Never rejects. */
+  /** Leaves or detaches from the consumer group. Called after `stop`, and never rejects. */
   end?(how: WorkerEnding): Promise<void>
 }
 
@@ -57,13 +57,13 @@ export function subscribeNeed(topic: string, group: string | undefined): Need {
   return group === undefined ? someKeysNeed(topic) : consumeNeed({ topic, group })
 }
 
-/** Each seek or trim starts a new epoch. A seek also starts a new flow, so no record of the old position can follow it. */
+/** A session's subscription to a topic. Each seek or trim starts a new epoch, and no record from the old position follows a seek. */
 export class TopicInSession implements SessionSubscription {
   readonly #link: SessionLink
   readonly #frame: SubscribeFrame
   readonly #fail: Fail
   #current: { readonly subscription: TopicSubscription; readonly flow: Flow } | undefined
-  /** A client may grant credit before the start is resolved. */
+  /** The flow-control credit that the client has granted while the start position is still being looked up. */
   #earlyCredit: Credit
   #epoch = -1
   #isStopped = false
@@ -103,7 +103,7 @@ export class TopicInSession implements SessionSubscription {
     return this.#current?.flow.credit ?? this.#earlyCredit
   }
 
-  /** Errors: 'invalid-field', and those of `findTarget` and `resumeStart`. */
+  /** Starts reading at the frame's position, and sends `subscribed`. Throws if the topic cannot be read or the position is invalid. */
   async #moveTo({ id, from, cursor }: ClientFrameOf<'subscribe' | 'seek'>): Promise<void> {
     const { caller } = this.#link
     const { sid, topic: topicName, partitions, selection } = this.#frame
@@ -196,7 +196,7 @@ export class GroupInSession extends GroupSubscription implements SessionSubscrip
     this.#fail = fail
   }
 
-  /** Errors: 'draining', 'invalid-field', and those of `findGroupTarget` and `join`. */
+  /** Joins the consumer group, and sends `subscribed`. Errors: 'draining', 'invalid-field', or a failure to find or join the group. */
   async start(): Promise<void> {
     const { caller } = this.#link
     const { id, sid, topic, from, selection, group } = this.#frame
@@ -230,7 +230,7 @@ export class GroupInSession extends GroupSubscription implements SessionSubscrip
     })
   }
 
-  /** Errors: 'not-found', 'overloaded', and those of `readAck` and `ack`. */
+  /** Handles `ack`, `release`, `drain` and `pause`. Errors: 'not-found', 'overloaded', 'invalid-field', or a failure to store the ack. */
   async toGroup(frame: GroupFrame, frameBytes: number): Promise<void> {
     const { sid } = frame
     if (this.mode === undefined)
@@ -254,7 +254,7 @@ export class GroupInSession extends GroupSubscription implements SessionSubscrip
           paused,
         })
     } catch (error) {
-      // If the ack named a failed record, the client's next position would skip it.
+      // End the subscription if the ack was dropped. It may have reported a failed record, which the client's next commit would skip.
       if (hasCode(error, 'overloaded')) this.#fail(error)
       throw error
     } finally {
@@ -262,7 +262,7 @@ export class GroupInSession extends GroupSubscription implements SessionSubscrip
     }
   }
 
-  /** Groups take no new work from a broker that is shutting down. */
+  /** Stops delivering the consumer group's records, because this broker is shutting down. */
   announceClose(): void {
     this.stop()
   }
@@ -285,7 +285,7 @@ const HINTS = {
   queue: 'Name records in `done`, `failed` or `released` of an `ack`, such as "done":["0@17"].',
 } as const
 
-/** Error: 'invalid-field' if the frame uses a field of the other mode. */
+/** Converts a frame to an ack. Throws 'invalid-field' if it uses a queue-mode field in an ordered group, or vice versa. */
 function readAck(frame: ClientFrameOf<'ack' | 'release'>, mode: GroupMode): WorkerAck {
   const fields: Readonly<Record<string, unknown>> = frame
   const wrong = OTHER_MODES_FIELDS[mode].find((field) => isUsed(fields[field]))
@@ -307,12 +307,12 @@ function readAck(frame: ClientFrameOf<'ack' | 'release'>, mode: GroupMode): Work
   return { positions, extend, failed: [...(failed ?? []), ...postponed] }
 }
 
-/** Generated clients write an empty list or `false` for a field that is not set. */
+/** Whether the client has set a field. An empty list and `false` do not count, because generated clients send them for unset fields. */
 function isUsed(value: unknown): boolean {
   return Array.isArray(value) ? value.length > 0 : value !== undefined && value !== false
 }
 
-/** The socket's backpressure paces a feed, so it needs no credit. */
+/** A session's subscription to an event feed. It needs no flow-control credit, because the socket's backpressure paces it. */
 export class FeedInSession implements SessionSubscription {
   readonly #link: SessionLink
   readonly #frame: ClientFrameOf<'watch'>

@@ -39,7 +39,7 @@ export const CLOSE_REASONS: Readonly<Record<keyof typeof CLOSE_CODE, string>> = 
   ENDED: 'a simple subscription failed permanently: do not repeat the same request',
 }
 
-/** A replica that stays behind is probably cut off from the majority too. Another broker may reach it. */
+/** Whether the error suggests that this broker cannot reach a majority: there is no leader, or its replica stays behind. */
 export function findsNoQuorum(error: unknown): boolean {
   return isLeaderless(error) || (error instanceof SynodError && error.code === 'replica-behind')
 }

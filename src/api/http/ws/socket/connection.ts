@@ -14,14 +14,14 @@ import { UnfinishedMessage } from './unfinished-message.ts'
 const PING_MS = 20_000
 /** Close a connection without traffic in either direction for this long. A client with a backlog gets STALL_MS_MAX. */
 const SILENCE_MS_MAX = 40_000
-/** An empty ping from the server. */
+/** The size on the wire of an empty ping frame from the server. */
 const PING_BYTES = 2
-/** Above this backlog, heartbeats are skipped and only the latest ping gets a (delayed) pong. */
+/** With more unsent bytes than this, heartbeats are skipped, and only the client's latest ping gets a (delayed) pong. */
 const CONTROL_BACKLOG_BYTES_MAX = 64 * 1024
-/** The close codes for a normal close, a page that is closed, and a close frame without a code. */
+/** The close codes of a client that left on purpose: a normal close, a closed browser page, and a close frame without a code. */
 const LEAVING_CODES = [1000, 1001, 1005]
 
-/** Handles a client's message, and says what it is charged as. */
+/** Handles a client's message, and returns its cost category for rate limiting. */
 type Take = (data: Buffer, isBinary: boolean) => FrameCost
 
 /**
@@ -54,9 +54,9 @@ export class WebSocketConnection {
   #take: Take | undefined
   /** The latest message is still being handled. */
   #isHandling = false
-  /** Reading from the client is paused for its rate limit, or until its turn. */
+  /** Whether reading from the client is paused, for its rate limit or to let other connections run. */
   #isPaced = false
-  /** The client has exceeded `limitInput`, and is never read again. */
+  /** Whether the client sent more bytes than `limitInput` allowed. Its socket is then never read again. */
   #isCutOff = false
   #countInput: ((chunk: Buffer) => void) | undefined
 
@@ -77,7 +77,7 @@ export class WebSocketConnection {
     this.#pingedAtMs = startedAtMs
     this.#aliveAtMs = startedAtMs
     this.#pauses = new PauseDetector(SWEEP_GAP_MS_MAX, startedAtMs)
-    // `ws` handles protocol violations by closing the connection.
+    // Ignore errors, because `ws` already closes the connection after a protocol violation.
     webSocket.on('error', () => undefined)
     this.pace = new FramePace(account, meter, () => this.isOpen)
     this.#reader = new FrameReader(webSocket, socket, {
@@ -95,7 +95,7 @@ export class WebSocketConnection {
       webSocket.on(name, (data: Buffer) => this.pace.charge('small', data.length))
   }
 
-  /** The broker does not read from the client, so its silence means nothing. */
+  /** Whether the broker has paused reading from the client. Silence then does not mean that the client is dead. */
   get isHolding(): boolean {
     return this.#isHandling || this.#isPaced
   }
@@ -134,13 +134,13 @@ export class WebSocketConnection {
     }
   }
 
-  /** Like `write`, for frames that count as read bytes. Wait for `recordRoom` first. */
+  /** Writes frames, and charges them to the caller's read rate limit. Wait for `recordRoom` first. */
   writeRecords(frames: readonly Buffer[], onFlushed?: () => void): void {
     for (const frame of frames) this.#meter?.pay('readBytesPerSecond', frame.length)
     this.write(frames, onFlushed)
   }
 
-  /** Like `room`, and also waits for the caller's limit on read bytes. Ask again when the promise has resolved. */
+  /** Returns a promise if records must wait for the send buffer or the caller's read rate limit. Call it again once that resolves. */
   recordRoom(): Promise<void> | undefined {
     return this.room() ?? this.#meter?.pause('readBytesPerSecond')
   }
@@ -184,7 +184,7 @@ export class WebSocketConnection {
   /** Stops reading and calls back once the client has sent more than `bytesMax`, unless a message is being handled. */
   limitInput(bytesMax: number, onExceeded: () => void): void {
     let byteCount = 0
-    // This listener runs after that of `ws`, so the messages in the chunk may have lifted the limit.
+    // This listener runs after `ws` has parsed the chunk, so an `auth` message in it may already have lifted the input limit.
     this.#countInput = (chunk) => {
       byteCount += chunk.length
       if (byteCount <= bytesMax || this.#countInput === undefined || this.#isHandling) return
@@ -209,7 +209,7 @@ export class WebSocketConnection {
     this.#webSocket.on('pong', listener)
   }
 
-  /** Ends a connection whose memory is needed now. The close frame arrives only if the client has no backlog. */
+  /** Closes the connection to free its memory at once. The close frame reaches the client only if no unsent data is ahead of it. */
   evict(): void {
     this.close(CLOSE_CODE.TRY_LATER, 'overloaded')
     this.#webSocket.pause()
@@ -222,10 +222,10 @@ export class WebSocketConnection {
     const hasSent = this.#drain.moved(this.#keepaliveBytes)
     this.#bytesRead = this.#socket.bytesRead
     const wasPaused = this.#pauses.check(nowMs) > 0
-    // While messages are held, the broker cannot hear the client.
+    // Also count the client as alive while reading is paused, because the broker could not have heard from it.
     if (hasHeard || hasSent || wasPaused || this.isHolding) this.#aliveAtMs = nowMs
     if (this.#isGivenUp) return this.terminate()
-    // A ping queues behind all buffered data, including the kernel's, so a backlog delays the pong.
+    // Allow a longer silence if much was sent since the client was last heard: the ping queues behind that data, which delays the pong.
     if (hasHeard) this.#heardAtBytes = this.#socket.bytesWritten
     const unheardBytes = this.#socket.bytesWritten - this.#heardAtBytes
     const silenceMsMax = unheardBytes > CONTROL_BACKLOG_BYTES_MAX ? STALL_MS_MAX : SILENCE_MS_MAX
@@ -238,7 +238,7 @@ export class WebSocketConnection {
     this.#webSocket.ping('', false, () => (this.#isPingWaiting = false))
   }
 
-  /** Sends a close frame and destroys the socket at the next sweep. */
+  /** Sends a close frame, and destroys the socket at the next periodic check even if the client has not replied. */
   giveUp(code: number, reason: string): void {
     this.#isGivenUp = true
     this.close(code, reason)
@@ -255,7 +255,7 @@ export class WebSocketConnection {
   }
 
   #deliver(data: Buffer, isBinary: boolean): void {
-    // Only the last frames of an ended socket can arrive while a message is handled. Drop them, as they may depend on its outcome.
+    // Drop frames that arrive while an earlier one is handled, as they may depend on its outcome. This happens only as a socket ends.
     if (this.#isHandling) return
     this.pace.charge(this.#take?.(data, isBinary) ?? 'small', data.length)
     const room = this.room()
@@ -282,7 +282,7 @@ export class WebSocketConnection {
     this.#reader.pump()
   }
 
-  /** A client that pings without reading must not grow the buffer. RFC 6455 allows replying to the latest ping only. */
+  /** Replies to a ping. If the client is not reading, only its latest ping gets a pong (RFC 6455 allows it), so the buffer cannot grow. */
   #answerPing(data: Buffer): void {
     if (!this.isOpen) return
     if (this.#drain.waitingBytes <= CONTROL_BACKLOG_BYTES_MAX) {

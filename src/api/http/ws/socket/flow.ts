@@ -10,24 +10,24 @@ import type { WebSocketConnection } from './connection.ts'
 export interface FlowOptions {
   readonly subscription: Pick<TopicSubscription, 'next' | 'stop'>
   readonly connection: WebSocketConnection
-  /** The initial credit. If undefined, only the socket limits the flow. */
+  /** The records and bytes that the client initially allows the broker to send. If undefined, only socket backpressure applies. */
   readonly credit: Credit | undefined
   /** Encodes records as complete frames. Called once for each chunk that is sent, in order. */
   readonly encode: (chunk: Chunk) => readonly Buffer[]
-  /** Lets the subscription go on after it has failed, or rethrows the error. */
+  /** Called when a read fails. It either repairs the subscription so that reading can continue, or rethrows the error. */
   readonly recover?: (error: unknown) => void
   /** Records the time spent on scheduling and encoding. */
   readonly fanOut: StageTime
 }
 
 /**
- * Moves records from the log to one subscription, limited by its credit and by the socket. It reads one chunk ahead of
- * the credit, so that heartbeats can report lag to a subscriber without credit.
+ * Sends records from the log to one subscription, limited by the client's flow-control credit and by socket backpressure. It reads one
+ * chunk ahead, so that heartbeats can report lag even to a subscriber without credit.
  */
 export class Flow {
   readonly #options: FlowOptions
   #credit: Credit | undefined
-  /** Writes of this flow that have not left the process. */
+  /** The number of this subscription's socket writes that have not been passed to the operating system yet. */
   #inFlightCount = 0
   #isStopped = false
   #wake: (() => void) | undefined
@@ -47,7 +47,7 @@ export class Flow {
     this.#wakeUp()
   }
 
-  /** Sends until it is stopped, the socket closes or the subscription ends. Rejects with its error. */
+  /** Sends records until stopped, or until the socket closes or the subscription ends. Rejects if the subscription fails. */
   async run(): Promise<void> {
     const { subscription, recover } = this.#options
     try {
@@ -91,20 +91,20 @@ export class Flow {
     return undefined
   }
 
-  /** Returns false if the flow was stopped or the connection is closed. */
+  /** Writes the chunk's records once the socket has buffer space. Returns false if sending was stopped or the connection is closed. */
   async #send(chunk: Chunk): Promise<boolean> {
     const { connection, encode } = this.#options
     const readAtMs = performance.now()
     const scheduled = READER_SCHEDULER.enter(chunk.byteLength, connection.account.turn)
     if (scheduled !== undefined) await scheduled
     const waitedMs = performance.now() - readAtMs
-    // A drain wakes all flows of the connection, and an earlier one may fill the buffer again.
+    // Check again after each wait: a drain wakes all of the connection's subscriptions, and another may have refilled the buffer.
     for (let room = connection.recordRoom(); room !== undefined; room = connection.recordRoom()) {
       if (this.#isStopped || !connection.isOpen) return false
       await room
     }
     if (this.#isStopped || !connection.isOpen) return false
-    // Time spent waiting for the client does not count as fan-out time.
+    // Restart the clock, so that the fan-out latency metric excludes the wait for the client.
     const hasRoomAtMs = performance.now()
     if (this.#credit === undefined) {
       connection.writeRecords(encode(chunk))
@@ -112,7 +112,7 @@ export class Flow {
       const sizesBytes = sizesOf(chunk)
       this.#credit = spent(this.#credit, sizesBytes)
       this.#inFlightCount++
-      // A client may return the credit for each record.
+      // Exempt one reply frame per record from the rate limit, because the client may send a `credit` frame for each.
       connection.pace.expect(sizesBytes.length)
       connection.writeRecords(encode(chunk), () => {
         this.#inFlightCount--
@@ -134,7 +134,7 @@ export class Flow {
 
 const sizes = new WeakMap<CommittedBatch, readonly number[]>()
 
-/** The byte credit that each record costs. Computed once per batch for all readers. */
+/** How many bytes of flow-control credit each record of the chunk uses. Computed once per batch for all readers. */
 function sizesOf({ batches, fromOffset, nextOffset }: Chunk): readonly number[] {
   const [first] = batches
   const isOneWhole = batches.length === 1 && first!.baseOffset >= fromOffset && first!.endOffset <= nextOffset

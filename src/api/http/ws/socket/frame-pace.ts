@@ -2,18 +2,18 @@ import { FairScheduler } from '../../../../base/pools/fair-scheduler.ts'
 import { SMALL_COST, type Meter } from '../../../../services/access/limits/meter.ts'
 import type { ConnectionAccount } from '../../../service/resources/connection-account.ts'
 
-/** The cost class of a client frame. A `small` frame only controls work that a request has started. */
+/** How a client frame is charged to rate limits. `small` is for frames that only steer existing work, such as acks and credit. */
 export type FrameCost = 'small' | 'request' | 'produce'
 
-/** A `small` frame with more bytes than this is charged as several frames. */
+/** A control frame (cost class `small`) is charged as one frame for each this many bytes. */
 const SMALL_FRAME_BYTES = 4 * 1024
-/** Enough for an ack and a credit frame for each record that a worker can hold. */
+/** The most reply frames that can be exempt from rate limits at once: an ack and a credit frame for each record that a worker can hold. */
 const PREPAID_MAX = 20_000
-/** A client takes its turn with the others after this many frames of one read, so one that sends a few acks never queues. */
+/** After this many frames from one socket read, a client must yield to other connections. One that sends a few acks never has to. */
 const FRAMES_PER_TURN = 16
-/** Starting a subscription takes as long as this many other frames. */
+/** The scheduling cost of a request frame such as `subscribe`, which takes as long to handle as this many other frames. */
 const FRAMES_PER_REQUEST = 64
-/** A few milliseconds of work. A process has one event loop, so all its sockets share it. */
+/** Shares frame handling fairly among all sockets of the process. 512 frames per event loop iteration take a few milliseconds. */
 const FRAME_SCHEDULER = new FairScheduler(512)
 
 /**
@@ -26,7 +26,7 @@ export class FramePace {
   readonly #isOpen: () => boolean
   #prepaidCount = 0
   #frameCount = 0
-  /** The cost class of the frames since the last wait. */
+  /** Which rate limits the next `wait` must check, based on the frames charged since the last one. Undefined if none was charged. */
   #owed: FrameCost | undefined
 
   constructor(account: ConnectionAccount, meter: Meter | undefined, isOpen: () => boolean) {
@@ -35,17 +35,17 @@ export class FramePace {
     this.#isOpen = isOpen
   }
 
-  /** The broker has sent something that asks for this many small frames in reply. Those are free. */
+  /** Exempts this many upcoming control frames from the rate limit, because the broker has sent something that asks for them in reply. */
   expect(frameCount: number): void {
     this.#prepaidCount = Math.min(PREPAID_MAX, this.#prepaidCount + frameCount)
   }
 
-  /** The socket has delivered more bytes. */
+  /** Called for each socket read. Restarts the frame count, unless the client already has to yield to other connections. */
   beginRead(): void {
     if (this.#frameCount < FRAMES_PER_TURN) this.#frameCount = 0
   }
 
-  /** Each fragment of a message counts towards a turn. */
+  /** Counts one frame, or one fragment of a message, towards the limit at which the client must yield to other connections. */
   countFrame(): void {
     this.#frameCount++
   }

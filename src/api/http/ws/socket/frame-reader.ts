@@ -5,13 +5,13 @@ import { takeDataListener } from '../../../../base/listener/node-internals.ts'
 const CLOSE_OPCODE = 0x8
 const FIN = 0x80
 const MASK_BYTES = 4
-/** When a socket ends while frames wait, this many are still handled, such as a worker's last acks and its close frame. */
+/** The most buffered frames that are still handled after the socket ends, such as a worker's last acks and its close frame. */
 const LAST_FRAMES_MAX = 64
 
 export interface FrameReaderOptions {
-  /** While this is true, frames wait. Call `pump` when it has changed. */
+  /** While this returns true, no frames are passed to `ws`. Call `pump` once it is false again. */
   readonly isHolding: () => boolean
-  /** `ws` has handled one frame. */
+  /** Called after the `ws` library has handled each frame. */
   readonly onFrame: () => void
 }
 
@@ -22,17 +22,17 @@ export interface FrameReaderOptions {
 export class FrameReader {
   readonly #options: FrameReaderOptions
   readonly #parse: (bytes: Buffer) => void
-  /** Bytes that have arrived and have not been passed on. The socket is paused meanwhile, so this is one read. */
+  /** Received bytes that were not passed to `ws` yet. The socket is paused meanwhile, so they come from a single read. */
   #unread: Buffer | undefined
   /** The current frame's header so far, without its mask. */
   readonly #header: number[] = []
-  /** The rest of the current frame. Undefined until its header is complete. */
+  /** How many bytes of the current frame are still to come. Undefined until its header is complete. */
   #leftBytes: number | undefined
-  /** `ws` holds fragments of a message. */
+  /** Whether the `ws` library is in the middle of a fragmented message. */
   #isFragmented = false
   #isOver = false
 
-  /** Call it right after the upgrade, when the socket's latest `data` listener is that of `ws`. */
+  /** Takes over the socket's input from `ws`. Call it right after the upgrade, while the last `data` listener is still that of `ws`. */
   constructor(webSocket: WebSocket, socket: Socket, options: FrameReaderOptions) {
     this.#options = options
     this.#parse = takeDataListener(socket)
@@ -43,7 +43,7 @@ export class FrameReader {
     socket.on('data', receive)
     const end = (): void => {
       socket.off('data', receive)
-      // `ws` would parse what a paused socket has buffered, and skip the frames that wait here.
+      // Take the socket's buffered bytes first. Otherwise `ws` would parse them itself, and skip the earlier frames that are queued here.
       const buffered =
         socket.readableLength === 0 ? null : (socket.read(socket.readableLength) as Buffer | null)
       if (buffered !== null) this.#add(buffered)
@@ -99,7 +99,7 @@ export class FrameReader {
   }
 }
 
-/** `ws` keeps the pieces of an unfinished message. A view of one byte would keep a whole socket read in memory. */
+/** Copies a view into its own buffer. `ws` keeps the parts of an unfinished message, and a tiny view would retain a whole socket read. */
 function detached(piece: Buffer): Buffer {
   if (piece.byteLength === piece.buffer.byteLength) return piece
   const copy = Buffer.allocUnsafeSlow(piece.byteLength)
@@ -107,7 +107,7 @@ function detached(piece: Buffer): Buffer {
   return copy
 }
 
-/** The bytes of a frame after this header, or undefined if it is incomplete (RFC 6455, 5.2). `ws` rejects invalid ones. */
+/** The size of a frame's mask and payload, or undefined if its header is incomplete (RFC 6455, 5.2). `ws` rejects invalid headers. */
 function bytesAfter(header: readonly number[]): number | undefined {
   if (header.length < 2) return undefined
   const short = header[1]! & 0x7f

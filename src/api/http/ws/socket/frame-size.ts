@@ -4,14 +4,14 @@ import { recordCountIn, recordsOf, type Chunk } from '../../../service/read/chun
 
 /** The largest message that the broker sends. One record of 1 MiB fits even if JSON escapes each of its bytes. */
 export const SERVER_FRAME_BYTES_MAX = 8 * 1024 * 1024
-/** The smallest limit that a subscriber may ask for. A reference to a record fits, with the longest topic name. */
+/** The smallest frame size limit that a subscriber may set. The stub for an oversized record still fits, with the longest topic name. */
 export const FRAME_LIMIT_BYTES_MIN = 1024
 
-/** JSON writes a control character as six bytes. */
+/** The worst-case size of one byte in JSON: a control character takes a six-byte escape. */
 const ESCAPED_BYTES = 6
-/** Topic name, position, timestamp, field names, and the punctuation of 64 headers. */
+/** The most JSON overhead per record: topic name, position, timestamp, field names, and the punctuation of 64 headers. */
 const RECORD_ENVELOPE_BYTES = 1024
-/** Leaves room for the subscription's name and the cursor. */
+/** The space for records in one frame. The rest is reserved for the subscription id and the cursor. */
 const RECORDS_BYTES_MAX = SERVER_FRAME_BYTES_MAX - 16 * 1024
 
 /** Splits a chunk into parts that each fit one `records` frame. Assumes the worst case to avoid encoding twice. */

@@ -1,6 +1,6 @@
 import { invariant } from '../../../../base/invariant.ts'
 
-/** RFC 6455 section 5.2: whole messages from the server, never masked. */
+/** The WebSocket frame types that the broker encodes itself. They are never fragmented or masked (RFC 6455, section 5.2). */
 export type Opcode = 'text' | 'binary' | 'ping'
 
 const FIRST_BYTE: Readonly<Record<Opcode, number>> = { text: 0x81, binary: 0x82, ping: 0x89 }
@@ -32,7 +32,7 @@ export function writeHeader(bytes: Buffer, at: number, opcode: Opcode, payloadLe
   return at + 10
 }
 
-/** `text` has at most 125 ASCII characters. The client's pong repeats it. */
+/** Encodes a WebSocket ping. `text` may have at most 125 ASCII characters, and the client's pong echoes it. */
 export function pingFrame(text: string): Buffer {
   const bytes = Buffer.allocUnsafe(headerLength(text.length) + text.length)
   bytes.write(text, writeHeader(bytes, 0, 'ping', text.length), 'latin1')

@@ -13,12 +13,12 @@ import { frameSizedSlices } from './frame-size.ts'
 import { pingFrame } from './frame.ts'
 
 const PINGS_PER_LEASE = 6
-/** A lease can last hours, but a client that was briefly silent should not wait that long for records. */
+/** The longest ping interval. A lease can last hours, but a briefly silent client should not wait that long to get records again. */
 const INTERVAL_MS_MAX = 15_000
 
-/** Everything that differs between a session and a simple WebSocket. */
+/** The parts of a group subscription that differ between a multiplexed session and a single-subscription WebSocket. */
 export interface GroupOutput extends Pick<WorkerLink, 'report' | 'fail'> {
-  /** With automatic acks, a ping follows this many records, so that a slow reader keeps showing progress. */
+  /** With automatic acks, a ping is sent after this many records, and its pong acks them. A slow reader thus keeps showing progress. */
   readonly recordsPerPing: number
   /** Encodes records of one partition as complete frames. */
   readonly encode: (records: readonly GroupRecord[], lease: RecordLease) => readonly Buffer[]
@@ -51,16 +51,16 @@ export class GroupSocket implements WorkerLink, LeaseHolder {
   }
 
   /**
-   * Pings sit between the records. With one ping behind 1,000 records, a slow reader whose library replies only when the
-   * application has read up to the ping would lose its lease and start over forever.
+   * Sends records, interleaved with pings if acks are automatic. With only one ping after 1,000 records, a slow reader whose library
+   * replies only when the application has read that far would lose its lease and start over forever.
    */
   send(...[records, lease, onReceived]: Parameters<WorkerLink['send']>): void {
     const { encode, recordsPerPing } = this.#output
-    // A client may acknowledge each record, and return its credit.
+    // Exempt two reply frames per record from the rate limit: the client may send an `ack` and a `credit` frame for each.
     this.#connection.pace.expect(2 * records.length)
     for (const slice of frameSizedSlices(records, onReceived === undefined ? Infinity : recordsPerPing)) {
       this.#connection.writeRecords(encode(slice, lease))
-      // Only the ids wait for the pong, because the records would keep their batches in memory.
+      // Keep only the record ids until the pong arrives, because the records would keep their batches in memory.
       if (onReceived !== undefined)
         this.#pings.requestReceipt(this, onReceived.bind(undefined, slice.map(idOf)))
     }
@@ -105,7 +105,7 @@ export class Pings {
   readonly #sendHeartbeat: (() => void) | undefined
   readonly #ticker: Ticker
   readonly #holders = new Set<LeaseHolder>()
-  /** By ping number, in ascending order. */
+  /** The callbacks that wait for a pong, by ping number in ascending order. */
   readonly #receipts = new Map<number, { readonly owner: object; readonly onReceived: () => void }>()
   #lastNumber = 0
   #heardAtMs: number
@@ -125,12 +125,12 @@ export class Pings {
     return this.#timers.nowMs() - this.#heardAtMs
   }
 
-  /** Pings often enough for the holder's lease. Call it again when the lease changes, which a heartbeat then reports. */
+  /** Pings often enough for this subscription's lease. Call it again when the lease changes; a heartbeat then reports the new lease. */
   watch(holder: LeaseHolder): void {
-    // Without holders there were no pings, so the client had no reason to send anything.
+    // Restart the silence timer for the first subscription: no pings were sent before, so the client had no reason to send anything.
     if (this.#holders.size === 0) this.#heardAtMs = this.#timers.nowMs()
     const isCovered = this.#holders.size > 0 && this.#ticker.intervalMs <= holder.leaseMs / PINGS_PER_LEASE
-    // A heartbeat lists all subscriptions, so one for each new subscription would take quadratic time.
+    // Send a heartbeat now only if needed. Each lists all subscriptions, so one per new subscription would take quadratic time.
     const isDue = this.#holders.has(holder) || !isCovered
     this.#holders.add(holder)
     if (isDue) this.#ticker.runNow()
@@ -159,7 +159,7 @@ export class Pings {
     for (const holder of this.#holders) holder.tick()
   }
 
-  /** RFC 6455 allows a client to reply only to the latest ping, and to send pongs of its own. */
+  /** Confirms all pings up to this number, and ignores unknown pongs. RFC 6455 allows skipped pings and unsolicited pongs. */
   #confirm(pongNumber: number): void {
     if (!Number.isInteger(pongNumber) || pongNumber > this.#lastNumber) return
     for (const [number, { onReceived }] of this.#receipts) {

@@ -23,7 +23,7 @@ export interface ServedSocket {
   terminate(): void
 }
 
-/** A gateway's open WebSockets and pending handshakes: their timeouts, and their end when the broker stops. */
+/** Tracks a gateway's open WebSockets and pending handshakes, enforces their timeouts, and closes them when the broker stops. */
 export class Subscribers {
   readonly #timers: Timers
   readonly #sessions = new Set<ServedSocket>()
@@ -75,7 +75,7 @@ export class Subscribers {
     )
     const timer = this.#timers.later(() => {
       for (const session of this.#sessions) session.terminate()
-      // Do not wait any longer for a coordinator to confirm acks. The leases cover that case.
+      // Stop waiting for coordinators to confirm acks. If an ack was lost, the lease expires and its records are delivered again.
       this.#sessions.clear()
       this.#settle()
     }, GOAWAY_MS + CLOSE_MS_MAX)
@@ -117,7 +117,7 @@ export class Subscribers {
     if (this.#isClosing) session.close(CLOSE_CODE.STOPPING, 'The broker is shutting down')
   }
 
-  /** All subscribers share one timer. It runs only while there are subscribers. */
+  /** Starts the one timer that checks all open sockets for timeouts. It runs only while there are any. */
   #scheduleSweep(): void {
     this.#sweeps = new Ticker(this.#timers, SWEEP_MS, () => {
       const nowMs = this.#timers.nowMs()

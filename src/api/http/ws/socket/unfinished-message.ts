@@ -6,9 +6,9 @@ import type { FrameReader } from './frame-reader.ts'
 
 /** The memory of a buffered socket read besides its content. */
 const CHUNK_OVERHEAD_BYTES = 200
-/** This many bytes are not charged, because the count can include fragment headers of earlier messages. */
+/** An unfinished message up to this size is not charged to the pool, because the count can include headers of earlier fragments. */
 const FREE_BYTES = 1_024
-/** The size of one socket read. A message that holds less has no time limit. */
+/** The size of one socket read. A partly received message that is smaller than this never times out. */
 const SMALL_BYTES = 64 * 1024
 /** The header of a client frame: two bytes and a four-byte mask. Long payloads add a length field. */
 const HEADER_BYTES = 6
@@ -21,7 +21,7 @@ export class UnfinishedMessage {
   #heldBytes = 0
   #chunkCount = 0
   #lastChunkBytes = 0
-  /** The sweep at which the current message was first seen. */
+  /** When the periodic timeout check first saw the current unfinished message. */
   #sinceMs: number | undefined
 
   constructor(
@@ -30,7 +30,7 @@ export class UnfinishedMessage {
     reader: Pick<FrameReader, 'isEmpty'>,
   ) {
     const claim = (this.#claim = account.claim('frames'))
-    // The listener of `ws` runs between these two, and emits the messages that are complete. They are never charged.
+    // Count bytes before `ws` parses a chunk, and charge them afterwards, so that messages completed by the chunk are never charged.
     socket.prependListener('data', (chunk: Buffer) => {
       this.#heldBytes += this.#lastChunkBytes = chunk.byteLength
       this.#chunkCount++
@@ -55,19 +55,17 @@ export class UnfinishedMessage {
     return nowMs - (this.#sinceMs ?? nowMs) >= timeoutMs
   }
 
-  /**
-   * Any remaining bytes came in the last chunk. This bound also discards fragment headers, which `ws` does not report.
-   */
+  /** Stops counting a completed message. Only the last chunk's bytes can remain; that cap also drops fragment headers, which `ws` hides. */
   #end(payloadBytes: number): void {
     const left = this.#heldBytes - frameBytes(payloadBytes)
     this.#heldBytes = Math.max(0, Math.min(left, this.#lastChunkBytes))
-    // Release the bytes here: a message that has waited for its turn ends without another socket read.
+    // Release the memory here, because a message that was held back by throttling completes without another socket read.
     this.#claim.give(this.#claim.amount - this.#heldBytes)
     this.#chunkCount = 1
     this.#sinceMs = undefined
   }
 
-  /** Pings and pongs can arrive between the fragments of a message without ending it. */
+  /** Subtracts a ping or pong from the buffered bytes. These can arrive between the fragments of a message without ending it. */
   #pass(payloadBytes: number): void {
     this.#heldBytes = Math.max(0, this.#heldBytes - frameBytes(payloadBytes))
   }

@@ -58,8 +58,8 @@ export class ClassicRequests {
   }
 
   /**
-   * The member gets its assignment even if the next round has begun. Cooperative members begin it as soon as they have their
-   * own, and would otherwise keep a slower one from ever learning what it must give up.
+   * Answers SyncGroup. The member gets its assignment even if the next rebalance has begun. Cooperative members start that as soon as they
+   * have their own assignment, so a slower member might otherwise never learn what it must give up.
    */
   async assignment(name: string, sync: ClassicSync): Promise<Pending<ClassicAssignment>> {
     await this.#leadership.confirm()

@@ -43,7 +43,7 @@ export async function lookUpConsumer(
   }
 }
 
-/** Only a heartbeat that changes something reaches the log. */
+/** Handles a heartbeat of a KIP-848 or share group member. It is written to the log only if it changes the state. */
 export async function hearConsumer(
   { leadership, kafkaSessions, members }: Coordinator,
   beat: BeatCommand,
@@ -53,7 +53,7 @@ export async function hearConsumer(
   const consumer = findConsumer(machine.kafka.groups.get(beat.name), beat)
   if (!isKafkaRejection(consumer) && beat.epoch > 0) {
     if (!kafkaSessions.hear(consumer)) return { rejected: 'UNKNOWN_MEMBER_ID' }
-    // The status of each topic's group shows when the member was heard.
+    // Record the heartbeat in each subscribed topic's group too, because their status shows when the member was last heard.
     const id = { member: nameInGroups(consumer), instance: KAFKA_INSTANCE }
     const groups = membershipsOf(consumer, machine.named(beat.name)).map(({ group }) => group.id)
     members.leases.hear(groups.map((group) => ({ ...id, group, client: 'new', leased: 0, seen: 0 })))
@@ -62,7 +62,7 @@ export async function hearConsumer(
   if (answer !== undefined) return answer
   const first = await leadership.submit(beat)
   if (isKafkaRejection(first)) return first
-  // The rebalance runs at the end of that entry. The member gets its outcome now, instead of with the next heartbeat.
+  // The rebalance ran after the heartbeat was applied. Repeat the heartbeat, so that the member gets its new assignment now.
   const again = { ...beat, epoch: beat.epoch || first.epoch }
   const second = machine.answerConsumer(again) ?? (await leadership.submit(again))
   return isKafkaRejection(second) ? second : { ...second, created: first.created }

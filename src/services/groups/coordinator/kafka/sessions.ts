@@ -49,7 +49,7 @@ export class KafkaSessions {
     return Math.floor(ranMs - (this.#sessions.get(id)?.heardAtMs ?? ranMs))
   }
 
-  /** Follows the machine, not the callers, because a join can be applied after its caller has given up. */
+  /** Updates a member's session from the applied state. Requests cannot drive this: a join may apply after its caller gave up. */
   #track(member: Member): void {
     const { id, group } = member
     const current = (member.kind === 'consumer' ? group.consumers : group.members).get(member.member)

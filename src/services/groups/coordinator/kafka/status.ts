@@ -6,7 +6,7 @@ import { sortedById, type ConsumerGroup } from '../../machine/state.ts'
 import type { Coordinator } from '../coordinator.ts'
 import type { ShardLeadership } from '../leadership.ts'
 
-/** Kafka's consumers commit every 5 s by default, and Streams every 30 s. Younger records may well be finished. */
+/** How long a finished record may stay uncommitted. By default, Kafka's consumers commit every 5 s, and Streams every 30 s. */
 const COMMIT_DELAY_MS = 35_000
 
 export interface KafkaUse {

@@ -44,7 +44,7 @@ export class LagSamples {
     })
   }
 
-  /** Oldest first. The group is sampled from now on, if necessary in place of another one. */
+  /** The group's lag samples, oldest first. It is sampled from now on, evicting the least recently requested group if necessary. */
   of(group: ConsumerGroup): LagSample[] {
     const history = this.#activate(group)
     this.#histories.delete(group)
@@ -65,7 +65,7 @@ export class LagSamples {
     return { appended: perSecond('appended'), done }
   }
 
-  /** The attempts that ended in the window of the rates, or since then. */
+  /** The successful and failed attempts since the start of the last `RATE_INTERVALS` sampling intervals. */
   lately(group: ConsumerGroup): { done: number; failed: number } {
     const history = this.#histories.get(group)
     const first = history && (history.samples.at(-RATE_INTERVALS - 1) ?? history.origin)
@@ -91,7 +91,7 @@ export class LagSamples {
       const { samples } = history
       const sample = this.#sample(group)
       if (sample !== undefined) {
-        // A group whose workers have died no longer changes, but its lag still grows.
+        // A changing lag also counts as activity: a group whose workers have died no longer changes, but its lag still grows.
         if (sample.lag !== samples.at(-1)?.lag) history.activeAtMs = clock.nowMs()
         if (samples.push(sample) > windowMs / intervalMs + 1) samples.shift()
       }
@@ -100,7 +100,7 @@ export class LagSamples {
     if (this.#histories.size === 0) this.#ticker.intervalMs = Infinity
   }
 
-  /** Undefined if the end of a partition is unknown, because the sum would then show a false drop. */
+  /** Measures the group's total lag. Undefined if a partition's end is unknown, because the total would show a false drop. */
   #sample(group: ConsumerGroup): Sample | undefined {
     const { host, machine } = this.#leadership
     const ranges = host.ends.of(group.topicId)
@@ -123,7 +123,7 @@ export class LagSamples {
   }
 }
 
-/** Expiries are not counted, because they do not show that a worker exists. */
+/** The group's totals of finished and failed attempts. Expired leases are left out, as they do not show that a worker exists. */
 function attemptsOf({ counters: { done, failed } }: ConsumerGroup) {
   return { done, failed }
 }

@@ -20,18 +20,18 @@ import type { GroupKey, ShardLeadership } from '../leadership.ts'
 import { CALL_SCAN_BYTES } from '../lookahead.ts'
 
 const ERRORS_MAX = 50
-/** A stored reason is cut after a number of bytes, so its end depends on the length of its ids. */
+/** Error patterns are cut at this length, since stored reasons are truncated at a point that varies with the ids in them. */
 const PATTERN_CHARS_MAX = 120
 const NO_REASON = '(no reason)'
-/** Deriving this many patterns takes a few milliseconds. */
+/** How many error patterns are derived before yielding to the event loop. That takes a few milliseconds. */
 const PATTERNS_PER_TURN = 1_000
 
-/** A number behind a word that announces a code, or one that may be an error of HTTP or SMTP. An id such as 404 stays too, which is harmless. */
+/** Matches a status code: a number after a word like "status", or any 4xx or 5xx. Mistaking an id such as 404 for one is harmless. */
 const STATUS =
   /(?:\b(?:status|code|http|smtp|err(?:no|or)|sqlstate|exit|signal)[ :=]{1,3}\d{1,5}|(?<![\w./#@+-]|\d[:,])[45]\d\d)\b(?![.@:,-]\w)/iu
 const WORD = /[\p{L}\p{N}_@+-]+(?:\.[\p{L}\p{N}_@+-]+)*/u
 const STATUS_OR_WORD = new RegExp(`(${STATUS.source})|${WORD.source}`, 'giu')
-/** A number or a word with one, an address, a hash, or an id like `cus_NffrFeUfNVxHib`. */
+/** Matches words that look like ids: anything with a digit, an email address, a hex hash, or the form `cus_NffrFeUfNVxHib`. */
 const ID = /\d|.@.|^[a-f]{8,}$|^[a-z]{2,5}_(?=.*[a-z])(?=.*[A-Z])[A-Za-z]{8,}$/
 
 const patterns = new WeakMap<OpenRecord, string>()
@@ -59,7 +59,7 @@ export function momentOf({ host, machine, time }: ShardLeadership, group: Consum
   }
 }
 
-/** The record that has run longest comes first. Others are sorted by partition, then by offset. */
+/** Lists a page of unfinished records. Leased ones are sorted longest-running first, and others by partition and offset. */
 export async function listRecords(
   coordinator: Coordinator,
   key: GroupKey,
@@ -75,7 +75,7 @@ export async function listRecords(
   visitSelected(leadership, group, selection, (record) => {
     total++
     if ((after && byPlace(record, after) <= 0) || (last && byPlace(record, last) > 0)) return
-    // Sorting all records would stop the broker for too long.
+    // Cut the list back to `limit` whenever it doubles. Sorting all records at once would block the event loop for too long.
     if (records.push(record) === 2 * limit) last = cut().at(-1)
   })
   return { records: cut(), total, open: group.open }
@@ -107,7 +107,7 @@ export interface ActRequest extends Pick<ActCommand, 'request' | 'action'> {
   readonly records: readonly RecordId[] | RecordSelection
 }
 
-/** The command names each record, so replicas need not agree on which errors count as the same. */
+/** Applies an operator's action. A filter by error is resolved to offsets here, so replicas need not agree on which errors match. */
 export async function act(coordinator: Coordinator, { key, request, action, records: chosen }: ActRequest) {
   const { leadership } = coordinator
   const group = await currentGroup(coordinator, key, 'change')
@@ -115,7 +115,7 @@ export async function act(coordinator: Coordinator, { key, request, action, reco
   const records: RecordId[] = []
   if ('state' in chosen) visitSelected(leadership, group, chosen, (record) => records.push(record))
   else {
-    // The machine does not know whether the record at an ordered position exists yet.
+    // Do not park offsets beyond the log end in an ordered group. The state machine cannot tell that no record exists there yet.
     const { endOf } = momentOf(leadership, group)
     const isDoubtful = action === 'park' && group.mode === 'ordered'
     records.push(...chosen.filter(({ partition, offset }) => !isDoubtful || offset < (endOf(partition) ?? 0)))
@@ -141,7 +141,7 @@ async function currentGroup(
   return group
 }
 
-/** Works in short turns, because 100,000 patterns at once would hold up the heartbeats. */
+/** Caches the error pattern of each failed record. It yields regularly, because 100,000 patterns at once would delay heartbeats. */
 async function derivePatterns({ clock }: ShardLeadership, group: ConsumerGroup): Promise<void> {
   let count = 0
   for (const { records } of group.partitions) {

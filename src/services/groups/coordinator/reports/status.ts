@@ -21,11 +21,11 @@ import { CONCURRENT_CALLS_MAX } from '../../consumed/log-ends.ts'
 const GROUPS_PER_TURN = 200
 /** The bytes that a report on many groups reads ahead for each group. */
 const GLANCE_BYTES = 256 * 1024
-/** A record holds up its ordered partition for more than a moment after this many failures, or with such a delay. */
+/** An ordered partition counts as stuck after this many failures of one record, or if its retry is over `STUCK_DELAY_MS` away. */
 const STUCK_FAILURES = 3
 const STUCK_DELAY_MS = 60_000
 
-/** The oldest record of an idle group stays the same, so a scrape need not read it again. */
+/** Caches when each partition's oldest unfinished record was appended, so that metrics scrapes do not reread it for idle groups. */
 const oldestRecords: AppendTimes = new WeakMap()
 const unreadRecords: AppendTimes = new WeakMap()
 type AppendTimes = WeakMap<GroupPartition, { readonly offset: number; readonly atMs: number }>
@@ -74,7 +74,7 @@ export async function summarizeGroups(
   return summaries
 }
 
-/** Uses the log ends that this broker already knows. */
+/** Computes a group's summary and the status of its partitions, from the log ends that this broker already knows. */
 export async function measure(coordinator: Coordinator, group: ConsumerGroup, topic: Topic) {
   const { leadership, fetches, lagSamples } = coordinator
   await lookAhead(coordinator, group, GLANCE_BYTES)
@@ -149,7 +149,7 @@ function lookAhead({ lookahead }: Coordinator, group: ConsumerGroup, bytesMax: n
   return lookahead.isNeeded(group) ? lookahead.look(group, bytesMax) : undefined
 }
 
-/** Adds the records that a transaction holds back to the lag. The verdict's state ignores them, because no worker could take them. */
+/** Adds records hidden by an open transaction to the reported lag. The health rules leave them out, as no worker could take them. */
 function withHeldBack(
   summary: GroupSummary,
   partitions: GroupPartitionStatus[],
@@ -214,7 +214,7 @@ function surveyWork(leadership: ShardLeadership, group: ConsumerGroup) {
   return { work, overdueMs }
 }
 
-/** The age of the oldest record that waits only for its turn: undefined without one, and Infinity if it cannot be read. */
+/** The age of the oldest new record that only waits for a worker. Undefined if there is none, and Infinity if it cannot be read. */
 async function unreadAgeMs(
   { leadership, lookahead }: Coordinator,
   group: ConsumerGroup,

@@ -1,4 +1,4 @@
-// The one place that judges a group. The API, the commands and the console only show what it says.
+// Derives a group's health state and the message that explains it (its verdict). The API, CLI and console only display the result.
 import { sh } from '../../../../base/codec/shell-word.ts'
 import { plural } from '../../../../base/display/words.ts'
 import { roughDurationText } from '../../../../base/time/duration.ts'
@@ -21,12 +21,12 @@ import {
 } from '../../port/status.ts'
 import type { DeadLetterObstacle } from '../dead-letters.ts'
 
-/** Records that have waited for less than this have only just arrived. */
+/** Records that have waited for less than this count as just arrived, and do not make the group count as behind. */
 const FRESH_MS = 5_000
-/** Longer than the window of the rates, so that a new worker has had time to finish a record. */
+/** A group counts as stalled after this long. It exceeds the period over which rates are averaged, so new workers have time. */
 const STALLED_MS = 60_000
 const LONG_RUNNING_MS = 600_000
-/** Fewer consecutive failures than this may be chance. */
+/** A group counts as failing only after this many consecutive failures, because fewer may be chance. */
 const FAILURES_MIN = 10
 /** Rates that differ by less than this share count as equal, so that noise does not flip the state. */
 const RATE_NOISE = 0.05
@@ -42,7 +42,7 @@ export interface Facts extends Omit<GroupSummary, 'verdict'> {
   readonly heldBack?: readonly (HeldBack & { readonly partition: number })[]
   /** An open transaction that acknowledges records of the group. */
   readonly transaction?: TransactionRef | undefined
-  /** That transaction has held offsets of the group for more than a moment. */
+  /** Whether an open transaction has kept offsets of the group staged for at least `HELD_BACK_MS`. */
   readonly hasHeldOffsets?: boolean
   readonly partitionCount: number
   readonly lost: number
@@ -53,7 +53,7 @@ export interface Facts extends Omit<GroupSummary, 'verdict'> {
   /** Compaction or an erasure has removed records of the topic. */
   readonly isRewritten?: boolean
   readonly deadLetterObstacle: DeadLetterObstacle | undefined
-  /** Waiting records that have failed. The others were postponed, or wait for their key. */
+  /** How many waiting records have failed before. Other waiting records were postponed, or are behind one with the same key. */
   readonly retrying: number
   /** Running records that have had an attempt before. */
   readonly rerunning: number
@@ -68,7 +68,7 @@ export interface Facts extends Omit<GroupSummary, 'verdict'> {
   readonly stuck: readonly UnfinishedRecord[]
   /** Fetches that wait for records. */
   readonly idleFetches: number
-  /** Attempts that ended in the window of the rates, or since then. */
+  /** How many attempts have succeeded and failed recently: since the start of the period over which the rates are averaged. */
   readonly lately: { readonly done: number; readonly failed: number }
 }
 
@@ -81,7 +81,7 @@ const BLOCKS = {
   shard: 'The groups in its shard have too many unfinished or parked records, so it starts no new ones.',
 }
 
-/** The first rule that applies names the state. */
+/** The rules for a group's health state, by priority. The first one that applies determines the state and its message. */
 const RULES: readonly Rule[] = [
   [
     'unknown',
@@ -113,7 +113,7 @@ const RULES: readonly Rule[] = [
     (facts) => (facts.heldBack ?? []).length > 0 || waitsForOffsets(facts),
     (facts) => (facts.lag > 0 ? behind(facts) : ''),
   ],
-  // A worker in the progress group of a redrive would make it skip dead letters.
+  // A group that tracks the progress of `synod group redrive` must not ask for workers: they would make it skip dead letters.
   [
     'parked',
     (facts) => facts.lag > 0 && progressCommand(facts) !== undefined,
@@ -123,7 +123,7 @@ const RULES: readonly Rule[] = [
   ],
   [
     'no-workers',
-    // Recent attempts count as workers only while the records are fresh, or while there is a backlog for later rules to judge.
+    // No worker is connected. Recent attempts excuse that only if the records are new, or form a backlog that later rules report.
     (facts) => isUnattended(facts) && (!hasWorkers(facts) || (facts.lagMs >= FRESH_MS && !isBehind(facts))),
     (facts) => `${behind(facts)} ${absence(facts)}`,
   ],
@@ -156,13 +156,13 @@ const RULES: readonly Rule[] = [
   ['parked', ({ parked }) => parked > 0, parkedText],
   [
     'retrying',
-    // A new webhook whose URL is wrong must not look fine, even for a moment.
+    // Retries of new records are ignored, except in a webhook without a recent success: a wrong URL must show at once.
     ({ retrying, rerunning, failedInARow, lagMs, name, lately }) =>
       (retrying > 0 || (rerunning > 0 && failedInARow > 0)) &&
       (lagMs === 0 || lagMs >= FRESH_MS || (isWebhookGroup(name) && lately.done === 0)),
     (facts) => (isBehind(facts) ? behind(facts) : facts.retrying > 0 ? '' : workText(facts)),
   ],
-  // Without rates, a group that is stalled or falling behind looks like one that is catching up.
+  // Warn about an old backlog until rates are known, because a stalled group cannot yet be distinguished from a recovering one.
   [
     'pace-unknown',
     ({ rates, backlogMs = 0 }) => rates === undefined && backlogMs >= STALLED_MS,
@@ -195,7 +195,7 @@ export function verdictOf(facts: Facts): GroupVerdict {
   return { state, level: GROUP_STATES[state].level, message }
 }
 
-/** Remarks that are added to the verdict in any state. */
+/** Extra sentences for the group's status message, such as counts of parked or lost records, whatever its health state. */
 function* notes(facts: Facts, state: GroupState): Generator<string> {
   const { parked, retrying, stuck, nextDueInMs, lost, paused, config } = facts
   if (parked > 0 && state !== 'parked') yield `${plural(parked, 'record is', 'records are')} parked.`
@@ -246,8 +246,8 @@ function* transactionNotes(facts: Facts): Generator<string> {
 }
 
 /**
- * Only a success ends this state while failed records are left. A webhook stays in it without them, because its receiver is
- * still broken. So does a group that has moved several of them in a row to its dead-letter topic, where they are out of sight.
+ * Whether many attempts in a row have failed, and failed records remain. A webhook counts as failing even if none remain, as its receiver
+ * is still broken. So does a group that has moved several records in a row out of sight, to its dead-letter topic.
  */
 function isFailing({ failedInARow, retrying, rerunning, name, config }: Facts): boolean {
   if (failedInARow < FAILURES_MIN) return false
@@ -255,7 +255,7 @@ function isFailing({ failedInARow, retrying, rerunning, name, config }: Facts): 
   return config.deadLetterTopic !== null && failedInARow > (config.attemptsMax ?? 0)
 }
 
-/** An HTTP worker is invisible between two requests, so recent attempts also count. */
+/** Whether the group seems to have workers. Recent attempts count too, because an HTTP worker is invisible between requests. */
 function hasWorkers({ members, fetches, lately, kafka }: Facts): boolean {
   return members + fetches + lately.done + lately.failed > 0 || kafka?.hasUnseenWorkers === true
 }
@@ -265,7 +265,7 @@ function isUnattended({ lag, backlogMs, members, fetches, kafka }: Facts): boole
   return lag > 0 && backlogMs !== undefined && members + fetches === 0 && !kafka?.hasUnseenWorkers
 }
 
-/** Records that run, or whose retry is not due, are lag too. But more workers would not shorten it. */
+/** Whether records have waited long for a worker or their key. Running and delayed ones do not count: more workers would not help. */
 function isBehind({ backlogMs = 0, heldByKey, lagMs }: Facts): boolean {
   return backlogMs >= FRESH_MS || (heldByKey > 0 && lagMs >= FRESH_MS)
 }
@@ -353,14 +353,14 @@ function upToDateText(facts: Facts): string {
     return `No new dead letter is in ${topic}. This group only remembers the progress of synod group redrive.`
   if (facts.kafka !== undefined && lag > 0)
     return `${plural(lag, 'recent record is', 'recent records are')} not committed yet. Kafka’s consumers commit only from time to time.`
-  // The rate includes the records that a selection leaves out.
+  // Do not quote the rate for a group with a selection, because it includes the records that the selection skips.
   if (rates?.done && !facts.hasSelection)
     return `It finishes ${rate(rates.done)} records per second, within seconds of their arrival.`
   const text = lag === 0 ? behind(facts) : `${plural(lag, 'record has', 'records have')} only just arrived.`
   return `${text}${hasWorkers(facts) || isWebhookGroup(facts.name) ? '' : ' No worker is asking for records.'}`
 }
 
-/** Includes the records that a transaction holds back, as the lag beside the verdict does. */
+/** Words the lag as a sentence. It includes records hidden by open transactions, to match the `lag` shown next to the message. */
 function behind({ lag: readable, heldBack = [], topic }: Facts): string {
   const lag = heldBack.reduce((sum, each) => sum + each.count, readable)
   return lag === 0 ? `No record of ${topic} is waiting.` : `${plural(lag, 'record')} behind in ${topic}.`

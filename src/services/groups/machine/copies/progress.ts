@@ -29,7 +29,7 @@ import type { Backlog, ConsumerGroup, GroupPartition } from '../state.ts'
 /** Limits the size of a backup. Beyond this many failure reasons, records are copied without theirs. */
 const REASONS_MAX = 4_096
 const DELAY_MS_MAX = 2 ** 40
-/** Lists and dead letters show this time in RFC 3339. */
+/** The latest parking time that a restore accepts. Lists and dead letters show it in RFC 3339, which ends with the year 9999. */
 const PARKED_AT_MS_MAX = Date.UTC(9999, 11, 31)
 
 interface Failures {
@@ -113,7 +113,7 @@ export const PROGRESS = struct<Progress>({
   ),
 })
 
-/** A leased record is copied as if its worker had released it. `at` is the current shard time. */
+/** Encodes a group's unfinished records for a backup, with leased ones as if released. `at` is the current shard time. */
 export function encodeProgress({ partitions }: ConsumerGroup, at: number): string {
   const reasons = new Map<string, number>()
   const failuresOf = ({ attempts, expiries, reason }: Pick<OpenRecord, keyof Failures>): Failures => {
@@ -126,7 +126,7 @@ export function encodeProgress({ partitions }: ConsumerGroup, at: number): strin
   const records: Unfinished[] = []
   const backlogs: Backlog[] = []
   const positions = partitions.map((own): Position => {
-    // A seek that still waits counts as done.
+    // Treat a pending forward seek as complete, and leave out the records that it will skip.
     const skips = (own.seekTo ?? 0) > own.next
     for (const [offset, record] of own.records?.byOffset ?? []) {
       const { state, time, key } = record
@@ -143,7 +143,7 @@ export function encodeProgress({ partitions }: ConsumerGroup, at: number): strin
   return toBytes(PROGRESS, progress).toString('base64')
 }
 
-/** Also refuses progress that exceeds the shard's capacity, because a record that is left out would count as finished. */
+/** Decodes a backup of unfinished records. It is refused unless all fit in the shard, as an omitted one would count as finished. */
 export function decodeProgress(state: ShardState, encoded: string): Progress | ShardRefusal {
   const { totals, kafka } = state
   try {
@@ -167,7 +167,7 @@ export function decodeProgress(state: ShardState, encoded: string): Progress | S
   }
 }
 
-/** Fills a new group. It ignores what lies at or beyond a position, because that is new to the group anyway. */
+/** Loads a backup's unfinished records into a new group. It ignores those at or beyond a position, which are delivered anyway. */
 export function restoreProgress(state: ShardState, group: ConsumerGroup, progress: Progress): void {
   const { mode, config, partitions } = group
   const isByKey = mode === 'queue' && config.order === 'key'

@@ -8,7 +8,7 @@ import type { ShardState } from '../shard-state.ts'
 import { REQUESTS_REMEMBERED, sortedById, type ConsumerGroup } from '../state.ts'
 import type { Staging } from '../transactions/staging.ts'
 
-/** Lost entries have issued ids and fences that clients and output topics still know. New ones must be higher. */
+/** How far a recovery advances the counter of ids and fencing tokens, to pass those that lost entries issued and clients still know. */
 const SERIALS_SKIPPED = 1_000_000_000
 
 interface Parts {
@@ -27,7 +27,7 @@ export function recoverGroups(parts: Parts, { topics }: RecoverCommand): void {
       .map((group) => ({ group, ends, term })),
   )
   state.passLostSerials()
-  // A broker may announce a term again and again, which must not use up the serial numbers.
+  // Advance the counter only if there is something to recover, so that repeated announcements of a term cannot exhaust it.
   if (topics.length === 0 || due.length > 0) state.serial += SERIALS_SKIPPED
   for (const { group, ends, term } of due) {
     if (term !== undefined) {
@@ -44,13 +44,13 @@ export function recoverGroups(parts: Parts, { topics }: RecoverCommand): void {
 }
 
 /**
- * New records will reuse the offsets from `ends` on. Even a group that is behind needs a new source: otherwise an output topic
- * could drop the outputs of those records as duplicates.
+ * Cuts a group back to `ends`, from where new records will reuse offsets. Even a group that is behind gets new producer ids for its outputs
+ * (`Assignment.source`). Otherwise an output topic could drop the results of those new records as duplicates.
  */
 function truncate(parts: Parts, group: ConsumerGroup, ends: readonly GroupPosition[]): void {
   const { state, partitions, staging } = parts
   const { queue } = parts.deliveries
-  // A transaction may have committed the outputs of its staged records, so no other worker may get them.
+  // Expire all deliveries, except those with acks in an open transaction, which may already have committed their outputs.
   if (group.mode === 'queue')
     for (const delivery of sortedById(group.deliveries))
       if (!state.staged.has(delivery.id)) queue.expire(delivery)

@@ -36,7 +36,7 @@ export function findInGeneration(
   return { rejected: 'ILLEGAL_GENERATION' }
 }
 
-/** The one check of every commit, in every protocol. Undefined if the sender may store these offsets now. */
+/** Checks the sender of an offset commit, in any Kafka protocol. Returns undefined if it may store these offsets now. */
 export function checkCommitter(
   state: ShardState,
   command: Omit<StoreCommand, 'kind' | 'mayCreate'>,
@@ -45,7 +45,7 @@ export function checkCommitter(
   const { name, member, instance, generation, topics } = command
   const group = state.kafka.groups.get(name)
   if (generation < 0 && member === '' && instance === undefined) {
-    // Before KIP-447, a producer did not know the generation of its consumer.
+    // Accept a transactional commit without a generation: before KIP-447, a producer did not know that of its consumer.
     if (isTransactional) return undefined
     const hasWorkers = topics.some(({ topicId }) => state.find(topicId, name)?.members.size)
     return hasKafkaMembers(group) || hasWorkers ? UNKNOWN_MEMBER : undefined
@@ -61,7 +61,7 @@ export function checkCommitter(
     : undefined
 }
 
-/** A member's epoch also grows when it gains a partition, so an older one still counts for the partitions that it has held since. */
+/** Checks a KIP-848 commit. Gaining a partition raises the epoch, so an older epoch stays valid for partitions held since then. */
 function checkConsumer(
   state: ShardState,
   group: KafkaGroup,
@@ -80,7 +80,7 @@ function checkConsumer(
       const since = partition && holdings.get(partition)
       if (since !== undefined && partition!.owner !== nameInGroups(consumer)) return UNKNOWN_MEMBER
       if (generation >= (since ?? Infinity)) continue
-      // As in Kafka, a current member may commit any partition. But other workers rely on their fence.
+      // As in Kafka, a member with the current epoch may commit any partition, except one that a non-Kafka worker owns.
       const owner = consumed?.members.get(partition?.owner ?? '')
       if (generation < consumer.epoch || (owner !== undefined && owner.kafka === undefined)) return stale
     }

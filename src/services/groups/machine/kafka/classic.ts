@@ -14,19 +14,19 @@ import type { KafkaResults } from './commands.ts'
 import type { KafkaRegistry } from './registry.ts'
 import { hasKafkaMembers, memberBytes, storedBytes, type ClassicMember, type KafkaGroup } from './state.ts'
 
-/** The first round of a group waits this long for a further member, because members often start together. */
+/** A group's first rebalance waits this long for each further member, because members often start together. */
 const GATHER_MS = 300
-/** A round rewrites the rows of all members, so one member must not be able to end rounds in quick succession. */
+/** The shortest timeout of a rebalance phase. A rebalance rewrites all members' rows, so no member may force them in quick succession. */
 const PHASE_MS_MIN = 2_000
-/** How often a round looks whether other workers have released their partitions. */
+/** How often a rebalance checks whether non-Kafka workers have released their partitions. */
 const HANDOVER_POLL_MS = 250
-/** A round that waits for absent static members checks again after this time. */
+/** A rebalance that waits for absent static members checks again after this time. */
 const ABSENT_POLL_MS = 5_000
 
 const INCONSISTENT: KafkaRejection = { rejected: 'INCONSISTENT_GROUP_PROTOCOL' }
 const FULL: KafkaRejection = { rejected: 'GROUP_MAX_SIZE_REACHED' }
 
-/** Kafka's classic protocol: members join a round, and their leader assigns opaque bytes. See DESIGN.md in this folder. */
+/** Kafka's classic group protocol: members join a rebalance (a round), and their leader sends opaque assignments. */
 export class ClassicGroups {
   readonly #state: ShardState
   readonly #partitions: OrderedPartitions
@@ -127,12 +127,12 @@ export class ClassicGroups {
     this.#advanceRound(group)
   }
 
-  /** Ends the round if it can, and otherwise decides when to look again. */
+  /** Completes the join phase of a rebalance if possible, and otherwise schedules the next check. */
   #advanceRound(group: KafkaGroup): void {
     const { now } = this.#state
     const isOverdue = now >= group.phaseEndsAt
     const absent = [...group.members.values()].filter(({ isJoining }) => !isJoining)
-    // A static member stays in the group until its session ends.
+    // At the timeout, drop the members that have not rejoined. Static members stay until their session ends.
     const dropped = isOverdue ? absent.filter(({ instance }) => instance === undefined) : []
     this.#replace(group, dropped, [])
     const members = sortedById(group.members)
@@ -182,7 +182,7 @@ export class ClassicGroups {
     return false
   }
 
-  /** Swaps members. A topic's first subscriber takes it from the non-Kafka workers, and the last one to leave hands it back. */
+  /** Removes and adds members. A topic's first subscriber takes it from non-Kafka workers, and the last to leave hands it back. */
   #replace(group: KafkaGroup, removed: readonly ClassicMember[], added: readonly ClassicMember[]): void {
     const state = this.#state
     const topicIds = new Set([...removed, ...added].flatMap((member) => member.topicIds))
@@ -215,18 +215,18 @@ function newMember(
   return { kind: 'classicMember', group, id, ...profile, isJoining: false, assignment }
 }
 
-/** Whether a member that joins again gets the current generation, without a round. */
+/** Whether a rejoining member gets the current generation, without a rebalance. */
 function keepsGeneration(member: ClassicMember, former: ClassicMember): boolean {
   const { group } = member
   if (group.phase === 'joining') return false
   if (member.member !== former.member)
-    // A static member has restarted. While the group is syncing, the leader would assign to its former id.
+    // A restarted static member avoids a rebalance only in a stable group. While syncing, the leader would assign to its old id.
     return (
       group.phase === 'stable' &&
       member.topicIds.join() === former.topicIds.join() &&
       electProtocol(sortedById(group.members)) === group.classicProtocol
     )
-  // The leader joins again when it wants to assign again, for example because a topic has grown.
+  // A rejoin of the leader forces a rebalance, because it wants to reassign, for example after a topic has grown.
   if (group.phase === 'stable' && group.leader === member.member) return false
   return JSON.stringify(member.protocols) === JSON.stringify(former.protocols)
 }

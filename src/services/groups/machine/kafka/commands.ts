@@ -23,7 +23,7 @@ export interface StoredTopic {
   readonly offsets: readonly KafkaOffset[]
 }
 
-/** Takes any offset, also a lower one or one beyond the end of the log. */
+/** Kafka's offset commit. It accepts any offset, even one below the current position or beyond the end of the log. */
 export interface StoreCommand extends ToName<'store'>, KafkaClaim {
   readonly topics: readonly StoredTopic[]
   readonly mayCreate: boolean

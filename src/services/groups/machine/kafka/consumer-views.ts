@@ -14,7 +14,7 @@ export function staticConsumer(group: KafkaGroup | undefined, instance: string):
   return undefined
 }
 
-/** A client may leave out its instance id. */
+/** Finds a member by its id, or returns Kafka's error. The instance id is compared only if the client sent one. */
 export function findConsumer(
   group: KafkaGroup | undefined,
   { member, instance }: KafkaMemberId,
@@ -25,7 +25,7 @@ export function findConsumer(
   return { rejected: isReplaced ? 'FENCED_INSTANCE_ID' : 'UNKNOWN_MEMBER_ID' }
 }
 
-/** `groups` are always the consumer groups with the Kafka group's name, oldest first. */
+/** A Kafka consumer's member entry in each topic's group. `groups` are all groups with the Kafka group's name, oldest first. */
 export function membershipsOf(consumer: KafkaConsumer, groups: readonly ConsumerGroup[]): StoredMember[] {
   const name = nameInGroups(consumer)
   return groups.flatMap(({ members }) => members.get(name) ?? [])
@@ -47,7 +47,7 @@ export function storedHoldings(holdings: ReadonlyMap<GroupPartition, number>): H
   return Array.from(holdings, ([{ group, index }, since]) => [group.id, index, since])
 }
 
-/** After an operator has moved the position, the owner must start over. A Kafka consumer does so only with a new assignment. */
+/** Whether the owner must give the partition up: for a rebalance, or to reread its offset after an operator has moved it. */
 export function mustRelease({ releaseBy, cause }: GroupPartition): boolean {
   return releaseBy !== undefined || cause !== 'assigned'
 }
@@ -60,7 +60,7 @@ export function usableBy(consumer: KafkaConsumer, groups: readonly ConsumerGroup
   return membershipsOf(consumer, groups).flatMap(sortedPartitions).filter(isUsable)
 }
 
-/** The holdings that remain after a heartbeat. A repeated one cannot give up what the member got later. */
+/** The partitions that a member still holds after a heartbeat. An old heartbeat cannot give up those gained in a later epoch. */
 export function keptHoldings(
   consumer: KafkaConsumer,
   groups: readonly ConsumerGroup[],
@@ -73,7 +73,7 @@ export function keptHoldings(
     owned.flatMap(({ topicId, partitions }) => partitions.map((index) => `${topicId}/${index}`)),
   )
   for (const [partition, since] of holdings) {
-    // The client may not have taken up a new partition yet.
+    // Keep an assigned partition even if the heartbeat omits it, because the client may not have started on it yet.
     const isAssigned = partition.owner === name && isUsable(partition)
     if (!isAssigned && since <= epoch && !reported.has(`${partition.group.topicId}/${partition.index}`))
       holdings.delete(partition)

@@ -144,7 +144,7 @@ export class KafkaConsumerRules {
     return {}
   }
 
-  /** Call it before the partition is taken away. A member that has received it, and has not given it up in time, is removed. */
+  /** Removes a KIP-848 member that received this partition and missed its release deadline. Call it before freeing the partition. */
   deadlinePassed(partition: GroupPartition): void {
     const { state } = this.#parts
     const { group, index, owner = '', releaseBy = Infinity } = partition
@@ -170,7 +170,7 @@ export class KafkaConsumerRules {
     }
     if (epoch > 0) {
       const known = findConsumer(group, { member, instance })
-      // The responses since `previousEpoch` may have been lost.
+      // Accept any epoch from `previousEpoch` on, because the responses with the later ones may have been lost.
       return isKafkaRejection(known) ||
         (!known.isAway && epoch >= known.previousEpoch && epoch <= known.epoch)
         ? known
@@ -213,7 +213,7 @@ export class KafkaConsumerRules {
     return joined.length === 0 || hasRoom ? undefined : FULL
   }
 
-  /** A member stays in a topic that it no longer wants until it has given up the partitions. */
+  /** Joins and leaves the topics' groups to match `wanted`. The member leaves a group only after giving up its partitions. */
   #subscribe(
     consumer: KafkaConsumer,
     groups: readonly ConsumerGroup[],
@@ -262,7 +262,7 @@ export class KafkaConsumerRules {
     kafka.addConsumer(consumer)
   }
 
-  /** A member learns of a deadline only with its next heartbeat. */
+  /** A member's session and release timeouts. The latter includes a heartbeat interval, as only a heartbeat reveals the deadline. */
   #termsOf({ name, protocol, profile: { rebalanceMs, assignor } }: BeatCommand) {
     const { sessionMs, heartbeatMs } = consumerTimes(
       this.#parts.state.kafka.groups.get(name)?.settings ?? {},

@@ -74,7 +74,7 @@ export class KafkaMachine {
     else this.#state.kafka.removeIfUnused(group.name, this.#state.named)
   }
 
-  /** Handles a seek. Classic members keep their own positions, and read the stored ones only after being removed from the group. */
+  /** After a seek, removes the topic's classic members. They keep their own positions, and reread the stored ones only then. */
   sought(group: ConsumerGroup): void {
     if (!this.#state.kafka.holds(group)) return
     const kafkaGroup = this.#state.kafka.groups.get(group.name)!

@@ -60,7 +60,7 @@ export class KafkaOffsets {
         const partition = group.partitions[stored.partition]
         if (partition === undefined) continue
         const isOwned = isByOwner && partition.owner !== undefined
-        // The owner has not learnt of an operator's seek yet. Its commit counts as the earlier of the two.
+        // Ignore the commit if the owner has not learnt of an operator's seek yet, as if the commit had come before the seek.
         const isSought =
           isOwned && partition.cause !== 'assigned' && group.members.get(partition.owner!)!.kafka
         if (!isSought) this.#put(partition, stored, isOwned)
@@ -87,7 +87,7 @@ export class KafkaOffsets {
     const state = this.#state
     const kafkaGroup = state.kafka.groups.get(name)
     if (kafkaGroup === undefined && !state.named.has(name)) return { rejected: 'GROUP_ID_NOT_FOUND' }
-    // Only consumers tell which topics they use.
+    // Refuse if the members are not consumers, because other protocol types do not reveal which topics they use.
     if (hasKafkaMembers(kafkaGroup) && kafkaGroup!.protocolType !== 'consumer')
       return { rejected: 'NON_EMPTY_GROUP' }
     const subscribed: string[] = []

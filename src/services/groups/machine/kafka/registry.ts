@@ -15,7 +15,7 @@ export class KafkaRegistry {
     this.#state = state
   }
 
-  /** Undefined if the shard is full. The caller gives a new group a member, or calls `retire`. */
+  /** Finds or creates a Kafka group; undefined if the shard is full. The caller must add a member to a new one, or call `retire`. */
   findOrAdd(name: string): KafkaGroup | undefined {
     const { kafka } = this.#state
     if (!kafka.groups.has(name) && kafka.groups.size < GROUP_LIMITS.groupsPerShard)
@@ -37,7 +37,7 @@ export class KafkaRegistry {
     return {}
   }
 
-  /** Call it when the group's last member has left. */
+  /** Schedules the removal of a group whose last member has left. It is kept if it still has offsets or settings by then. */
   retire(group: KafkaGroup): void {
     group.dueAt = this.#state.now + EMPTY_MS
     this.#state.kafka.save(group)

@@ -9,10 +9,10 @@ import {
   type KafkaProtocol,
 } from '../../port/kafka.ts'
 
-/** The last quarter of a shard's bytes is for groups that use few, so that large ones do not stop them. */
+/** The part of a shard's byte budget that large groups may fill. The rest is reserved, so that they cannot block small groups. */
 const BYTES_UNRESERVED = KAFKA_GROUP_LIMITS.shardBytes * 0.75
 const BYTES_OF_SMALL_GROUP = 64 * 1024
-/** What a string costs besides its characters. */
+/** The overhead that each stored string adds to the byte budget, besides its characters. */
 const STRING_BYTES = 16
 
 export interface KafkaGroup {
@@ -29,7 +29,7 @@ export interface KafkaGroup {
   phase: 'joining' | 'syncing' | 'stable'
   /** Classic: when the current phase times out. */
   phaseEndsAt: number
-  /** Classic: the first round waits for further members until then. */
+  /** Classic protocol: the group's first rebalance waits for further members until this shard time. */
   gatherUntil: number
   /** Classic: the protocol and the leader of the generation. */
   classicProtocol: string
@@ -39,7 +39,7 @@ export interface KafkaGroup {
   // The remaining fields are not part of the group's row.
   /** The members of the classic protocol, by member id. */
   readonly members: Map<string, ClassicMember>
-  /** How many of them subscribe to a topic, by its id. */
+  /** The number of classic members that subscribe to each topic, by topic id. */
   readonly subscribers: Map<string, number>
   /** The KIP-848 and share group members, by member id. */
   readonly consumers: Map<string, KafkaConsumer>
@@ -51,7 +51,7 @@ export interface ClassicMember extends ClassicProfile {
   readonly group: KafkaGroup
   /** A serial number, so it also orders members by age. */
   readonly id: number
-  /** The member has joined the current round. */
+  /** The member has sent its JoinGroup for the current rebalance. */
   isJoining: boolean
   /** In base64. Undefined until the leader has assigned the generation. */
   readonly assignment: string | undefined
@@ -79,7 +79,7 @@ export interface KafkaConsumer extends KafkaMemberId {
 
 export type KafkaEntity = KafkaGroup | ClassicMember | KafkaConsumer
 
-/** The order is stored on disk: add fields only at the end. */
+/** The fields of each kind of row. Rows store their values in this order, so add fields only at the end. */
 // prettier-ignore
 export const KAFKA_ROW_FIELDS = {
   kafkaGroup: ['id', 'name', 'protocol', 'generation', 'dueAt', 'protocolType', 'phase', 'phaseEndsAt', 'gatherUntil',
@@ -146,7 +146,7 @@ export class KafkaState {
   /** The entities that the current entry has changed. See `AppliedEntry`. */
   changed: Set<KafkaEntity> | undefined
 
-  /** Must follow every change of a stored field. */
+  /** Marks the entity's row for writing, and updates its deadline. Call it after every change of a stored field. */
   save(entity: KafkaEntity): void {
     this.#markDirty(entity, true)
     if (entity.kind !== 'kafkaGroup') return

@@ -22,12 +22,12 @@ export function kafkaOffsetsOf({ partitions }: ConsumerGroup): KafkaOffset[] {
     }))
 }
 
-/** `groups` are the consumer groups with the name. Kafka's tools also see those that only other workers use. */
+/** The protocol and state that Kafka's tools see, even if only non-Kafka workers use the group. `groups` are all with its name. */
 export function kafkaStatusOf(
   row: KafkaGroup | undefined,
   groups: readonly ConsumerGroup[],
 ): Omit<KafkaGroupSummary, 'name' | 'groups'> | undefined {
-  // The row of a group that never had a member only holds settings.
+  // Ignore the row of a group that never had a member, because it only stores settings.
   const group = row?.protocolType === '' && !hasKafkaMembers(row) ? undefined : row
   if (group === undefined && groups.length === 0) return undefined
   const isShare = groups.every(({ mode }) => mode === 'queue')

@@ -22,18 +22,18 @@ import { isInRuns, recordsInRuns, toRuns, verdictsOf } from '../runs.ts'
 import type { ShardState } from '../shard-state.ts'
 import type { ConsumerGroup, Delivery, GroupPartition } from '../state.ts'
 
-/** The first bytes of the rows' keys. Those of ../rows.ts are letters. */
+/** The key prefixes of the rows for open and ended transactions. They cannot collide with those of ../rows.ts, which are letters. */
 const TAGS = { open: 1, ended: 2 }
-/** What a staged offset costs besides its metadata. */
+/** The bytes that each staged offset counts against the size limits, besides its metadata. */
 const OFFSET_BYTES = 64
 
 /** Records that a transaction acknowledges if it commits. */
 interface StagedAck {
   readonly group: number
-  /** The id of a delivery, or the fence of a member. */
+  /** Identifies the worker that holds the records: the id of its delivery, or a member's fencing token for the partition. */
   readonly holder: number
   readonly runs: readonly RecordRun[]
-  /** In ordered mode, the position after them. */
+  /** In ordered mode, the partition's position after the acknowledged records. */
   readonly nextOffset: number | undefined
 }
 
@@ -70,7 +70,7 @@ export class Staging {
   readonly #modes: Modes
   readonly #transactions: Participation<Staged>
 
-  /** `stored` must restore the rows of the state first. */
+  /** The group rows must be registered with `stored` before this runs, so that they are restored before the transactions. */
   constructor(stored: StoredState, state: ShardState, partitions: OrderedPartitions, modes: Modes) {
     this.#state = state
     this.#partitions = partitions
@@ -136,13 +136,13 @@ export class Staging {
         if (offset.partition < partitions.length)
           added.set(partitions[offset.partition]!, { ...offset, group: id, sinceMs })
     }
-    // Holding them first keeps the partitions from becoming free in between.
+    // Register the new offsets before dropping those they replace, so that their partitions do not become free in between.
     for (const item of added.values()) this.#hold(item)
     this.#replaceOffsets(transaction, added, [...added.values()])
     return result
   }
 
-  /** An operator's seek wins over the offsets that are staged. Its fence cannot show that, because a lower offset raises it too. */
+  /** Drops the staged offsets of partitions after an operator's seek. `seekFence` cannot reveal it: backward commits raise that too. */
   sought(partitions: ReadonlySet<GroupPartition>): void {
     if ([...partitions].every(({ stagedCount }) => stagedCount === 0)) return
     for (const transaction of [...this.open()].sort((a, b) => a.producerId - b.producerId))
@@ -150,8 +150,8 @@ export class Staging {
   }
 
   /**
-   * A recovery has cut an ordered partition at `end`, and has raised its `seekFence` from `formerFence`. Unlike a seek, it leaves
-   * the surviving records to their transactions, which may have committed their outputs. So their acks get the new fence.
+   * Cuts staged acks and offsets at `end` after a recovery, which has raised `seekFence` from `formerFence`. The acks get the new value so
+   * that they stay valid, unlike after a seek, because their transactions may already have committed the outputs.
    */
   truncated(partition: GroupPartition, end: number, formerFence: number): void {
     if (partition.stagedCount === 0) return
@@ -175,8 +175,8 @@ export class Staging {
   }
 
   /**
-   * Until the marker, only the transaction decides about its records. So a worker that gives up cannot pass them on yet. Its
-   * delivery remembers that, or the records would wait for the end of their lease after an abort.
+   * Removes the records with a staged ack from a settle command, because only their transaction may decide about them. If the worker gives
+   * any back, the delivery notes that, so that an abort releases them without waiting for the lease to end.
    */
   withoutStaged(command: SettleCommand): SettleCommand {
     const staged = this.#state.staged.get(command.delivery)
@@ -223,7 +223,7 @@ export class Staging {
 
   #ofMember(group: ConsumerGroup, { holder, done = [] }: StageCommand): StagedAck | ShardRefusal {
     const partition = group.partitions[done[0]?.[0] ?? -1]
-    // The fence alone is not enough: an earlier transaction may have finished these records under it.
+    // Check the offsets as well as the fencing token: an earlier transaction may have finished these records with the same token.
     const isHeld =
       partition?.owner !== undefined &&
       partition.fence === holder &&
@@ -233,7 +233,7 @@ export class Staging {
     return { group: group.id, holder, runs: done, nextOffset }
   }
 
-  /** Unlike a plain ack, this one fails for a record that is finished. Another worker may have stored its outputs. */
+  /** Validates a delivery's transactional ack. It fails for a finished record, since another worker may have stored its outputs. */
   #ofDelivery(group: ConsumerGroup, { holder, runs = [], done }: StageCommand): StagedAck | ShardRefusal {
     const delivery = this.#state.deliveryOf(group, holder)
     if (delivery === undefined) return lost(group)
@@ -298,7 +298,7 @@ export class Staging {
       this.#modes.queue.settle(group, { kind: 'settle', group: group.id, delivery: holder, runs, ack: runs })
     const delivery = state.deliveries.get(holder)
     if (delivery === undefined) return
-    // The lease can expire again, perhaps at once.
+    // Saving restores the lease deadline that the transaction had suspended. It may be due at once.
     state.save(delivery)
     if (!isCommit) this.#releaseGivenBack(delivery, runs)
   }
@@ -316,7 +316,7 @@ export class Staging {
       })
   }
 
-  /** The partition may have lost its holder since. Only a seek overrides the commit, as if it had come later. */
+  /** Applies or drops a staged ack, even if the worker has lost the partition since. Only a seek overrides a committed ack. */
   #finishOrdered(partition: GroupPartition, { holder, nextOffset }: StagedAck, isCommit: boolean): void {
     const partitions = this.#partitions
     if (isCommit && holder >= partition.seekFence) partitions.commit(partition, nextOffset!)
@@ -340,7 +340,7 @@ function bytesOf(items: readonly (StagedAck | KafkaOffset)[]): number {
   )
 }
 
-/** Builds a fast test for records outside the runs. A delivery can have a thousand runs, too many to search each time. */
+/** Builds a fast test for records outside these offset ranges. There can be a thousand ranges, too many to search each time. */
 function isNotIn(lists: readonly (readonly RecordRun[])[]): (id: RecordId) => boolean {
   const ids = new Set(lists.flatMap(recordsInRuns).map(({ partition, offset }) => `${partition}@${offset}`))
   return ({ partition, offset }) => !ids.has(`${partition}@${offset}`)

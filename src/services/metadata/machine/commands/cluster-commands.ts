@@ -12,7 +12,7 @@ import { unknownBroker } from './topic-checks.ts'
 
 const featureLevel = z.int().min(1)
 
-/** The first command. The level rises to the highest common one as soon as all founders have registered. */
+/** The first command. Once all initial brokers (`founders`) have registered, the feature level rises to their highest common one. */
 const formCluster = defineCommand({
   kind: 'formCluster',
   fields: {
@@ -98,7 +98,7 @@ const registerBroker = defineCommand({
   },
 })
 
-/** A broker knows this address only once its port is open. Without `address`, the broker has no such port. */
+/** Publishes a broker's Kafka address, which it knows only once that port is open. Without `address`, it has no Kafka port. */
 const advertiseKafka = defineCommand({
   kind: 'advertiseKafka',
   effect: 'idempotent',
@@ -206,7 +206,7 @@ export function sameBroker(a: BrokerInfo, b: BrokerInfo): boolean {
   )
 }
 
-/** A new cluster has no version to roll back to, so it takes the highest common level as soon as that is known. */
+/** Notes that an initial broker has registered. After the last, raises the feature level: a new cluster needs no rollback. */
 function countFounder(broker: BrokerId, tables: Tables): void {
   const { cluster, members } = tables
   if (!cluster.awaitedFounders.includes(broker)) return

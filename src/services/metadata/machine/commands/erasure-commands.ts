@@ -16,12 +16,12 @@ const ERASURE = {
   keyHashes: z.array(z.string().length(32)).max(ERASED_KEYS_MAX).readonly(),
   partitions: z
     .array(z.strictObject({ group: FIELD.group, beforeOffset: FIELD.whole }))
-    // The partitions of the topic, and those of `_synod.schedules`.
+    // The limit allows for the partitions of the topic plus those of `_synod.schedules`.
     .max(2 * PARTITIONS_PER_TOPIC_MAX)
     .readonly(),
 }
 
-/** The command names groups, so it cannot affect a newer topic of the same name. */
+/** Starts an erasure. It names partitions by their Paxos group ids, so it cannot affect a newer topic of the same name. */
 const startErasure = defineCommand({
   kind: 'startErasure',
   effect: 'idempotent',
@@ -45,7 +45,7 @@ const startErasure = defineCommand({
   },
 })
 
-/** Replicates an erasure's progress, or what it or a planned move waits for, so that all brokers can show it, not just the controller. */
+/** Stores an erasure's progress, or why an erasure or a planned move is waiting, so that every broker can show it. */
 const reportProgress = defineCommand({
   kind: 'reportProgress',
   fields: {
@@ -62,7 +62,7 @@ const reportProgress = defineCommand({
       operations.put({ ...entry, operation: { ...entry.operation, problem } })
       return doneWith({})
     }
-    // A new controller counts from zero.
+    // Never lower the count of erased records. A new controller starts counting from zero.
     const subject = { ...before, recordCount: Math.max(recordCount, before.recordCount ?? 0) }
     operations.put({ ...entry, operation: { ...entry.operation, subject, stepsDone, problem } })
     return doneWith({})

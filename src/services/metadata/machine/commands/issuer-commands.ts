@@ -82,7 +82,7 @@ const deleteIssuer = defineCommand({
 
 export const ISSUER_COMMANDS = [putIssuer, deleteIssuer]
 
-/** A credential must select exactly one issuer. */
+/** Rejects an issuer beyond the limit, or one that accepts the same credentials as another: each must select exactly one issuer. */
 function conflict(issuer: Issuer, others: readonly Issuer[]): CommandProblem | undefined {
   const accepted = (each: Issuer) =>
     each.kind === 'jwt' ? `the JWTs of ${each.issuer}` : 'client certificates'

@@ -106,13 +106,13 @@ const revokeKey = defineCommand({
   },
 })
 
-/** One command for all keys, because the first one closes an open cluster, and its author could then send no second. */
+/** Restores all keys in one command. After the first key, the cluster requires credentials, and could refuse a second command. */
 const restoreKeys = defineCommand({
   kind: 'restoreKeys',
   ...ACCESS_CHANGE,
   fields: { keys: z.array(storedKey.extend({ hash: storedKey.shape.hash.or(z.literal('')) })).readonly() },
   apply({ keys }, { access }) {
-    // The anonymous entry is in the table only if it was altered.
+    // Skip the keys that are already stored. The entry for anonymous callers is stored only if an administrator has altered it.
     const added = keys.filter(({ id }) => access.keyTable.get(id) === undefined)
     const secret = added.filter(({ id }) => id !== ANONYMOUS)
     const hashes = new Set(

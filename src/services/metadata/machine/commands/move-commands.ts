@@ -15,7 +15,7 @@ import type { Tables } from '../tables/tables.ts'
 import { defineCommand, FIELD } from './definition.ts'
 import { countReplaced } from './replacement-commands.ts'
 
-// The steps by which the controller moves one partition. It repeats them freely, so a late one is ignored.
+// The commands with which the controller moves one partition. It may repeat them, so an outdated command is ignored.
 
 /** Moving a partition has two steps: the new replicas have caught up, and the configuration is recorded. */
 export const MOVE_STEPS = 2
@@ -46,7 +46,7 @@ const changeReplicas = defineCommand({
   },
 })
 
-/** Gives up a move whose new broker is down, so that another can be chosen. With `reverts`, also one that is switching. */
+/** Gives up a move whose new broker is down, so that another can be chosen. `reverts` allows that even if voters may have changed. */
 const abandonChange = defineCommand({
   kind: 'abandonChange',
   fields: { operation: FIELD.operation, group, reverts: z.literal(true).optional() },
@@ -54,7 +54,7 @@ const abandonChange = defineCommand({
     const placement = tables.topics.partition(command.group)?.placement
     if (placement?.change?.operation !== command.operation) return IGNORED
     if (placement.change.phase !== 'learning' && command.reverts !== true) return IGNORED
-    // An explicit move has no alternative brokers: it waits or is cancelled.
+    // Never abandon a move whose target an operator chose. It waits for that broker, or is cancelled.
     if (tables.operations.find(command.operation)?.subject.kind === 'move-replicas') return IGNORED
     const after = cancelChange(placement)
     return after === undefined ? IGNORED : doneWith({}, [tables.changePlacement(after)])
@@ -96,7 +96,7 @@ const recordElected = defineCommand({
       stores?.length === command.replicas.length
         ? command.replicas.map((broker, index) => ({ broker, store: stores[index]! }))
         : undefined
-    // The controller may see the result of an unsafe recovery before the recovery itself has recorded it.
+    // If replicas were lost, remember the replication factor. This command may record an unsafe recovery before the recovery does.
     const isShrunk = command.replicas.length < placement.replicas.length
     const after = recordConfiguration(
       isShrunk ? rememberFactor(placement) : placement,
@@ -128,7 +128,7 @@ function countStep(id: string, { operations }: Tables): void {
     operations.progress(id, operation.stepsDone + 1)
 }
 
-/** Returns whether an explicit move has reached its target. One that ends on other brokers was reverted. */
+/** Ends a move that an operator requested, and returns whether it reached its target. If not, it was reverted, and is cancelled. */
 function endMove(id: string, after: PartitionPlacement, atMs: number, tables: Tables): boolean {
   const operation = tables.operations.find(id)
   if (operation?.state !== 'running' || operation.subject.kind !== 'move-replicas') return false

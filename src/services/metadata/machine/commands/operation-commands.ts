@@ -66,7 +66,7 @@ const cancelOperation = defineCommand({
     const events: MetadataEvent[] = []
     for (const placement of topics.changing()) {
       if (placement.change?.operation !== operation.id) continue
-      // A change that is already switching completes, unless it is an explicit move, which is reverted.
+      // Let a move finish if its voters may already be changing. Only a move that an operator requested is reverted then.
       if (placement.change.phase === 'switching' && operation.subject.kind !== 'move-replicas') continue
       const after = cancelChange(placement)
       if (after !== undefined) events.push(tables.changePlacement(after))
@@ -94,7 +94,7 @@ const endOperation = defineCommand({
     if (operation?.state !== 'running') return IGNORED
     if (isReplacement(operation)) return endReplacement(operation, end, tables)
     const { subject } = operation
-    // Replicas may have been placed on the broker after this command was proposed.
+    // Do not finish while the broker has replicas. Some may have been placed on it after this command was proposed.
     if (end.state === 'done' && 'broker' in subject && topics.load(subject.broker).replicaCount > 0)
       return IGNORED
     const ended = operations.end(id, end)

@@ -97,12 +97,12 @@ export function startReplacement(start: OperationStart, spec: Replacement, table
   const other = operations.runningOn(spec.broker)
   if (other !== undefined) return rejectWith(inProgress(`Broker ${spec.broker}`, other.id))
   const partitionCount = [...onOtherStores(topics.all(), member, spec.store)].length
-  // The metadata group is one more step.
+  // The operation has one step for each partition, and one for the metadata group.
   const operation = tables.beginOperation(start, spec, partitionCount + 1)
   return doneWith({ operation: operation.id })
 }
 
-/** Advances a replacement if this configuration gave the vote to the new store. */
+/** Counts a step of a running store replacement, if the partition's new configuration gave the vote to the new store. */
 export function countReplaced(
   before: PartitionPlacement,
   after: PartitionPlacement,
@@ -118,7 +118,7 @@ export function countReplaced(
   }
 }
 
-/** A replacement cannot be cancelled while the broker still runs on the new store. */
+/** Whether the broker still runs on the new store of this replacement. If so, the replacement cannot be cancelled. */
 export function isWanted({ subject }: ReplaceOperation, members: MemberTable): boolean {
   return members.present(subject.broker)?.pendingStore === subject.store
 }
@@ -135,7 +135,7 @@ export function endReplacement(
   if (end.state !== 'done') return doneWith({ operation: operations.end(id, end).id })
   const before = members.present(broker)
   if (before?.pendingStore !== store) return IGNORED
-  // Partitions may have been placed on the broker after this command was proposed.
+  // Do not finish while a partition uses the old store. One may have been placed on the broker after this command was proposed.
   if (!onOtherStores(topics.all(), before, store).next().done) return IGNORED
   const operation = operations.end(id, end)
   // Omit the field instead of setting it to undefined, so that the member equals one restored from its row.

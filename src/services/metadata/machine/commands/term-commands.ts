@@ -28,13 +28,13 @@ const openTerm = defineCommand({
     if (topic?.id !== topicId) return rejectWith(topicGone(name))
     const terms = allTerms(topic)
     if (terms.some(({ id }) => id === opened.id)) return doneWith({ topicId: topic.id })
-    // A partition that was added since the starts were read has lost nothing.
+    // A partition that was added after the start offsets were read has lost no records, so it gets no start offset (null).
     const starts = topic.partitions.map(({ partition }) => opened.starts[partition] ?? null)
     return withTerms(topic, [...terms, { id: opened.id, starts }], tables)
   },
 })
 
-/** A restored topic takes over the terms of its backup, so that the records below `ends` keep their names. */
+/** Gives a restored topic the terms of its backup, so that cursors and record ids below the offsets `ends` stay valid. */
 const inheritTerms = defineCommand({
   kind: 'inheritTerms',
   effect: 'idempotent',
@@ -44,7 +44,7 @@ const inheritTerms = defineCommand({
     const topic = tables.topics.get(name)?.topic
     if (topic?.id !== topicId) return rejectWith(topicGone(name))
     const [first, ...later] = allTerms(topic)
-    // An earlier attempt has succeeded, and the topic may have new records by now.
+    // Do nothing if an earlier attempt has already inherited the terms. The topic may have new records by now.
     if (first!.id !== topic.id) return doneWith({ topicId: topic.id })
     if (topic.config.origin === null) {
       const detail = `Topic '${name}' is not being restored, so its records keep their names.`

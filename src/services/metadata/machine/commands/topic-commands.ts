@@ -68,7 +68,7 @@ const createTopic = defineCommand({
     partitions: replicasByPartition,
     // All settings, except those above the feature level at which the command was proposed.
     config: configChange.transform((given) => topicSettings.merge(DEFAULT_TOPIC_CONFIG, given)),
-    // If the topic exists, only the values that the client specified are compared.
+    // The values that the client specified. If the topic already exists, only these are compared with it.
     asked: z.strictObject({
       partitions: whole.optional(),
       replicationFactor: whole.optional(),
@@ -180,7 +180,7 @@ const alterTopic = defineCommand({
     if (entry.alteredBy === command.requestId) return doneWith(result)
     const before = topic.partitions.length
     const asked = command.addPartitions
-    // A client's retry has another request id, and may have been prepared before its first attempt added these partitions.
+    // Add no partitions if the topic has the requested number. A client's retry has a new request id, and may race its first attempt.
     const addPartitions = asked && asked.after + asked.replicas.length !== before ? asked : undefined
     const problem = alterationProblem(topic, { ...command, addPartitions }, tables)
     if (problem !== undefined) return rejectWith(problem)
@@ -203,7 +203,7 @@ const alterTopic = defineCommand({
 
 const deleteTopic = defineCommand({
   kind: 'deleteTopic',
-  // A repeated request could hit a new topic of the same name.
+  // Never retried, because a repeated request could delete a new topic of the same name.
   effect: 'not-idempotent',
   needs: 'manage',
   fields: { name: topicName, ifRevision: whole.optional(), topicId: FIELD.topicId.optional() },
@@ -234,7 +234,7 @@ const deleteTopic = defineCommand({
   },
 })
 
-/** Gives a partition of an internal topic an empty log. Whatever names the former group then counts as deleted. */
+/** Gives a partition of an internal topic an empty log in a new Paxos group. The former group then counts as deleted. */
 const resetPartition = defineCommand({
   kind: 'resetPartition',
   effect: 'idempotent',
@@ -265,7 +265,7 @@ function existingTopic(name: string, { metadata }: ControllerView): Topic {
   throw new SynodError('topic-not-found', `There is no topic '${name}'.`)
 }
 
-/** Apply checks that all partitions have the same number of replicas, each on distinct brokers. */
+/** Validates the replicas that the client chose, if any. Equal counts and distinct brokers are checked when the command is applied. */
 function chosenReplicas(
   { replicas }: TopicRequest,
   count: number,

@@ -32,7 +32,7 @@ const putWebhook = defineCommand({
   fields: {
     ...target,
     ...rotation,
-    /** An existing webhook keeps its own secret. */
+    /** If true, an existing webhook keeps its secret, and the command's `secret` is ignored. */
     keepsSecret: z.boolean(),
     url: z.string(),
     headers: z.record(z.string(), z.string()),
@@ -141,7 +141,7 @@ function putProblem(command: Target & Pick<Webhook, 'owner'>, tables: Tables): C
   }
 }
 
-/** `graceMs` also limits the older secrets, so that a rotation after a leak can end all of them. */
+/** Replaces the webhook's secret. All earlier secrets expire within `graceMs`, so that a rotation after a leak can end them all. */
 function rotated(
   before: Webhook,
   { secret, atMs, graceMs }: z.output<z.ZodObject<typeof rotation>>,

@@ -12,7 +12,7 @@ interface JsonFormat<Key, Value> {
   readonly keyBytes?: (key: Key) => Uint8Array
   /** Fills in what a row omits: fields that are undefined, and defaults. */
   readonly complete?: (stored: Value) => Value
-  /** Checkpoints travel to other brokers, so their values omit what brokers at the active feature level cannot read. */
+  /** Returns a converter for checkpoints, which go to other brokers. It omits what the active feature level does not support. */
   readonly portable?: () => (value: Value) => Value
 }
 
@@ -48,7 +48,7 @@ export class JsonTable<Key extends string | number, Value> extends Table<Key, Va
     this.set(this.#format.keyOf(value), value)
   }
 
-  /** In key order, as the index returns them. `FormerRequests` relies on that. */
+  /** All rows in key order, which is also how the store returns them. The `FormerRequests` table relies on that order. */
   override allRows(): Iterable<Row> {
     const sorted = Array.from(this.entries, ([key, value]) => ({ bytes: this.#format.keyBytes(key), value }))
       .sort((a, b) => Buffer.compare(a.bytes, b.bytes))

@@ -5,7 +5,7 @@ import type { Operation, OperationState } from '../../port/operation.ts'
 import type { StoredState } from '../../../../replication/replica/row-machine.ts'
 import { JsonTable, numberBytes } from './json-table.ts'
 
-/** Further operations are rejected with 'overloaded'. */
+/** The most operations that may run at once. Further ones are rejected with 'overloaded'. */
 export const OPERATIONS_RUNNING_MAX = 1_000
 /** How many ended operations are kept. The oldest are dropped first. */
 export const OPERATIONS_KEPT_MAX = 1_000

@@ -3,7 +3,7 @@ import { invariant } from '../../../../base/invariant.ts'
 import type { StoredState } from '../../../../replication/replica/row-machine.ts'
 import { JsonTable, numberBytes } from './json-table.ts'
 
-/** The oldest requests are dropped first. Retries come within seconds, in which far fewer topics change. */
+/** How many past topic requests are kept to detect retries. Retries come within seconds, in which far fewer topics change. */
 export const FORMER_REQUESTS_MAX = 4_000
 
 /** A request whose topic has since been altered again or deleted. */

@@ -40,7 +40,7 @@ const UNFORMED: ClusterEntry = {
 /** The state that commands change. */
 export class Tables {
   readonly stored = new StoredState()
-  /** One row, whose key is just the tag. */
+  /** The cluster-wide values. The table has one row, whose key is just the table's tag byte. */
   readonly #cluster = new JsonTable<'', ClusterEntry>(this.stored, { tag: 1, keyOf: () => '' })
   readonly members: MemberTable
   readonly topics: TopicTable

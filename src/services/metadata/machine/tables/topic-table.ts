@@ -15,7 +15,7 @@ import type { StoredState } from '../../../../replication/replica/row-machine.ts
 import { JsonTable } from './json-table.ts'
 
 /**
- * A suggestion compares about this many letters of the neighbouring names, so its cost does not grow with the cluster.
+ * Limits a "did you mean" search to about this many letters of neighbouring topic names, so that its cost does not grow with the cluster.
  * This matters because a client with a misspelled name keeps retrying.
  */
 export const SUGGESTION_LETTERS_MAX = 20_000
@@ -165,7 +165,7 @@ export class TopicTable extends JsonTable<string, TopicEntry> {
   }
 }
 
-/** Keeps the order of the fields, so that a restarted replica writes the same bytes as its peers. */
+/** Fills in the fields that a stored topic omits. Keeps their order, so that a restarted replica writes the same bytes as its peers. */
 function completeEntry({ topic, createdBy, alteredBy, creators }: TopicEntry): TopicEntry {
   const partitions = topic.partitions.map(({ voters, ...stored }) => ({
     ...stored,
