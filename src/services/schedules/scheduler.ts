@@ -30,6 +30,7 @@ interface Firing {
 export class Scheduler {
   readonly #parts: SchedulerParts
   readonly #planning: Chore
+  readonly #watching: Chore
   readonly #firings = new Map<GroupId, Firing>()
   #isLoaded = false
   /** When held schedules were last released, by the monotonic clock. */
@@ -42,6 +43,12 @@ export class Scheduler {
       run: () => (this.#isLoaded ? this.#startAttempts() : this.#load()),
       pauseMs: RETRY_MS,
     })
+    this.#watching = parts.node.chores.add({
+      subject: () => 'The reading of new schedules',
+      run: async () => {
+        if (await parts.shard.followUnseen()) this.wake()
+      },
+    })
     this.wake()
   }
 
@@ -50,8 +57,14 @@ export class Scheduler {
     this.#planning.wake()
   }
 
+  /** Looks for late writes in the shard's log. Call it regularly. */
+  checkLog(): void {
+    if (this.#isLoaded) this.#watching.wake()
+  }
+
   stop(): void {
     this.#planning.stop()
+    this.#watching.stop()
     for (const topic of this.#firings.keys()) this.#endFiring(topic)
   }
 

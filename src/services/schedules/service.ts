@@ -16,7 +16,7 @@ import { ShardLog } from './shard-log.ts'
 const SHARDS = { name: SCHEDULES_TOPIC, partitions: 3 } as const
 /** The internal topic's settings. Tombstones must outlast `endedMs`, as a new leader learns of recently ended schedules from them. */
 const CONFIG = { cleanup: 'compact', keyPlacement: 'free', tombstoneMs: 30 * 60_000 } as const
-const REPORT_MS = 1_000
+const CHECK_MS = 1_000
 /** How long due schedules may wait before a warning. An ordinary election also delays them briefly. */
 const PATIENCE_MS = 10_000
 
@@ -62,14 +62,17 @@ export function schedulesService(
       await transactions.coordinatorOf(SCHEDULES_TOPIC)
       return directory.internal(SHARDS, CONFIG)
     }
-    const reports = new Ticker(clock, REPORT_MS, () => reportWaiting(node, coordinators))
-    const unwatch = directory.watch(SCHEDULES_TOPIC, () => reports.start())
+    const checks = new Ticker(clock, CHECK_MS, () => {
+      for (const { scheduler } of coordinators.all()) scheduler.checkLog()
+      reportWaiting(node, coordinators)
+    })
+    const unwatch = directory.watch(SCHEDULES_TOPIC, () => checks.start())
     return {
       ports: { schedules: scheduleRouter(node, { coordinators, createTopic, catchUp, requireWritable }) },
       provides: {},
       stop() {
         unwatch()
-        reports.stop()
+        checks.stop()
         coordinators.stop()
       },
       describeMetrics: (metrics) => describeMetrics(metrics, node, coordinators, counts),

@@ -75,6 +75,17 @@ export class ShardLog {
   readonly refresh = sharedRun(() => this.inTurn(() => Promise.resolve()))
 
   /**
+   * Reads the records that the table lacks, and returns whether there were any. A write of a deposed leader, or one with an unknown
+   * outcome, can be stored at any later time, and no request may ever come that would make this leader read it.
+   */
+  async followUnseen(): Promise<boolean> {
+    const { log, topic, partition, signal } = this.#parts
+    const bounds = { fromOffset: this.#end, recordsMax: 1, bytesMax: 1, waitMs: 0, signal }
+    const { highWatermark } = await log.read({ topic, partition, ...bounds })
+    return this.#turns.run(async () => highWatermark > this.#end && this.follow('leader').then(() => true))
+  }
+
+  /**
    * Picks the first due schedules of a topic and locks them, after any change that is being stored. Without the lock, each change to one of
    * them would abort the transaction that fires them, so one caller could hold up the whole topic.
    */

@@ -64,6 +64,20 @@ test('after an outage, each record is appended once, and a recurring one makes u
   assert.deepEqual(await values(), ['each minute', 'once', 'each minute'])
 })
 
+test('a schedule fires even if its append arrives after the leader has stopped waiting for it', async (t) => {
+  const { cluster, put, values } = await scene(t)
+  await put('far', { delayMs: 60 * MINUTE_MS })
+  const unknown = () => Promise.reject(new SynodError('outcome-unknown', 'The leader has changed.'))
+  const { mock } = t.mock.method(ShardLog.prototype, 'write', unknown)
+  await assert.rejects(put('late', { delayMs: 0 }))
+  mock.restore()
+  await cluster.pass(1_000)
+  const write = mock.calls[0]!
+  await cluster.finish((write.this as ShardLog).write(write.arguments[0]!))
+  await cluster.pass(3_000)
+  assert.deepEqual(await values(), ['late'])
+})
+
 test('a put of a recurring schedule keeps a turn that is due or was moved @long', async (t) => {
   const { cluster, topic, put, values, ports } = await scene(t)
   const recurrence = { cron: '0 9 * * *', timeZone: 'UTC' }
