@@ -143,6 +143,8 @@ export class Rounds {
       case 'activate':
         return this.#activate(step)
       case 'free':
+        // A step cannot free entries that follow it.
+        if (step.throughSlot >= at.slot) return
         this.#state.set({ ...state, freeThrough: Math.max(state.freeThrough, step.throughSlot) })
     }
   }
@@ -166,7 +168,7 @@ export class Rounds {
     this.#forget(this.#survivors)
     this.#setSurvivors(this.#unfinished.splice(0))
     this.#state.set({
-      compactedBelow,
+      compactedBelow: Math.min(compactedBelow, unfinished.below),
       tombstonesBelow,
       tombstonesSinceMs,
       active: unfinished,
