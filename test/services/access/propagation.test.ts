@@ -130,6 +130,16 @@ test('a broker that restarts without a majority still accepts the keys that it k
   assert.equal((await cluster.finish(identify(follower, text))).id, `key:${value.id}`)
 })
 
+test('a broker that restarts without a majority does not call a new key revoked @long', async (t) => {
+  const { cluster, follower, identify, createKey, restartAlone } = await start(t)
+  await createKey()
+  await cluster.pass(5_000)
+  cluster.isolate(follower)
+  const { text } = await createKey()
+  await restartAlone(follower)
+  await cluster.refused(identify(follower, text), 'no-leader')
+})
+
 test('a broker confirms a revocation only after it has ended the key’s open connections', async (t) => {
   const { cluster, follower, createKey, revoke } = await start(t)
   const { value } = await createKey()

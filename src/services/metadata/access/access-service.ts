@@ -132,7 +132,11 @@ export class AccessService implements Access {
 
   identify(caller: PresentedCredentials): Principal | Promise<Principal> {
     try {
-      const found = this.#gate.pass()?.then(() => this.#identifyNow(caller)) ?? this.#identifyNow(caller)
+      const found =
+        this.#gate
+          .pass()
+          ?.then(() => this.#identifyNow(caller))
+          .catch((error: unknown) => this.#gate.rethrow(error)) ?? this.#identifyNow(caller)
       if (!(found instanceof Promise)) return this.use.accepted(found)
       found.then(
         (principal) => this.use.accepted(principal),

@@ -1,4 +1,4 @@
-import { SynodError } from '../../../base/errors.ts'
+import { hasCode, SynodError } from '../../../base/errors.ts'
 import type { CallTable } from '../../../replication/routing/call-table.ts'
 import type { Timers } from '../../../base/time/clock.ts'
 import { Waiters } from '../../../base/time/waiters.ts'
@@ -44,6 +44,19 @@ export class StartupGate {
     if (!this.#isCurrent) return this.#passAtStart()
     this.#requireMembership()
     return undefined
+  }
+
+  /** Makes the rejection of credentials retryable until the broker has caught up, because they may have been created while it was down. */
+  rethrow(error: unknown): never {
+    if (this.#isCurrent || !hasCode(error, 'unauthenticated')) throw error
+    throw new SynodError(
+      'no-leader',
+      'This broker does not know these credentials, but it has not reached the controller since its start.',
+      {
+        hint: 'If they are new, use another broker. Otherwise they are not valid.',
+        retryAfterMs: 1_000,
+      },
+    )
   }
 
   /**
