@@ -18,15 +18,13 @@ const PLANTED_BUGS = /^sim\/.*mutants\.test\.ts$/
  */
 const SHARED_PROCESSES: readonly (readonly [name: string, files: RegExp])[] = [
   ['system/browser', /^system\/browser\//],
-  ['system/access/matrix', /^system\/access\/matrix\//],
-  ['api/http/ws', /^api\/http\/ws\//],
-  ['api/http', /^api\/http\//],
   ['api/kafka', /^api\/kafka\/(?!hostile\/)/],
-  ['api/service, api/conformance', /^api\//],
-  ['broker, cli', /^(?:broker|cli)\//],
-  ['services/groups, services/log', /^services\/(?:groups|log)\//],
-  ['other services', /^services\//],
+  ['system/access/matrix', /^system\/access\/matrix\//],
+  ['api/http', /^api\/http\/(?!ws\/)/],
+  ['services', /^services\//],
   ['base, consensus, replication', /^(?:base|consensus|replication)\//],
+  ['api/http/ws, the rest of api', /^api\//],
+  ['broker, cli', /^(?:broker|cli)\//],
   ['sim', /^sim\/(?!workload\/)/],
   ['console, clients, documents', /^(?!sim\/|system\/)/],
 ]
@@ -106,7 +104,7 @@ if (tier === 'quick') process.execArgv.push('--min-semi-space-size=32', '--max-s
 // Each `run` listens to this process.
 process.setMaxListeners(0)
 // Many tests wait for timers, so two cores can run more than two processes. A long test starts several more.
-const concurrency = Number(options.concurrency ?? (tier === 'quick' ? 6 : 3))
+const concurrency = Number(options.concurrency ?? (tier === 'quick' ? 4 : 3))
 // One `run` for all processes would hold back the events of each until the earlier ones have ended.
 await mapConcurrently(processes, concurrency, ([name, files]) =>
   report.follow(name, run({ files: [entryOf(name, files)], timeout: timeoutMsOf(name) })),

@@ -33,7 +33,7 @@ async function described(resourceName: string, which: 'set' | 'all' = 'set') {
   return Object.fromEntries(wanted.map(({ name, value }) => [name, value]))
 }
 
-test('a setting takes effect within Synod’s bounds, and is reported back as it was set', async () => {
+test('a setting takes effect within Synod’s bounds, and is reported back as it was set @long', async () => {
   const { config: defaults } = await cluster.topic('mapped')
   const cases: [string, string, Partial<TopicConfig>][] = [
     ['retention.ms', '60000', { retentionMs: 60_000 }],

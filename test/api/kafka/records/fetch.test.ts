@@ -92,7 +92,7 @@ test('a broker that has not learned of a record yet does not call its offset out
   }
 })
 
-test('a consumer gets past the gaps of compaction, also from inside one', async () => {
+test('a consumer gets past the gaps of compaction, also from inside one @long', async () => {
   const topic = await cluster.topic('compacted', 1, { cleanup: 'compact', compactWithinMs: 1_000 })
   await produceTo(
     client,
@@ -128,7 +128,7 @@ test(
   },
 )
 
-test('kafkajs reaches the end of a log that ends in a gap', SOON, async () => {
+test('kafkajs reaches the end of a log that ends in a gap @long', SOON, async () => {
   const topic = await cluster.topic('ends-in-gap')
   await produceTo(client, topic, recordBatch(['a']))
   await (await appendUndecided(topic, ['x'])).abort()

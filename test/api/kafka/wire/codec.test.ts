@@ -88,7 +88,7 @@ test('frames are found wherever the chunks end', () => {
   assert.equal(splitter.byteCount, 0)
 })
 
-test('a response repeats a long error message only for its first parts', () => {
+test('a response repeats a long error message only for its first parts @long', () => {
   const partitions = Array(65_000).fill({ errorCode: 29, errorMessage: 'x'.repeat(2_000) })
   const codec = MessageCodec.of('DescribeProducers', 'response', 0)
   const frame = Buffer.concat(codec.write({}, { topics: [{ partitions }] }))

@@ -113,7 +113,7 @@ test('each codec stops at the limit, and not before', () => {
   }
 })
 
-test('a bomb is refused, whatever size it declares', () => {
+test('a bomb is refused, whatever size it declares @long', () => {
   const lz4Block = Buffer.concat([Buffer.from([0x1f, 0, 1, 0]), Buffer.alloc(0xfffa, 255), Buffer.alloc(2)])
   const lz4Blocks = Array<Buffer>(3).fill(Buffer.concat([Buffer.from([0, 0, 1, 0]), lz4Block]))
   const bombs = [
