@@ -107,23 +107,16 @@ class IngestRequest {
       this.#response.checkRoom()
       const chunk = this.#inflow.next({ isFull: ingest.isFull, heldBytes: this.#lines.heldBytes })
       if (chunk === 'none') await this.#inflow.change()
-      else if (chunk === 'end') break
       else {
-        for (const line of this.#lines.push(chunk))
+        for (const line of chunk === 'end' ? this.#lines.end() : this.#lines.push(chunk))
           try {
             this.#take(line)
           } catch (error) {
             await this.#takeAgain(line, error)
           }
+        if (chunk === 'end') return
         ingest.flush()
       }
-    }
-    const last = this.#lines.end()
-    if (last === undefined) return
-    try {
-      this.#take(last)
-    } catch (error) {
-      await this.#takeAgain(last, error)
     }
   }
 

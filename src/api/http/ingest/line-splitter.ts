@@ -51,8 +51,8 @@ export class LineSplitter {
   }
 
   /** The last line, if the body did not end with a line break. */
-  end(): SourceLine | undefined {
-    return this.#heldBytes === 0 ? undefined : this.#take(0)
+  end(): SourceLine[] {
+    return this.#heldBytes === 0 ? [] : [this.#take(0)]
   }
 
   /** Counts the complete blank lines from `from` on, and returns the position after them. */

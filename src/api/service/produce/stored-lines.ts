@@ -39,9 +39,8 @@ interface OwnBatch {
  */
 export class StoredLines {
   readonly #parts: StoredLinesParts
-  #current: OwnBatch | undefined
-  /** Batches after the current one that are already read. */
-  #page: readonly CommittedBatch[] = []
+  /** The batches that have been read, and that no lookup has passed yet. */
+  #batches: OwnBatch[] = []
   /** Where reading goes on. Undefined before the first lookup. */
   #nextOffset: number | undefined
   /** The log has been read to its end, and has no further record of this producer below this sequence number. */
@@ -57,22 +56,25 @@ export class StoredLines {
    * Errors: any from `Log.read`, after retrying for `retryForMs`.
    */
   async find(seq: number, storedBelow: number): Promise<StoredRecord | undefined> {
+    this.#nextOffset ??= await this.#locate(seq)
     for (;;) {
-      const current = this.#current
-      if (current !== undefined) {
-        if (seq < current.firstSeq) return undefined
-        if (seq < current.firstSeq + current.batch.recordCount)
-          return current.batch.records[seq - current.firstSeq]
+      const [first] = this.#batches
+      if (first !== undefined) {
+        const index = seq - first.firstSeq
+        if (index < first.batch.recordCount) return index < 0 ? undefined : first.batch.records[index]
+        this.#batches.shift()
+        continue
       }
       if (seq < this.#goneBelow) return undefined
-      const next = this.#nextOffset === undefined ? await this.#locate(seq) : await this.#following()
-      if (next === undefined) this.#goneBelow = storedBelow
-      else this.#current = next
+      const read = await this.#read(this.#nextOffset)
+      this.#batches = this.#ownBatches(read)
+      if (read.nextOffset > this.#nextOffset) this.#nextOffset = read.nextOffset
+      else this.#goneBelow = storedBelow
     }
   }
 
-  /** The last batch that begins at or below `seq`, or else the producer's oldest remaining batch. */
-  async #locate(seq: number): Promise<OwnBatch | undefined> {
+  /** The offset of the last batch that begins at or below `seq`, or else of the producer's oldest batch, or else the log's end. */
+  async #locate(seq: number): Promise<number> {
     const { log, topic, partition } = this.#parts
     const ask = (kind: 'earliest' | 'end') =>
       this.#retrying(() => log.resolve(topic, partition, { kind }, FRESHNESS))
@@ -86,38 +88,18 @@ export class StoredLines {
       found = (await this.#best(seq, fromOffset, endOffset)) ?? found
       endOffset = fromOffset
     }
-    this.#nextOffset = found?.batch.endOffset ?? logEnd
-    return found
+    return found?.batch.baseOffset ?? logEnd
   }
 
   async #best(seq: number, fromOffset: number, endOffset: number): Promise<OwnBatch | undefined> {
     let best: OwnBatch | undefined
     for (let offset = fromOffset; offset < endOffset;) {
-      const { batches, nextOffset } = await this.#read(offset)
-      if (nextOffset <= offset) break
-      for (const batch of batches) {
-        const own = this.#ownOf(batch)
-        if (own !== undefined && (best === undefined || own.firstSeq <= seq)) best = own
-      }
-      offset = nextOffset
+      const read = await this.#read(offset)
+      if (read.nextOffset <= offset) break
+      for (const own of this.#ownBatches(read)) if (best === undefined || own.firstSeq <= seq) best = own
+      offset = read.nextOffset
     }
     return best
-  }
-
-  async #following(): Promise<OwnBatch | undefined> {
-    for (;;) {
-      while (this.#page.length === 0) {
-        const fromOffset = this.#nextOffset!
-        const { batches, nextOffset } = await this.#read(fromOffset)
-        if (nextOffset <= fromOffset) return undefined
-        this.#page = batches
-        this.#nextOffset = nextOffset
-      }
-      const [batch, ...rest] = this.#page
-      this.#page = rest
-      const own = this.#ownOf(batch!)
-      if (own !== undefined) return own
-    }
   }
 
   /** Reads from the offset, or from the log start if the offset has been trimmed. */
@@ -148,10 +130,12 @@ export class StoredLines {
     return retryFor(this.#parts.retryForMs, this.#parts.timers, attempt)
   }
 
-  #ownOf(batch: CommittedBatch): OwnBatch | undefined {
-    const { idempotency } = batch
-    if (idempotency?.kind !== 'producer' || idempotency.id !== this.#parts.producerId) return undefined
-    return { batch, firstSeq: idempotency.seq }
+  #ownBatches({ batches }: ReadResult): OwnBatch[] {
+    return batches.flatMap((batch) => {
+      const { idempotency } = batch
+      const isOwn = idempotency?.kind === 'producer' && idempotency.id === this.#parts.producerId
+      return isOwn ? { batch, firstSeq: idempotency.seq } : []
+    })
   }
 }
 

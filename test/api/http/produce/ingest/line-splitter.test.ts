@@ -7,8 +7,7 @@ import { LineSplitter } from '../../../../../src/api/http/ingest/line-splitter.t
 function split(chunks: readonly string[], lineBytesMax = 1_000) {
   const splitter = new LineSplitter(lineBytesMax)
   const lines = chunks.flatMap((chunk) => [...splitter.push(Buffer.from(chunk))])
-  const last = splitter.end()
-  return (last === undefined ? lines : [...lines, last]).map(({ number, source, byteCount }) => ({
+  return [...lines, ...splitter.end()].map(({ number, source, byteCount }) => ({
     number,
     text: source.toString(),
     byteCount,
