@@ -4,12 +4,9 @@ import type { ReadResult } from '../../../services/log/port/log.ts'
 import type { StoredRecord } from '../../../services/log/port/record.ts'
 import type { Caller } from '../caller.ts'
 import { readerPlaces } from '../log-reads.ts'
-import { confirmRead, cursorAt } from './history.ts'
-import { readNeed } from './key-readers.ts'
-import { PageScan } from './page-scan.ts'
 import {
   CONCURRENT_READS_MAX,
-  PageItems,
+  PageReader,
   untilOffsetOf,
   type Encoded,
   type PageRequest,
@@ -70,17 +67,14 @@ export async function readNewestPage<Item extends Encoded>(
   request: PageRequest<Item>,
   until?: string,
 ): Promise<PartitionPage<Item>> {
-  const { topic, selection, isWholeTopic } = target
+  const { selection, isWholeTopic } = target
   const { account } = caller
-  const need = readNeed(topic.name, selection)
-  caller.authorize(need)
+  const page = new PageReader(caller, target, request)
   if (request.waitMs > 0)
     throw new SynodError('invalid-parameter', "'wait' and order=newest cannot be combined.", {
       hint: 'No older record will arrive. To wait for new ones, leave out the order.',
     })
   const lanes = await lanesOf(caller, target, request.freshnessOf, until)
-  const page = new PageItems<Item>(request)
-  const scan = new PageScan(caller.options.timers)
   const claims: Claim[] = [account.take('readers', readerPlaces(lanes.length, selection))]
 
   const refill = async (lane: Lane, concurrent: number): Promise<void> => {
@@ -89,10 +83,8 @@ export async function readNewestPage<Item extends Encoded>(
     // A partition whose buffer keeps running empty has more of the newest records, so each of its reads is twice as large.
     const part = Math.min(1, 2 ** lane.readCount / lanes.length)
     const bounds = { recordsMax: Math.ceil(recordsMax * part), bytesMax: Math.ceil(bytesMax * part) }
-    const how = { selection, isBackward: true, untilOffset, scanBytesMax: scan.share(concurrent) }
-    const freshness = request.freshnessOf(partition)
-    const read = { topic, partition, fromOffset, ...bounds, ...how, freshness, waitMs: 0, signal: undefined }
-    const result = scan.add(await caller.log.read(read))
+    const scan = { isBackward: true, untilOffset, scanBytesMax: page.scanShare(concurrent) }
+    const result = await page.read(partition, fromOffset, { ...bounds, ...scan })
     caller.checkConnected()
     const byteCount = result.batches.reduce((sum, batch) => sum + batch.byteLength, 0)
     await encodingTurn(account, byteCount + PARTITION_BYTES)
@@ -102,7 +94,7 @@ export async function readNewestPage<Item extends Encoded>(
 
   try {
     while (!page.isFull) {
-      const dry = scan.isSpent ? [] : lanes.filter((lane) => lane.isDry)
+      const dry = page.isSpent ? [] : lanes.filter((lane) => lane.isDry)
       if (dry.length > 0) {
         const some = dry.sort((a, b) => a.readCount - b.readCount).slice(0, CONCURRENT_READS_MAX)
         // Wait for all reads even if one fails, because their reserved memory may be released only after they have ended.
@@ -119,16 +111,13 @@ export async function readNewestPage<Item extends Encoded>(
   } finally {
     for (const claim of claims) claim.release()
   }
-  confirmRead(caller, need, topic)
+  const upToDate = lanes.every((lane) => lane.waiting.length === 0 && !lane.isDry)
   const positions = new Map(lanes.map((lane) => [lane.partition, lane.position]))
   const unread = lanes.find((lane) => lane.latest === undefined)
   const firstPartition = isWholeTopic ? (unread?.partition ?? 0) : 0
   const { partition, fromOffset, position, latest } = lanes[0]!
   return {
-    items: page.items,
-    upToDate: lanes.every((lane) => lane.waiting.length === 0 && !lane.isDry),
-    cursor: cursorAt(topic, { isWholeTopic, positions, firstPartition }),
-    scanned: selection && scan.records,
+    ...page.finish(upToDate, positions, firstPartition),
     partition,
     fromOffset,
     nextOffset: position,

@@ -2,9 +2,14 @@ import { SynodError } from '../../../base/errors.ts'
 import { invariant } from '../../../base/invariant.ts'
 import { isCompacted } from '../../../base/topic-settings.ts'
 import type { Topic } from '../../../base/topic.ts'
-import { readableEnd, type ReadResult, type StartPosition } from '../../../services/log/port/log.ts'
+import {
+  readableEnd,
+  type ReadRequest,
+  type ReadResult,
+  type StartPosition,
+} from '../../../services/log/port/log.ts'
 import type { CommittedBatch, StoredRecord } from '../../../services/log/port/record.ts'
-import { matcherOf } from '../../../services/log/port/selection.ts'
+import { matcherOf, SCAN_LIMITS } from '../../../services/log/port/selection.ts'
 import type { Caller, Need } from '../caller.ts'
 import { ONE_BATCH, readerPlaces } from '../log-reads.ts'
 import { confirmRead, cursorAt } from './history.ts'
@@ -95,6 +100,92 @@ export class PageItems<Item extends Encoded> {
 }
 
 /**
+ * The steps that all kinds of pages share: the checks of the caller's right, the reads, the wait and the cursor. All scans of a
+ * page together stay within the bounds of a single scan.
+ */
+export class PageReader<Item extends Encoded> extends PageItems<Item> {
+  readonly #caller: Caller
+  readonly #target: ReadTarget
+  readonly #request: PageRequest<Item>
+  readonly #need: Need
+  readonly #scanned = { records: 0, bytes: 0 }
+  /** When the first read began. A wait resets this, because it does not count as scan time. */
+  #startedMs: number | undefined
+
+  constructor(caller: Caller, target: ReadTarget, request: PageRequest<Item>) {
+    super(request)
+    this.#caller = caller
+    this.#target = target
+    this.#request = request
+    this.#need = readNeed(target.topic.name, target.selection)
+    caller.authorize(this.#need)
+  }
+
+  /** Whether the page has scanned all that it may. */
+  get isSpent(): boolean {
+    const isLate = this.#caller.options.timers.nowMs() - (this.#startedMs ?? Infinity) >= SCAN_LIMITS.ms
+    return this.#scanned.bytes >= (isLate ? SCAN_LIMITS.bytesInAnyTime : SCAN_LIMITS.bytes)
+  }
+
+  /** The `scanBytesMax` for each of `count` concurrent scans. */
+  scanShare(count: number): number {
+    return Math.max(1, Math.ceil((SCAN_LIMITS.bytes - this.#scanned.bytes) / count))
+  }
+
+  /** Unless `options` say otherwise, reads as much as fits into the page, without waiting. */
+  async read(partition: number, fromOffset: number, options: Partial<ReadRequest>): Promise<ReadResult> {
+    const { topic, selection } = this.#target
+    const freshness = this.#request.freshnessOf(partition)
+    const defaults = { topic, selection, freshness, waitMs: 0, signal: undefined, ...this.room }
+    this.#startedMs ??= this.#caller.options.timers.nowMs()
+    const result = await this.#caller.log.read({ partition, fromOffset, ...defaults, ...options })
+    this.#scanned.records += result.scanned?.records ?? 0
+    this.#scanned.bytes += result.scanned?.bytes ?? 0
+    return result
+  }
+
+  /** Waits for the read scheduler, adds the records that fit, and returns the next offset. `extraBytes` adds to the scheduling cost. */
+  async fill({ partition, fromOffset, untilOffset, result }: PartitionRead, extraBytes = 0): Promise<number> {
+    const { encode } = this.#request
+    const byteCount = result.batches.reduce((sum, batch) => sum + batch.byteLength, extraBytes)
+    this.#caller.checkConnected()
+    await encodingTurn(this.#caller.account, byteCount)
+    const upTo = (offset: number) => Math.max(fromOffset, Math.min(offset, untilOffset))
+    for (const batch of result.batches)
+      for (const record of batch.records) {
+        if (record.offset < fromOffset) continue
+        if (record.offset >= untilOffset || this.isFull || !this.add(encode(partition, record)))
+          return upTo(record.offset)
+      }
+    return upTo(result.nextOffset)
+  }
+
+  /** Runs a wait. Its signal aborts when the client leaves, the caller loses its right, or the broker shuts down. */
+  async whileWaiting<Result>(wait: (signal: AbortSignal) => Promise<Result>): Promise<Result> {
+    const { signal, release } = this.#caller.interrupt(this.#need, this.#request.left)
+    const result = await wait(signal).finally(release)
+    this.#caller.checkConnected()
+    this.#startedMs = undefined
+    return result
+  }
+
+  /** Checks that the caller may still have the records, and returns them with the cursor of the next page. */
+  finish(upToDate: boolean, positions: ReadonlyMap<number, number>, firstPartition = 0): TopicPage<Item> {
+    const { topic, selection, isWholeTopic } = this.#target
+    confirmRead(this.#caller, this.#need, topic)
+    const cursor = cursorAt(topic, { isWholeTopic, positions, firstPartition })
+    return { items: this.items, upToDate, cursor, scanned: selection && this.#scanned.records }
+  }
+}
+
+interface PartitionRead {
+  readonly partition: number
+  readonly fromOffset: number
+  readonly untilOffset: number
+  readonly result: ReadResult
+}
+
+/**
  * Reads one record, and the batch that holds it. Errors: 'offset-trimmed', 'offset-out-of-range', 'record-removed', and any from `Caller.authorize`
  * and `Log.read`.
  */
@@ -157,13 +248,12 @@ export async function readRecord(
  */
 export async function readPartitionPage<Item extends Encoded>(
   caller: Caller,
-  { topic, plan, selection }: ReadTarget,
+  target: ReadTarget,
   request: PageRequest<Item>,
   until: string | undefined,
 ): Promise<PartitionPage<Item>> {
-  const { log } = caller
-  const need = readNeed(topic.name, selection)
-  caller.authorize(need)
+  const { topic, plan, selection } = target
+  const page = new PageReader(caller, target, request)
   const [partition, start] = onlyPosition(plan)
   const freshness = request.freshnessOf(partition)
   const search = new PositionSearch(caller, topic, selection)
@@ -174,10 +264,8 @@ export async function readPartitionPage<Item extends Encoded>(
       ? undefined
       : await untilOffsetOf(search, topic, partition, until, request.freshnessOf)
   const untilOffset = end?.offset ?? Infinity
-  const { recordsMax, bytesMax } = request
-  const scan = selection && { selection, untilOffset: end?.offset }
   const read = (waitMs: number, signal?: AbortSignal) =>
-    log.read({ topic, partition, fromOffset, recordsMax, bytesMax, waitMs, signal, freshness, ...scan })
+    page.read(partition, fromOffset, { waitMs, signal, untilOffset: selection && end?.offset })
   const waitThenRead = (signal: AbortSignal) =>
     read(request.waitMs, signal).catch((error: unknown) => {
       if (!signal.aborted || (error instanceof SynodError && error !== signal.reason)) throw error
@@ -189,23 +277,18 @@ export async function readPartitionPage<Item extends Encoded>(
   const places = selection && caller.account.take('readers', readerPlaces(1, selection))
   let result: ReadResult
   try {
-    result = await (waits ? whileWaiting(caller, need, request, waitThenRead) : read(0))
+    result = await (waits ? page.whileWaiting(waitThenRead) : read(0))
   } finally {
     places?.release()
   }
 
-  const page = new PageItems<Item>(request)
-  const nextOffset = await fillFrom(caller, page, request, { partition, fromOffset, untilOffset, result })
-  confirmRead(caller, need, topic)
+  const nextOffset = await page.fill({ partition, fromOffset, untilOffset, result })
   const isComplete = page.room.recordsMax === 0 || (nextOffset === untilOffset && nextOffset > fromOffset)
   const isFixed = start.kind === 'offset' && end?.isFixed === true
   const isImmutable = isComplete && isFixed && selection === undefined && !isCompacted(topic.config)
-  const positions = new Map([[partition, nextOffset]])
+  const upToDate = nextOffset >= (isImmutable ? untilOffset : Math.min(untilOffset, knownEnd(result)))
   return {
-    items: page.items,
-    upToDate: nextOffset >= (isImmutable ? untilOffset : Math.min(untilOffset, knownEnd(result))),
-    cursor: cursorAt(topic, { isWholeTopic: false, positions, firstPartition: 0 }),
-    scanned: result.scanned?.records,
+    ...page.finish(upToDate, new Map([[partition, nextOffset]])),
     partition,
     fromOffset,
     nextOffset,
@@ -226,50 +309,6 @@ export async function untilOffsetOf(
   const end = parseFrom(until, { topic, partitions: [partition], fallback: 'latest' }).get(partition)!
   if (end.kind === 'offset') return { offset: end.offset, isFixed: true }
   return { offset: await search.offsetOf(partition, end, freshnessOf(partition)), isFixed: false }
-}
-
-export interface PartitionRead {
-  readonly partition: number
-  readonly fromOffset: number
-  readonly untilOffset: number
-  readonly result: ReadResult
-}
-
-/** Waits for the read scheduler, adds the records that fit, and returns the next offset. `extraBytes` adds to the scheduling cost. */
-export async function fillFrom<Item extends Encoded>(
-  caller: Caller,
-  page: PageItems<Item>,
-  { encode }: PageRequest<Item>,
-  { partition, fromOffset, untilOffset, result }: PartitionRead,
-  extraBytes = 0,
-): Promise<number> {
-  const { batches } = result
-  caller.checkConnected()
-  await encodingTurn(
-    caller.account,
-    batches.reduce((sum, batch) => sum + batch.byteLength, extraBytes),
-  )
-  const upTo = (offset: number) => Math.max(fromOffset, Math.min(offset, untilOffset))
-  for (const batch of batches)
-    for (const record of batch.records) {
-      if (record.offset < fromOffset) continue
-      if (record.offset >= untilOffset || page.isFull || !page.add(encode(partition, record)))
-        return upTo(record.offset)
-    }
-  return upTo(result.nextOffset)
-}
-
-/** Runs `wait` with a signal that aborts when the client leaves, the caller loses its right, or the broker shuts down. */
-export async function whileWaiting<Result>(
-  caller: Caller,
-  need: Need,
-  { left }: Pick<PageRequest<Encoded>, 'left'>,
-  wait: (signal: AbortSignal) => Promise<Result>,
-): Promise<Result> {
-  const { signal, release } = caller.interrupt(need, left)
-  const result = await wait(signal).finally(release)
-  caller.checkConnected()
-  return result
 }
 
 function onlyPosition(plan: StartPlan): [number, StartPosition] {

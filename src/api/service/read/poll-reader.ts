@@ -1,5 +1,6 @@
 import { SynodError } from '../../../base/errors.ts'
 import type { Claim } from '../../../base/pools/pool.ts'
+import { Waiters } from '../../../base/time/waiters.ts'
 import type { Topic } from '../../../base/topic.ts'
 import type { ReadResult } from '../../../services/log/port/log.ts'
 import type { CommittedBatch } from '../../../services/log/port/record.ts'
@@ -91,9 +92,9 @@ interface Poll extends PollRequest {
  */
 export class PollReader {
   readonly #positions = new Map<string, Position>()
+  readonly #waiters = new Waiters<'news'>()
   #places: Claim | undefined
   #pollNumber = 0
-  #wake: (() => void) | undefined
   #hasNews = false
 
   /** Returns one result for each partition, in order. Errors: 'overloaded', ClientGone. */
@@ -134,7 +135,7 @@ export class PollReader {
         const leftMs = endMs - options.timers.nowMs()
         if (poll.isReady || poll.byteCount >= poll.bytesMin || leftMs <= 0) break
         stopWatching ??= this.#watchRights(poll, results)
-        if (!this.#hasNews && !poll.isReady) await this.#sleep(caller, leftMs)
+        if (!this.#hasNews && !poll.isReady) await this.#waiters.next('news', leftMs, options.timers)
         this.#pollNumber++
       }
       eachTopic(results, (topic) => caller.authorizeAgain(readNeed(topic.name)))
@@ -298,20 +299,9 @@ export class PollReader {
     }
   }
 
-  #sleep({ options }: Caller, waitMs: number): Promise<void> {
-    return new Promise((resolve) => {
-      const timer = options.timers.later(() => this.#wake?.(), waitMs)
-      this.#wake = () => {
-        this.#wake = undefined
-        timer.cancel()
-        resolve()
-      }
-    })
-  }
-
   #notify(): void {
     this.#hasNews = true
-    this.#wake?.()
+    this.#waiters.wake('news')
   }
 }
 

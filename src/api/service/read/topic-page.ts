@@ -1,22 +1,16 @@
 import { setMaxListeners } from 'node:events'
 
+import { inParts } from '../../../base/collections.ts'
 import type { Topic } from '../../../base/topic.ts'
-import type { ReadResult } from '../../../services/log/port/log.ts'
 import type { Selection } from '../../../services/log/port/selection.ts'
 import type { Caller } from '../caller.ts'
 import { ONE_BATCH, readerPlaces } from '../log-reads.ts'
-import { confirmRead, cursorAt } from './history.ts'
-import { readNeed } from './key-readers.ts'
-import { PageScan } from './page-scan.ts'
 import {
   CONCURRENT_READS_MAX,
-  fillFrom,
   knownEnd,
-  PageItems,
-  whileWaiting,
+  PageReader,
   type Encoded,
   type PageRequest,
-  type PartitionRead,
   type TopicPage,
 } from './page.ts'
 import { PARTITION_BYTES } from './scheduler.ts'
@@ -29,159 +23,103 @@ export async function readTopicPage<Item extends Encoded>(
   request: PageRequest<Item>,
 ): Promise<TopicPage<Item>> {
   const { topic, cursor, selection } = target
-  const need = readNeed(topic.name, selection)
-  caller.authorize(need)
-  const positions = await resolvePlan(caller, target, request.freshnessOf, false)
+  const page = new PageReader(caller, target, request)
+  const positions = new Map(await resolvePlan(caller, target, request.freshnessOf, false))
   const first = cursor?.firstPartition ?? 0
-  const scan = new PageScan(caller.options.timers)
-  let round: Round = { topic, selection, scan, positions, firstPartition: first < positions.size ? first : 0 }
-  const page = new PageItems<Item>(request)
+  const round: Round = { topic, selection, positions, firstPartition: first < positions.size ? first : 0 }
   const places = caller.account.take('readers', readerPlaces(positions.size, selection))
   try {
-    round = await readRounds(caller, round, request, page)
-    if (page.items.length === 0 && request.waitMs > 0 && (round.isUpToDate === true || !scan.isSpent)) {
-      const wait = (signal: AbortSignal) => awaitAny(caller, round, request.waitMs, signal)
-      round = await whileWaiting(caller, need, request, wait)
-      scan.resume()
-      round = await readRounds(caller, round, request, page)
+    let upToDate = await readRounds(page, round)
+    if (page.items.length === 0 && request.waitMs > 0 && (upToDate || !page.isSpent)) {
+      await page.whileWaiting((signal) => awaitAny(caller, page, round, request.waitMs, signal))
+      upToDate = await readRounds(page, round)
     }
-    confirmRead(caller, need, topic)
+    return page.finish(upToDate, positions, round.firstPartition)
   } finally {
     places.release()
   }
-  return {
-    items: page.items,
-    upToDate: round.isUpToDate === true,
-    cursor: cursorAt(topic, {
-      isWholeTopic: true,
-      positions: round.positions,
-      firstPartition: round.firstPartition,
-    }),
-    scanned: selection && scan.records,
-  }
 }
 
-/** The state of a page between two passes over the topic's partitions, including the next offset of each. */
+/** The state of a page between two passes over the topic's partitions, including the next offset of each. Reads and waits update it. */
 interface Round {
-  readonly topic: Topic
+  topic: Topic
   readonly selection: Selection | undefined
-  readonly scan: PageScan
-  readonly positions: ReadonlyMap<number, number>
-  readonly firstPartition: number
-  /** The previous round found nothing more to read. */
-  readonly isUpToDate?: boolean
-  /** In the previous round, a partition had more records than it returned or scanned. */
-  readonly hasMore?: boolean
+  readonly positions: Map<number, number>
+  firstPartition: number
 }
 
-/** Fills a page. With a selection, each partition gets only part of the scan budget per pass, so passes repeat until it is spent. */
-async function readRounds<Item extends Encoded>(
-  caller: Caller,
-  first: Round,
-  request: PageRequest<Item>,
-  page: PageItems<Item>,
-): Promise<Round> {
-  let round = await readRound(caller, first, request, page)
-  while (round.selection !== undefined && round.hasMore === true && !page.isFull && !round.scan.isSpent)
-    round = await readRound(caller, round, request, page)
-  return round
-}
-
-/** Reads each partition once, a few at a time, until the page is full or has scanned enough. */
-async function readRound<Item extends Encoded>(
-  caller: Caller,
-  round: Round,
-  request: PageRequest<Item>,
-  page: PageItems<Item>,
-): Promise<Round> {
-  const { topic, selection, scan } = round
-  const positions = new Map(round.positions)
+/** Reads the partitions, a few at a time, until the page is full or has scanned enough. Returns true if nothing is left to read. */
+async function readRounds(page: PageReader<Encoded>, round: Round): Promise<boolean> {
+  const { topic, selection, positions, firstPartition } = round
   const count = positions.size
-  let { firstPartition } = round
-  let isUpToDate = true
+  const order = Array.from({ length: count }, (_, index) => (firstPartition + index) % count)
+  let upToDate = true
   let hasMore = false
-  for (let at = 0; at < count && !page.isFull; at += CONCURRENT_READS_MAX) {
-    if (at > 0 && scan.isSpent)
-      return { ...round, positions, firstPartition: (firstPartition + at) % count, isUpToDate: false }
-    const length = Math.min(CONCURRENT_READS_MAX, count - at)
-    const { recordsMax, bytesMax } = page.room
-    const share = { recordsMax, bytesMax: Math.ceil(bytesMax / length), waitMs: 0, signal: undefined }
-    const selected = selection && { selection, scanBytesMax: scan.share(length) }
-    const reads = Array.from({ length }, async (_, index): Promise<PartitionRead> => {
-      const partition = (round.firstPartition + at + index) % count
+  for (const [index, some] of inParts(order, CONCURRENT_READS_MAX).entries()) {
+    if (index > 0 && page.isSpent) {
+      round.firstPartition = some[0]!
+      return false
+    }
+    const bytesMax = Math.ceil(page.room.bytesMax / some.length)
+    const share = { topic, bytesMax, scanBytesMax: selection && page.scanShare(some.length) }
+    const results = await Promise.all(some.map((each) => page.read(each, positions.get(each)!, share)))
+    for (const [at, result] of results.entries()) {
+      const partition = some[at]!
       const fromOffset = positions.get(partition)!
-      const freshness = request.freshnessOf(partition)
-      const result = await caller.log.read({ topic, partition, fromOffset, ...share, ...selected, freshness })
-      return { partition, fromOffset, untilOffset: Infinity, result: scan.add(result) }
-    })
-    for (const read of await Promise.all(reads)) {
       const countBefore = page.items.length
-      const nextOffset = await fillFrom(caller, page, request, read, PARTITION_BYTES)
-      positions.set(read.partition, nextOffset)
-      isUpToDate &&= nextOffset >= knownEnd(read.result)
-      hasMore ||= nextOffset > read.fromOffset && nextOffset < read.result.highWatermark
+      const next = await page.fill({ partition, fromOffset, untilOffset: Infinity, result }, PARTITION_BYTES)
+      positions.set(partition, next)
+      upToDate &&= next >= knownEnd(result)
+      hasMore ||= next > fromOffset && next < result.highWatermark
       if (!page.isFull) continue
       // A partition whose first record did not fit goes first on the next page. Otherwise it could starve.
-      firstPartition = page.items.length > countBefore ? (read.partition + 1) % count : read.partition
-      isUpToDate &&= count === 1
-      break
+      round.firstPartition = page.items.length > countBefore ? (partition + 1) % count : partition
+      return upToDate && count === 1
     }
   }
-  return { ...round, positions, firstPartition, isUpToDate, hasMore }
+  // Each scan gets only a share of the page's bounds, so a page with a selection reads more rounds until they are used up.
+  return selection !== undefined && hasMore && !page.isSpent ? readRounds(page, round) : upToDate
 }
 
 /**
  * Resolves when any partition has a new record that matches, or on timeout. Ignores errors, because the next read reports them. The
- * result includes the partitions that were added meanwhile, and has moved over the records that do not match.
+ * round gains the partitions that are added meanwhile, and moves over the records that do not match.
  */
 async function awaitAny(
-  { log, ports }: Caller,
+  { ports }: Caller,
+  page: PageReader<Encoded>,
   round: Round,
   waitMs: number,
   ended: AbortSignal,
-): Promise<Round> {
+): Promise<void> {
   const over = new AbortController()
   const signal = AbortSignal.any([over.signal, ended])
   // Each partition's read listens to this signal, and there can be a thousand.
   setMaxListeners(0, signal)
-  const { selection, scan } = round
-  let { topic, firstPartition } = round
-  const positions = new Map(round.positions)
-  const selected = selection && { selection, scanBytesMax: scan.share(positions.size) }
+  const { selection, positions } = round
+  const scanBytesMax = selection && page.scanShare(positions.size)
+  const options = { ...ONE_BATCH, scanBytesMax, waitMs, signal, isFollowing: true, freshness: undefined }
+  const wait = async (partition: number): Promise<void> => {
+    const result = await page.read(partition, positions.get(partition)!, { ...options, topic: round.topic })
+    if (selection === undefined) return
+    const [match] = result.batches
+    positions.set(partition, match?.baseOffset ?? result.nextOffset)
+    if (match !== undefined) round.firstPartition = partition
+  }
   const reads: Promise<void>[] = []
   let unwatch: (() => void) | undefined
   await new Promise<unknown>((end) => {
-    const wait = (partition: number, fromOffset: number) => {
-      const skip = (result: ReadResult): void => {
-        if (selection === undefined) return
-        const [match] = scan.add(result).batches
-        positions.set(partition, match?.baseOffset ?? result.nextOffset)
-        if (match !== undefined) firstPartition = partition
-      }
-      const read = {
-        topic,
-        partition,
-        fromOffset,
-        ...ONE_BATCH,
-        ...selected,
-        waitMs,
-        signal,
-        isFollowing: true,
-      }
-      reads.push(log.read(read).then(skip).then(end, end))
-    }
-    for (const [partition, fromOffset] of positions) wait(partition, fromOffset)
-    unwatch = ports.topics.watch(topic.name, (changed) => {
-      if (changed.id !== topic.id || changed.partitions.length <= positions.size) return
-      topic = changed
-      for (const { partition } of topic.partitions.slice(positions.size)) {
+    for (const partition of positions.keys()) reads.push(wait(partition).then(end, end))
+    unwatch = ports.topics.watch(round.topic.name, (changed) => {
+      if (changed.id !== round.topic.id || changed.partitions.length <= positions.size) return
+      round.topic = changed
+      for (const { partition } of changed.partitions.slice(positions.size)) {
         positions.set(partition, 0)
-        wait(partition, 0)
+        reads.push(wait(partition).then(end, end))
       }
     })
   })
   unwatch?.()
   over.abort()
   if (selection !== undefined) await Promise.all(reads)
-  return { ...round, topic, positions, firstPartition }
 }
