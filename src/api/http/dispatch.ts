@@ -1,9 +1,8 @@
 import type { ServerResponse } from 'node:http'
 
 import { SynodError } from '../../base/errors.ts'
-import { invariant } from '../../base/invariant.ts'
 import type { ConnectionAccount } from '../service/resources/connection-account.ts'
-import type { DirectEndpoint, ProduceEndpoint } from './api/endpoint.ts'
+import type { DirectEndpoint } from './api/endpoint.ts'
 import { createApp, serve, type App } from './app.ts'
 import type { Problem } from './problem.ts'
 import { ENDPOINTS } from './routes/index.ts'
@@ -34,30 +33,22 @@ const EVENT_STREAMS = new Set(
   ),
 )
 
-/**
- * Path patterns of the operations that bypass Hono, whose 10 microseconds would be 5% or more of their time. The patterns capture the path
- * parameters. They match only names without special characters; all other requests go through Hono.
- */
-const SHORTCUTS = {
-  produceRecord: /^\/v1\/topics\/(\w[\w.-]*)\/records$/,
-  produceBatch: /^\/v1\/topics\/(\w[\w.-]*)\/batches$/,
-  readTopic: /^\/v1\/topics\/(\w[\w.-]*)\/records$/,
-  readPage: /^\/v1\/topics\/(\w[\w.-]*)\/partitions\/(\d+)\/records$/,
-  fetchNext: /^\/v1\/topics\/(\w[\w.-]*)\/groups\/(\w[\w.-]*)\/next$/,
-  fetchRecords: /^\/v1\/topics\/(\w[\w.-]*)\/groups\/(\w[\w.-]*)\/fetch$/,
-}
+/** Captures a path parameter of a request that bypasses the app. Names that need decoding or further checks are left to the app. */
+const NAME = String.raw`(\w[\w.-]*)`
+const BYPASSING = ENDPOINTS.filter((endpoint): endpoint is DirectEndpoint => 'bypasses' in endpoint)
+const PATTERNS = BYPASSING.map(({ route }) => new RegExp(`^${route.path.replaceAll(/\{\w+\}/g, NAME)}$`))
 
 interface Shortcut {
   readonly method: string
   readonly pattern: RegExp
   readonly steps: Steps
-  readonly endpoint: DirectEndpoint | ProduceEndpoint
+  readonly endpoint: DirectEndpoint
 }
 
 /** The produce endpoint that a URL names, and its path parameters. */
 export interface ProduceTarget {
   readonly steps: Steps
-  readonly endpoint: ProduceEndpoint
+  readonly endpoint: Extract<DirectEndpoint, { bypasses: 'server' }>
   readonly params: readonly string[]
 }
 
@@ -84,16 +75,12 @@ export class Dispatcher {
     this.#origins = origins
     this.#gateway = gateway
     this.#app = createApp(ENDPOINTS, bodies)
-    this.#shortcuts = Object.entries(SHORTCUTS).map(([operationId, pattern]) => {
-      const endpoint = ENDPOINTS.find(({ route }) => route.operationId === operationId)
-      invariant(endpoint !== undefined && 'serve' in endpoint, 'A shortcut leads to a direct endpoint.')
-      return {
-        method: endpoint.route.method.toUpperCase(),
-        pattern,
-        steps: new Steps(endpoint, bodies),
-        endpoint,
-      }
-    })
+    this.#shortcuts = BYPASSING.map((endpoint, index) => ({
+      method: endpoint.route.method.toUpperCase(),
+      pattern: PATTERNS[index]!,
+      steps: new Steps(endpoint, bodies),
+      endpoint,
+    }))
   }
 
   /** Serves a request, and never throws. `awaitsContinue`: the client waits for `100 Continue` before it sends the body. */
@@ -115,7 +102,7 @@ export class Dispatcher {
   produceTargetOf(url: string): ProduceTarget | undefined {
     const [path] = splitTarget(url)
     for (const { pattern, steps, endpoint } of this.#shortcuts) {
-      if (!('respond' in endpoint)) continue
+      if (endpoint.bypasses !== 'server') continue
       const match = pattern.exec(path)
       if (match !== null) return { steps, endpoint, params: match.slice(1) }
     }
@@ -150,7 +137,7 @@ export class Dispatcher {
       rejectWhole(request, whole, error)
     }
     try {
-      endpoint.respond(request).then((response) => {
+      endpoint.handle(request).then((response) => {
         claim.release()
         this.#gateway.options.traffic.responded(request.operationId, response.status)
         whole.respond(response)

@@ -35,16 +35,24 @@ interface Definition {
   readonly body?: BodyKind | undefined
 }
 
-/** An endpoint that needs nothing from Hono, so the dispatcher can call it directly. */
-export interface DirectEndpoint extends Definition {
-  readonly serve: (exchange: Exchange) => Promise<void>
-}
+/**
+ * The handler of a direct endpoint, and what its requests bypass. The Hono app takes 10 microseconds, which is 5% or more of the
+ * cheapest requests. A request that bypasses Node's server too arrives on the fast path, which has no response object to write to.
+ */
+type DirectHandler<Input extends unknown[]> =
+  | {
+      readonly bypasses?: 'app'
+      readonly handle: (exchange: Exchange, ...input: Input) => Promise<TextResponse | void>
+    }
+  | {
+      readonly bypasses: 'server'
+      readonly body: BodyKind
+      readonly handle: (request: ApiRequest, ...input: Input) => Promise<TextResponse>
+    }
 
-/** An endpoint that needs neither Hono nor Node's HTTP server, so the raw-socket fast path for produce requests can call it too. */
-export interface ProduceEndpoint extends DirectEndpoint {
-  readonly body: BodyKind
-  readonly respond: (request: ApiRequest) => Promise<TextResponse>
-}
+/** An endpoint that needs nothing from Hono. `serve` calls `handle`, and sends the response. */
+export type DirectEndpoint = Definition &
+  DirectHandler<[]> & { readonly serve: (exchange: Exchange) => Promise<void> }
 
 interface HonoEndpoint extends Definition {
   readonly handler: Handler
@@ -70,39 +78,18 @@ export function endpoint<R extends Route>({
   return { body: hasJsonBody ? 'admin' : undefined, ...definition, handler: handle as Handler }
 }
 
-/** Defines an endpoint that dispatch.ts can call without going through Hono. The handler writes its own response. */
-export function directEndpoint<R extends Route>({
-  handle,
-  ...definition
-}: Pick<Definition, 'body'> & {
-  readonly route: R
-  readonly handle: (exchange: Exchange, input: RouteInput<R>) => Promise<void>
-}): DirectEndpoint {
+/** Like `endpoint`, for a handler that needs nothing from Hono. The handler returns its response, or writes it by itself. */
+export function directEndpoint<R extends Route>(
+  definition: Pick<Definition, 'body'> & { readonly route: R } & DirectHandler<[RouteInput<R>]>,
+): DirectEndpoint {
   const readInput = inputReader(definition.route)
-  return {
-    ...definition,
-    serve: (exchange) =>
-      handle(exchange, readInput(exchange.params, exchange.query, exchange.incoming.headers)),
+  const handle = (request: Exchange): Promise<TextResponse | void> =>
+    definition.handle(request, readInput(request.params, request.query, request.incoming.headers))
+  const serve = async (exchange: Exchange) => {
+    const response = await handle(exchange)
+    if (response !== undefined) sendResponse(exchange.outgoing, response)
   }
-}
-
-/** Defines a produce endpoint. Its handler returns the response as a value, so it runs without Hono or Node's HTTP server. */
-export function produceEndpoint<R extends Route>({
-  handle,
-  ...definition
-}: {
-  readonly route: R
-  readonly body: BodyKind
-  readonly handle: (request: ApiRequest, input: RouteInput<R>) => Promise<TextResponse>
-}): ProduceEndpoint {
-  const readInput = inputReader(definition.route)
-  const respond = (request: ApiRequest) =>
-    handle(request, readInput(request.params, request.query, request.incoming.headers))
-  return {
-    ...definition,
-    respond,
-    serve: (exchange) => respond(exchange).then((response) => sendResponse(exchange.outgoing, response)),
-  }
+  return { ...definition, handle, serve } as DirectEndpoint
 }
 
 /** The content types of JSON request bodies. A route documents only one of them, but accepts both. */

@@ -12,7 +12,7 @@ import { CURSOR_TEXT_MAX } from '../../service/read/cursor.ts'
 import { withLatestTerms } from '../../service/read/history.ts'
 import { PAGE_BYTES, PAGE_RECORDS } from '../../service/read/page.ts'
 import { appendOptionsOf, idempotencyHeaders } from '../api/append-options.ts'
-import { ALREADY_SENT, endpoint, produceEndpoint, type Endpoint } from '../api/endpoint.ts'
+import { ALREADY_SENT, directEndpoint, endpoint, type Endpoint } from '../api/endpoint.ts'
 import { keyConditionOf, keyEtag } from '../records/key-etag.ts'
 import { consistency, freshnessOf, readAfter, redirect, topicParams } from '../api/parameters.ts'
 import {
@@ -181,7 +181,7 @@ export const LATEST_VALUE_ENDPOINTS: readonly Endpoint[] = [
       return ALREADY_SENT
     },
   }),
-  produceEndpoint({
+  directEndpoint({
     route: {
       method: 'put',
       path: '/v1/topics/{topic}/keys/{key}',
@@ -211,7 +211,7 @@ export const LATEST_VALUE_ENDPOINTS: readonly Endpoint[] = [
     handle: (request, input) =>
       writeKey(request, input, () => draftFromRequest(request, {}, input.headers['record-timestamp'])),
   }),
-  produceEndpoint({
+  directEndpoint({
     route: {
       method: 'delete',
       path: '/v1/topics/{topic}/keys/{key}',

@@ -4,7 +4,7 @@ import { planAppend, type AppendPlan } from '../../service/produce/plan.ts'
 import { scheduleRecord } from '../../service/produce/schedules.ts'
 import { ProduceRequest, type PartOutcome } from '../../service/produce/write.ts'
 import { idempotencyHeaders, plainOptionsOf } from '../api/append-options.ts'
-import { ALREADY_SENT, endpoint, produceEndpoint, type Endpoint } from '../api/endpoint.ts'
+import { ALREADY_SENT, directEndpoint, endpoint, type Endpoint } from '../api/endpoint.ts'
 import { booleanParameter, integerParameter, redirect, topicParams } from '../api/parameters.ts'
 import {
   INVALID_BODY,
@@ -109,7 +109,7 @@ export const APPEND_CODES = [
 const BATCH = { records: [{ key: 'ada', value: { amount: 12 } }, { text: 'hello' }, { base64: 'AAEC' }] }
 
 export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
-  produceEndpoint({
+  directEndpoint({
     route: {
       method: 'post',
       path: '/v1/topics/{topic}/records',
@@ -154,6 +154,7 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
       problems: [...APPEND_CODES, ...SCHEDULING_CODES, 'malformed-json'],
     },
     body: 'record',
+    bypasses: 'server',
     async handle(request, { params, query, headers }) {
       const write = new ProduceRequest(request, params.topic, request.body.length)
       try {
@@ -178,7 +179,7 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
       }
     },
   }),
-  produceEndpoint({
+  directEndpoint({
     route: {
       method: 'post',
       path: '/v1/topics/{topic}/batches',
@@ -203,6 +204,7 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
       problems: [...APPEND_CODES, ...INVALID_BODY, ...KEY_INDEX_CODES, 'key-changed', 'partial-append'],
     },
     body: 'batch',
+    bypasses: 'server',
     async handle(request, { params, query, headers }) {
       const write = new ProduceRequest(request, params.topic, request.body.length)
       try {

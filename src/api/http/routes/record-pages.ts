@@ -131,6 +131,7 @@ export const RECORD_PAGE_ENDPOINTS: readonly Endpoint[] = [
       },
       problems: [...PARTITION_MISSING, ...READ_CODES],
     },
+    bypasses: 'app',
     async handle(exchange, { params: { topic: topicName, partition }, query, headers }) {
       const { from, until } = query
       const isNewest = query.order === 'newest'
@@ -196,6 +197,7 @@ export const RECORD_PAGE_ENDPOINTS: readonly Endpoint[] = [
       },
       problems: [...TOPIC_MISSING, ...READ_CODES],
     },
+    bypasses: 'app',
     async handle(exchange, { params: { topic: topicName }, query, headers }) {
       if (query.from !== undefined && query.cursor !== undefined)
         throw new SynodError('invalid-parameter', "'from' and 'cursor' cannot be combined.", {

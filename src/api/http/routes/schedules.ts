@@ -11,7 +11,7 @@ import {
 } from '../../service/produce/schedules.ts'
 import { ProduceRequest } from '../../service/produce/write.ts'
 import { plainOptionsOf } from '../api/append-options.ts'
-import { ALREADY_SENT, endpoint, produceEndpoint, type Endpoint } from '../api/endpoint.ts'
+import { ALREADY_SENT, directEndpoint, endpoint, type Endpoint } from '../api/endpoint.ts'
 import { decodePageToken, LIST_LIMIT, pageQuery, pageTokenOf } from '../api/paging.ts'
 import { flagParameter, idempotencyKey, topicParams } from '../api/parameters.ts'
 import {
@@ -125,7 +125,7 @@ const READ_PROBLEMS = [
 const CHANGE_PROBLEMS = [...READ_PROBLEMS, ...UNREACHABLE, 'not-enough-in-sync', 'disk-full'] as const
 
 export const SCHEDULE_ENDPOINTS: readonly Endpoint[] = [
-  produceEndpoint({
+  directEndpoint({
     route: {
       method: 'put',
       path: '/v1/topics/{topic}/schedules/{schedule}',

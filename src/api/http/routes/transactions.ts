@@ -3,7 +3,7 @@ import { z } from '@hono/zod-openapi'
 import { BATCH_RECORDS_MAX } from '../../service/produce/record-limits.ts'
 import { transact, type GroupAck } from '../../service/transact.ts'
 import { requestFingerprint } from '../api/append-options.ts'
-import { produceEndpoint, type Endpoint } from '../api/endpoint.ts'
+import { directEndpoint, type Endpoint } from '../api/endpoint.ts'
 import {
   deliverySchema,
   fenceSchema,
@@ -60,7 +60,7 @@ const TRANSACTION = {
   ],
 }
 
-export const TRANSACTION_ENDPOINT: Endpoint = produceEndpoint({
+export const TRANSACTION_ENDPOINT: Endpoint = directEndpoint({
   route: {
     method: 'post',
     path: '/v1/transactions',

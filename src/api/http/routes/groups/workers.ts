@@ -215,6 +215,7 @@ export const WORKER_ENDPOINTS: readonly Endpoint[] = [
       },
       problems: FETCH_CODES,
     },
+    bypasses: 'app',
     handle: (exchange, input) => fetchAndSend(exchange, input, 1, valueResponse),
   }),
   directEndpoint({
@@ -238,6 +239,7 @@ export const WORKER_ENDPOINTS: readonly Endpoint[] = [
       },
       problems: FETCH_CODES,
     },
+    bypasses: 'app',
     handle: (exchange, input) => fetchAndSend(exchange, input, FETCH_RECORDS.default, recordsResponse),
   }),
   endpoint({
