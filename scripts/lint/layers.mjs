@@ -129,7 +129,17 @@ export const BANNED_PACKAGES = {
 /** The identifiers that a part must not use, and what to do instead. */
 export const BANNED_NAMES = {
   'src/api/http/routes': {
-    names: ['ports', 'queues', 'authorize', 'authorizeOutflow', 'permits', 'may', 'payPartitions', 'payScan'],
+    names: [
+      'ports',
+      'queues',
+      'authorize',
+      'authorizeOutflow',
+      'permits',
+      'may',
+      'payPartitions',
+      'payScan',
+      'spend',
+    ],
     advice: 'Rights and charges belong in src/api/service. Call a function there, or use `direct`',
   },
 }

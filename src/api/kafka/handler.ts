@@ -6,9 +6,6 @@ import type { KafkaOptions } from './options.ts'
 import type { ErrorScope, KafkaFailure } from './wire/errors.ts'
 import type { ApiName, Request, Response } from './wire/messages.ts'
 
-/** For fair scheduling: handling this many array elements of a request or response costs about as much as one small request. */
-export const ELEMENTS_PER_TURN = 64
-
 export type SaslSecret = Pick<PresentedCredentials, 'authorization' | 'scram'>
 
 /** A handler's interface to its connection. */

@@ -46,6 +46,9 @@ export interface Arrival {
   readonly account: ConnectionAccount
 }
 
+/** For fair scheduling: handling this many array elements of a request or response costs about as much as one small request. */
+export const ELEMENTS_PER_TURN = 64
+
 const REQUEST_ID_PREFIX = randomBytes(6).toString('base64url')
 let requestCount = 0
 
@@ -242,6 +245,13 @@ export class Caller implements Arrival {
   async takeTurn(scheduler: FairScheduler, cost: number): Promise<void> {
     await scheduler.enter(cost, this.account.turn)
     this.checkConnected()
+  }
+
+  /** Pays for further requests inside one request, or for looking at items in memory, and waits for the turn to do that work. */
+  spend({ requests = 0, items = 0 }): Promise<void> {
+    this.meter.pay('requestsPerSecond', requests)
+    this.meter.payScan(items)
+    return this.takeTurn(this.service.requestTurns, requests + items / ELEMENTS_PER_TURN)
   }
 
   checkConnected(): void {

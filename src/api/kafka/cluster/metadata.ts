@@ -1,10 +1,11 @@
 import { SynodError } from '../../../base/errors.ts'
 import { isInternalTopic, type Topic } from '../../../base/topic.ts'
 import { permits } from '../../../services/access/requirements.ts'
+import { ELEMENTS_PER_TURN } from '../../service/caller.ts'
 import { findTopics, visibleTopics } from '../../service/topics.ts'
 import { KAFKA_TOPIC } from '../admin/topic-config.ts'
 import { KafkaNodes } from '../brokers.ts'
-import { ELEMENTS_PER_TURN, kafkaApi, type KafkaCall } from '../handler.ts'
+import { kafkaApi, type KafkaCall } from '../handler.ts'
 import { kafkaTopicId, topicOfKafkaId } from '../topic-ids.ts'
 import { NO_UUID } from '../wire/codec.ts'
 import { KAFKA_ERROR, KafkaError, type KafkaFailure } from '../wire/errors.ts'
@@ -93,10 +94,7 @@ const metadata = kafkaApi('Metadata', {
     const asked = await askedTopics(request, call)
     const { caller } = call
     const count = asked.reduce((sum, { partitions }) => sum + 1 + (partitions?.length ?? 0), 0)
-    caller.meter.payScan(count)
-    if (count > ELEMENTS_PER_TURN) {
-      await caller.takeTurn(caller.service.requestTurns, count / ELEMENTS_PER_TURN)
-    }
+    if (count > ELEMENTS_PER_TURN) await caller.spend({ items: count })
     const nodes = new KafkaNodes(call)
     const topics = asked.map((topic) =>
       'config' in topic

@@ -95,10 +95,7 @@ export const addPartitionsToTxn = kafkaApi('AddPartitionsToTxn', {
     const { caller } = call
     const resultsByTransaction = []
     for (const addition of additionsOf(request, call)) {
-      if (resultsByTransaction.length > 0) {
-        caller.meter.pay('requestsPerSecond', 1)
-        await caller.takeTurn(caller.service.requestTurns, 1)
-      }
+      if (resultsByTransaction.length > 0) await caller.spend({ requests: 1 })
       const codeOf = await addAll(call, addition).catch((error: unknown) => {
         const { errorCode } = coordinatorFailure(call, error)
         return () => errorCode

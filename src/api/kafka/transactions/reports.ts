@@ -73,8 +73,7 @@ export const listTransactions = kafkaApi('ListTransactions', {
       caller.meter.holder,
     )
     for await (const part of parts) {
-      caller.meter.payScan(part.length)
-      await caller.takeTurn(caller.service.requestTurns, part.length / 64)
+      await caller.spend({ items: part.length })
       for (const { id, producerId, state } of select(part))
         transactionStates.push({ transactionalId: id, producerId, transactionState: STATE_NAMES[state] })
       if (transactionStates.length > LISTED_MAX)
