@@ -1,5 +1,6 @@
 // Background work that runs with the rights of an API key or issuer: transactions, schedules, webhooks and dead-letter copying.
 import { afterChange, ignoreExpected, SynodError } from '../../base/errors.ts'
+import { waitAtMost } from '../../base/time/clock.ts'
 import { keyOwner, whyStopped } from '../../services/access/owner.ts'
 import { ANONYMOUS, authorOf } from '../../services/access/principal.ts'
 import { missingGrants, permits } from '../../services/access/requirements.ts'
@@ -45,14 +46,9 @@ export async function endingWork<Result>(
   const group = caller.principal.isOpen === true ? ANONYMOUS : changed
   if (group === undefined) return [await change(), undefined]
   const { work, counted } = startCounting(caller, group)
-  const waitFor = (ms: number) =>
-    new Promise<void>((resolve, reject) => {
-      const timer = caller.options.timers.later(resolve, ms)
-      void counted.then(resolve, reject).finally(() => timer.cancel())
-    })
-  await waitFor(COUNTING_MS.before)
+  await waitAtMost(caller.options.timers, COUNTING_MS.before, counted)
   const result = await change()
-  await waitFor(COUNTING_MS.after)
+  await waitAtMost(caller.options.timers, COUNTING_MS.after, counted)
   const ended = endedAmong(caller, group, work)
   const isEmpty =
     ended.transactions.length + ended.schedules.length + ended.webhooks.length + ended.deadLetters.length ===

@@ -48,6 +48,14 @@ export function sleep(clock: Timers, delayMs: number): Promise<void> {
   return new Promise((resolve) => void clock.later(resolve, delayMs))
 }
 
+/** Waits for `work`, but resolves after `waitMs` at the latest. The work itself goes on. */
+export function waitAtMost(clock: Timers, waitMs: number, work: Promise<unknown>): Promise<unknown> {
+  return new Promise((resolve, reject) => {
+    const timer = clock.later(() => resolve(undefined), waitMs)
+    void work.then(resolve, reject).finally(() => timer.cancel())
+  })
+}
+
 /** Resolves in the next turn of the event loop. Long work calls this, so that timers and sockets are served meanwhile. */
 export function yieldTurn(clock: Pick<Clock, 'soon'>): Promise<void> {
   return new Promise((resolve) => clock.soon(resolve))

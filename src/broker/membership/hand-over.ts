@@ -1,3 +1,4 @@
+import { mapConcurrently } from '../../base/collections.ts'
 import type { BrokerId } from '../../base/ids.ts'
 import { SynodError } from '../../base/errors.ts'
 import { Partition } from '../../services/log/replica/partition.ts'
@@ -26,20 +27,15 @@ type Led = ReturnType<Node['registry']['led']>[number]
  * that resigns may never learn their outcome.
  */
 export async function handOverAll(parts: HandOverParts, { isStopping = false } = {}): Promise<void> {
-  const waiting = parts.registry.led()[Symbol.iterator]()
   const given = new Map<BrokerId, number>()
   const { clock } = parts.loop
   const startMs = clock.nowMs()
-  const work = async (): Promise<void> => {
-    // The workers share one iterator, so each group is taken once.
-    for (const replica of waiting) {
-      const partition = isStopping ? parts.registry.get(replica.group, Partition) : undefined
-      const finished = partition?.appends.close(clock, startMs + APPENDS_MS - clock.nowMs())
-      if (finished !== undefined) await finished
-      await handOver(parts, replica, given, startMs + BUDGET_MS)
-    }
-  }
-  await Promise.all(Array.from({ length: CONCURRENT_MAX }, work))
+  await mapConcurrently(parts.registry.led(), CONCURRENT_MAX, async (replica) => {
+    const partition = isStopping ? parts.registry.get(replica.group, Partition) : undefined
+    const finished = partition?.appends.close(clock, startMs + APPENDS_MS - clock.nowMs())
+    if (finished !== undefined) await finished
+    await handOver(parts, replica, given, startMs + BUDGET_MS)
+  })
 }
 
 /** Transfers the leadership of one group, trying each eligible replica once until one succeeds or time runs out. */

@@ -1,6 +1,6 @@
 import { mapConcurrently } from '../../base/collections.ts'
 import type { Metrics, Sample } from '../../base/observability/metrics.ts'
-import { yieldTurn } from '../../base/time/clock.ts'
+import { waitAtMost, yieldTurn } from '../../base/time/clock.ts'
 import type { Topic } from '../../base/topic.ts'
 import type { Coordinator } from './coordinator/coordinator.ts'
 import { measure, partitionViews, totalLag } from './coordinator/reports/status.ts'
@@ -94,8 +94,6 @@ async function addAges(reported: readonly Reported[]): Promise<void> {
     const isUnread = partitions.some(({ lag, oldestAtMs }) => lag !== 0 && oldestAtMs === undefined)
     if (summary.lagMs > 0 || !isUnread) each.lagMs = summary.lagMs
   })
-  await new Promise((resolve, reject) => {
-    const timer = clock?.later(() => resolve((isLate = true)), AGES_MS_MAX)
-    void reading.then(resolve, reject).finally(() => timer?.cancel())
-  })
+  if (clock !== undefined) await waitAtMost(clock, AGES_MS_MAX, reading)
+  isLate = true
 }

@@ -1,3 +1,4 @@
+import { addToSum } from '../../base/collections.ts'
 import { Throttle } from '../../base/time/throttle.ts'
 import { Waiters } from '../../base/time/waiters.ts'
 import type {
@@ -14,7 +15,6 @@ import type { Feed } from './port/feed.ts'
 import type { BrokerId } from '../../base/ids.ts'
 import { inSyncNeeded, majority } from '../../base/majority.ts'
 import { ChangeLog, isSecondHand, type KeyedChange, ChangeRecorder, type RecorderParts } from './changes.ts'
-import { increment } from './cluster-status.ts'
 import { ClusterView, type Survey } from './cluster-view.ts'
 import { isInternalTopic, type Topic } from '../../base/topic.ts'
 import { PeerReports, POLL_MS, type ReportPosition, type PeerReport } from './peer-reports.ts'
@@ -228,8 +228,8 @@ export class PartitionStates {
       if (isInternalTopic(name)) continue
       const summaries = partitions.map(({ group, replicas }): PartitionSummary => {
         const [leader, claim] = [view.leader(group), view.claims(group)[0]]
-        if (leader !== undefined) increment(this.leaderCounts, leader)
-        for (const broker of claim?.lagging ?? []) increment(this.laggingCounts, broker)
+        if (leader !== undefined) addToSum(this.leaderCounts, leader, 1)
+        for (const broker of claim?.lagging ?? []) addToSum(this.laggingCounts, broker, 1)
         return {
           leader,
           replicaCount: replicas.length,
@@ -260,7 +260,7 @@ function countCopies(topics: readonly TopicSummary[]): CopiesCount[] {
   for (const { partitions, minInSync } of topics)
     for (const { replicaCount, inSyncCount } of partitions)
       if (inSyncCount !== undefined)
-        increment(counts, (inSyncCount << 16) | (replicaCount << 8) | inSyncNeeded(replicaCount, minInSync))
+        addToSum(counts, (inSyncCount << 16) | (replicaCount << 8) | inSyncNeeded(replicaCount, minInSync), 1)
   return [...counts]
     .sort(([one], [other]) => one - other)
     .map(([key, partitionCount]) => ({

@@ -1,3 +1,4 @@
+import { addToSum } from '../../base/collections.ts'
 import { SynodError } from '../../base/errors.ts'
 import { CONTROLLER_GROUP, type BrokerId } from '../../base/ids.ts'
 import type { BrokerLag, BrokerStatus, MemberStatus } from '../../base/status.ts'
@@ -40,7 +41,7 @@ function describeBrokers(node: Node<Metadata>, view: ClusterView): readonly Brok
   const { metadata } = node
   const leaderCounts = new Map<BrokerId | undefined, number>()
   for (const { partitions } of metadata.topics())
-    for (const { group } of partitions) increment(leaderCounts, view.leader(group))
+    for (const { group } of partitions) addToSum(leaderCounts, view.leader(group), 1)
   const lags = followerLags(node)
   return members(node).map((member) => ({
     ...member,
@@ -133,8 +134,4 @@ export async function paxosState(
   throw new SynodError('no-leader', `No replica of partition ${partition} of '${topic.name}' answers.`, {
     retryAfterMs: 1_000,
   })
-}
-
-export function increment<Key>(counts: Map<Key, number>, key: Key): void {
-  counts.set(key, (counts.get(key) ?? 0) + 1)
 }

@@ -1,3 +1,4 @@
+import { mapConcurrently } from '../../../base/collections.ts'
 import { AUDIT_TOPIC, isInternalTopic, type Topic } from '../../../base/topic.ts'
 import type { Requirement } from '../../../services/access/requirements.ts'
 import { PARTITION_BYTES, READER_SCHEDULER } from '../../service/read/scheduler.ts'
@@ -108,13 +109,10 @@ export async function askPartitions<Entry, Result extends object>(
   const waiting = found.flat().filter((named) => named.topic !== undefined)
   const results = new Map<NamedPartition<Entry>, Result | KafkaFailure>()
   call.caller.meter.payPartitions(waiting.length)
-  const work = async (): Promise<void> => {
-    for (let named = waiting.pop(); named !== undefined; named = waiting.pop()) {
-      await partitionTurn(call)
-      call.caller.checkConnected()
-      results.set(named, await ask(named.topic, named.partition, named.entry).catch(call.failure))
-    }
-  }
-  await Promise.all(Array.from({ length: Math.min(CONCURRENT_CALLS_MAX, waiting.length) }, work))
+  await mapConcurrently(waiting, CONCURRENT_CALLS_MAX, async (named) => {
+    await partitionTurn(call)
+    call.caller.checkConnected()
+    results.set(named, await ask(named.topic, named.partition, named.entry).catch(call.failure))
+  })
   return (named) => named.failure ?? results.get(named)!
 }

@@ -1,3 +1,4 @@
+import { mapConcurrently } from '../../../base/collections.ts'
 import { SynodError } from '../../../base/errors.ts'
 import { invariant } from '../../../base/invariant.ts'
 import type { Topic } from '../../../base/topic.ts'
@@ -163,22 +164,16 @@ export async function resolvePlan(
   const offsets = new Map<number, number>()
   for (const [partition, position] of plan)
     offsets.set(partition, position.kind === 'offset' ? position.offset : 0)
-  const worker = async (): Promise<void> => {
-    for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
-      const [partition, position] = next
-      if (plan.size > 1) await READER_SCHEDULER.enter(PARTITION_BYTES, account.turn)
-      if (places.amount === 0) throw places.pool.overloaded()
-      const freshness = freshnessOf?.(partition)
-      const attempt = () =>
-        position.kind === 'offset'
-          ? checkedOffset(log, topic, [partition, position.offset], freshness)
-          : search.offsetOf(partition, position, freshness)
-      offsets.set(partition, await retryFor(RETRY_FOR_MS, options.timers, attempt))
-    }
-  }
-  await Promise.all(Array.from({ length: Math.min(CONCURRENT_LOOKUPS_MAX, waiting.length) }, worker)).finally(
-    () => places.release(),
-  )
+  await mapConcurrently(waiting, CONCURRENT_LOOKUPS_MAX, async ([partition, position]) => {
+    if (plan.size > 1) await READER_SCHEDULER.enter(PARTITION_BYTES, account.turn)
+    if (places.amount === 0) throw places.pool.overloaded()
+    const freshness = freshnessOf?.(partition)
+    const attempt = () =>
+      position.kind === 'offset'
+        ? checkedOffset(log, topic, [partition, position.offset], freshness)
+        : search.offsetOf(partition, position, freshness)
+    offsets.set(partition, await retryFor(RETRY_FOR_MS, options.timers, attempt))
+  }).finally(() => places.release())
   return offsets
 }
 

@@ -1,3 +1,4 @@
+import { firstIndex } from '../../../base/collections.ts'
 import type { Slot } from '../../../base/ids.ts'
 import { invariant } from '../../../base/invariant.ts'
 import { sameBallot } from '../ballot.ts'
@@ -56,14 +57,7 @@ export class Damage {
 
   /** The index of the first entry with a higher slot. */
   #indexAfter(slot: number): number {
-    let low = 0
-    let high = this.#entries.length
-    while (low < high) {
-      const middle = (low + high) >> 1
-      if ((this.#entries[middle]?.slot ?? Infinity) > slot) high = middle
-      else low = middle + 1
-    }
-    return low
+    return firstIndex(this.#entries.length, (index) => this.#entries[index]!.slot > slot)
   }
 }
 

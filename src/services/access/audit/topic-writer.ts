@@ -1,5 +1,5 @@
 import { SynodError } from '../../../base/errors.ts'
-import type { Timer, Timers } from '../../../base/time/clock.ts'
+import { waitAtMost, type Timer, type Timers } from '../../../base/time/clock.ts'
 import type { Log } from '../../log/port/log.ts'
 import type { RecordDraft } from '../../log/port/record.ts'
 import type { Topic } from '../../../base/topic.ts'
@@ -83,13 +83,7 @@ export class TopicWriter {
   /** Tries to append the buffer now, and waits for at most `timeoutMs`. Never rejects. */
   async flush(timeoutMs: number): Promise<void> {
     if (this.#buffer.length === 0) return
-    await new Promise<void>((resolve) => {
-      const timer = this.#options.clock.later(resolve, timeoutMs)
-      void this.#append().then(() => {
-        timer.cancel()
-        resolve()
-      })
-    })
+    await waitAtMost(this.#options.clock, timeoutMs, this.#append())
   }
 
   stop(): void {
