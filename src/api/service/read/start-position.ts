@@ -22,7 +22,7 @@ const FORMS_HINT =
 
 const CURSOR_PREFIX = 'cursor:'
 const OFFSET = /^(?:0|[1-9][0-9]{0,15})$/
-const TIME = /^(\d{4})-(\d{2})-(\d{2})[Tt](\d{2}):(\d{2}):(\d{2})(?:\.(\d{1,9}))?([Zz]|[+ -]\d{2}:\d{2})$/
+const TIME = /^(\d{4}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2})(?:\.(\d{1,9}))?(Z|[+ -]\d{2}:\d{2})$/
 
 /**
  * Parses the `from` parameter strictly, because a guessed position would silently skip or repeat records.
@@ -115,33 +115,14 @@ function parseCount(word: string): number {
 
 /** Rounds up to whole epoch milliseconds, so that 'at or after' never includes an earlier record. */
 function parseTime(word: string): number {
-  const match = TIME.exec(word.slice('time:'.length))
-  const timeMs = match === null ? Number.NaN : fromParts(match)
-  if (Number.isNaN(timeMs)) throw invalid(`'${shown(word)}' does not contain an RFC 3339 time.`)
-  return timeMs
-}
-
-function fromParts(match: RegExpExecArray): number {
-  const [year = 0, month = 0, day = 0, hour = 0, minute = 0, second = 0] = match.slice(1, 7).map(Number)
-  if (hour > 23 || minute > 59 || second > 59) return Number.NaN
-  const date = new Date(0)
-  date.setUTCFullYear(year, month - 1, day)
-  date.setUTCHours(hour, minute, second, 0)
-  // Date rolls February 30 over into March. Reject such days.
-  if (date.getUTCMonth() !== month - 1 || date.getUTCDate() !== day) return Number.NaN
-  const zoneMinutes = zoneOffsetMinutes(match[8] ?? 'Z')
-  const fraction = (match[7] ?? '').padEnd(9, '0')
-  const roundUp = Number(fraction.slice(3)) > 0 ? 1 : 0
-  return date.getTime() - zoneMinutes * 60_000 + Number(fraction.slice(0, 3)) + roundUp
-}
-
-/** Parses a time zone offset. A leading space counts as '+', because that is how an unencoded '+' in a URL arrives. */
-function zoneOffsetMinutes(zone: string): number {
-  if (zone === 'Z' || zone === 'z') return 0
-  const hours = Number(zone.slice(1, 3))
-  const minutes = Number(zone.slice(4, 6))
-  if (hours > 23 || minutes > 59) return Number.NaN
-  return (zone.startsWith('-') ? -1 : 1) * (hours * 60 + minutes)
+  const [, local = '', fraction = '', zone = ''] = TIME.exec(word.slice('time:'.length).toUpperCase()) ?? []
+  // A '+' that was not percent-encoded arrives as a space.
+  const wholeSecondsMs = Date.parse(local + zone.replace(' ', '+'))
+  // Date rolls February 30 over into March. Such a time differs when it is formatted again.
+  if (Number.isNaN(wholeSecondsMs) || new Date(`${local}Z`).toJSON() !== `${local}.000Z`)
+    throw invalid(`'${shown(word)}' does not contain an RFC 3339 time.`)
+  const nanoseconds = Number(fraction.padEnd(9, '0'))
+  return wholeSecondsMs + Math.ceil(nanoseconds / 1e6)
 }
 
 function wholeNumber(text: string): number | undefined {
