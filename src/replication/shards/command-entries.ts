@@ -4,7 +4,6 @@ import { unknownFeature } from '../../base/feature-level.ts'
 
 const HEADER_BYTES = 16
 const EMPTY_HEADER = '\0'.repeat(HEADER_BYTES)
-const NEWLINE = 0x0a
 
 export interface CommandEntry<Command> {
   readonly at: number
@@ -28,12 +27,6 @@ export function stampEntry(body: Uint8Array, at: number, wallMs: number): void {
 /** Merges entry bodies into one, with all commands in order and with the timestamps of the first body. */
 export function joinEntries(bodies: readonly Uint8Array[]): Buffer {
   return Buffer.concat(bodies.map((body, index) => (index === 0 ? body : body.subarray(HEADER_BYTES))))
-}
-
-export function commandCount(body: Uint8Array): number {
-  let count = 0
-  for (let at = body.indexOf(NEWLINE, HEADER_BYTES); at >= 0; at = body.indexOf(NEWLINE, at + 1)) count++
-  return count
 }
 
 /**

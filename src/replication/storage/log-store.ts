@@ -162,8 +162,6 @@ export interface LogStore {
    * reads of locations.
    */
   readEntries(group: GroupId, fromSlot: Slot, toSlot: Slot, bytesMax: number): Promise<readonly Entry[]>
-  /** Locates the applied batch that holds `offset`, or else the next one. Undefined at the end of the log. */
-  findOffset(group: GroupId, offset: number): Promise<BatchLocation | undefined>
   /** Locates the first batch that was appended at or after this time. Undefined if there is none. */
   findTime(
     group: GroupId,

@@ -5,7 +5,7 @@ import type { JournaledStore } from '../../../src/replication/storage/journaled-
 import type { StoreOptions } from '../../../src/replication/storage/options.ts'
 import type { Slot } from '../../../src/base/ids.ts'
 import { eventually } from '../../support/eventually.ts'
-import { applied, bodiesOf, GROUP, OTHER, persist, SampleLog, TestHost } from './samples.ts'
+import { applied, bodiesOf, GROUP, locationAt, OTHER, persist, SampleLog, TestHost } from './samples.ts'
 
 /** Opens the same store again and again; `t` cleans up after the test. */
 export type OpenStore = (options: StoreOptions) => Promise<JournaledStore>
@@ -173,9 +173,9 @@ export function logStoreSuite(name: string, newDisk: (t: TestContext) => OpenSto
       host.elapse()
       await eventually(async () => assert.equal((await store.readLocations(GROUP, 0, 9)).length, 4))
       store.indexApplied(applied(6, 5))
-      assert.equal((await store.findOffset(GROUP, 2))?.slot, 3)
-      assert.equal((await store.findOffset(GROUP, 5))?.slot, 6)
-      assert.equal(await store.findOffset(GROUP, 6), undefined)
+      assert.equal((await locationAt(store, GROUP, 2))?.slot, 3)
+      assert.equal((await locationAt(store, GROUP, 5))?.slot, 6)
+      assert.equal(await locationAt(store, GROUP, 6), undefined)
       assert.equal((await store.findTime(GROUP, 2_500))?.slot, 3)
       assert.equal((await store.findTime(GROUP, 0))?.slot, 1)
       assert.equal((await store.findTime(GROUP, 5_001))?.slot, 6)
@@ -202,10 +202,10 @@ export function logStoreSuite(name: string, newDisk: (t: TestContext) => OpenSto
         locations,
         rows: [],
       })
-      assert.equal((await store.findOffset(GROUP, 9))?.baseOffset, 0)
-      assert.equal((await store.findOffset(GROUP, 10))?.baseOffset, 10)
-      assert.equal((await store.findOffset(GROUP, 14))?.baseOffset, 10)
-      assert.equal(await store.findOffset(GROUP, 15), undefined)
+      assert.equal((await locationAt(store, GROUP, 9))?.baseOffset, 0)
+      assert.equal((await locationAt(store, GROUP, 10))?.baseOffset, 10)
+      assert.equal((await locationAt(store, GROUP, 14))?.baseOffset, 10)
+      assert.equal(await locationAt(store, GROUP, 15), undefined)
     })
 
     test('starts again with applied state, machine rows and the tail above them', async (t) => {
@@ -228,7 +228,7 @@ export function logStoreSuite(name: string, newDisk: (t: TestContext) => OpenSto
         rows.map((row) => [row.key.toString(), row.value?.toString()]),
         [['last', '2']],
       )
-      assert.equal((await next.findOffset(GROUP, 1))?.slot, 2)
+      assert.equal((await locationAt(next, GROUP, 1))?.slot, 2)
       assert.equal(next.durableLsn, 1)
     })
 

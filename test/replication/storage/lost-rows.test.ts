@@ -4,7 +4,17 @@ import { setImmediate as turn } from 'node:timers/promises'
 import { appliedKey, headKey, INDEX_TAG, locationKey } from '../../../src/replication/storage/keys.ts'
 import { memoryDisk, type MemoryDisk } from '../../support/memory/log-store.ts'
 import { DamagedIndexError } from '../../../src/replication/storage/storage-errors.ts'
-import { applied, bodiesOf, GROUP, OTHER, persist, rowsWithTag, SampleLog, startStore } from './samples.ts'
+import {
+  applied,
+  bodiesOf,
+  GROUP,
+  locationAt,
+  OTHER,
+  persist,
+  rowsWithTag,
+  SampleLog,
+  startStore,
+} from './samples.ts'
 
 /** Two groups, all of it in the index: one has applied what it holds, the other has only promised. */
 async function writtenDisk(): Promise<MemoryDisk> {
@@ -60,7 +70,7 @@ test('a lost offset row is reported as damage instead of being skipped', async (
     await lose(disk, locationKey(GROUP, offset))
     const { store } = await recovered(disk)
     await assert.rejects(store.readLocations(GROUP, 0, 100), DamagedIndexError)
-    await assert.rejects(store.findOffset(GROUP, offset), DamagedIndexError)
+    await assert.rejects(locationAt(store, GROUP, offset), DamagedIndexError)
   }
 })
 

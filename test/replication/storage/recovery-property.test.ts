@@ -12,7 +12,7 @@ import type { Entry, StateRecord } from '../../../src/consensus/paxos/state.ts'
 import type { Write } from '../../../src/consensus/paxos/effects.ts'
 import { groupId, slot, type GroupId } from '../../../src/base/ids.ts'
 import { crashingFiles, type CrashingFiles } from './crashing-disk.ts'
-import { bodiesOf, persist, rowsWithTag, SampleLog, TestHost } from './samples.ts'
+import { bodiesOf, locationAt, persist, rowsWithTag, SampleLog, TestHost } from './samples.ts'
 import { test } from '../../support/runner/tiers.ts'
 
 type Loss = 'nothing' | 'end' | 'holes' | 'unsettled' | 'folder'
@@ -295,7 +295,7 @@ class Run {
         model.entries.slice(0, applied.slot).map((entry) => entry.slot),
       )
       for (const location of locations)
-        assert.deepEqual(await this.store.findOffset(recovered.group, location.baseOffset), location)
+        assert.deepEqual(await locationAt(this.store, recovered.group, location.baseOffset), location)
       model.applied = applied.slot
       model.rows.clear()
       for (const [key, value] of plain) model.rows.set(key, value)

@@ -7,7 +7,7 @@ import { brokerId, groupId, slot, storeId, type GroupId, type Slot } from '../..
 import type { JournaledStore } from '../../../src/replication/storage/journaled-store.ts'
 import type { KeyValue } from '../../../src/replication/storage/key-value.ts'
 import { tagRange } from '../../../src/replication/storage/keys.ts'
-import type { DamageReport } from '../../../src/replication/storage/log-store.ts'
+import type { DamageReport, LogStore } from '../../../src/replication/storage/log-store.ts'
 import { openMemoryStore } from '../../support/memory/log-store.ts'
 import type { StoreFiles, StoreOptions, StoreTuning } from '../../../src/replication/storage/options.ts'
 
@@ -162,4 +162,9 @@ export function applied(to: number, from = 1, group = GROUP): Parameters<Journal
   }))
   const rows = [{ key: Buffer.from('last'), value: Buffer.from(String(to)) }]
   return { group, slot: slot(to), nextOffset: to, lastAppendedAtMs: 1_000 * to, logBytes: 0, locations, rows }
+}
+
+/** The location whose batch holds `offset`, or the first one after it. Undefined at the end of the log. */
+export async function locationAt(store: Pick<LogStore, 'readLocations'>, group: GroupId, offset: number) {
+  return (await store.readLocations(group, offset, 1))[0]
 }

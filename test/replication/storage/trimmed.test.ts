@@ -9,7 +9,7 @@ import { slot } from '../../../src/base/ids.ts'
 import { eventually } from '../../support/eventually.ts'
 import { folderBytes } from '../../support/folder-bytes.ts'
 import { tempDir } from '../../support/temp-dir.ts'
-import { applied, bodiesOf, BROKER, GROUP, persist, rowsWithTag, startStore } from './samples.ts'
+import { applied, bodiesOf, BROKER, GROUP, locationAt, persist, rowsWithTag, startStore } from './samples.ts'
 import { persistAll, TrimmedLog } from './trimmed-log.ts'
 import { test } from '../../support/runner/tiers.ts'
 
@@ -58,7 +58,7 @@ test('trimmed entries leave the index and the journal, and reading them fails', 
   await assert.rejects(bodiesOf(store, 4, 10), TrimmedSlotError)
   assert.equal(await rowCount(disk, INDEX_TAG.RUN), 6)
   assert.equal(await rowCount(disk, INDEX_TAG.LOCATION), 6)
-  assert.equal((await store.findOffset(GROUP, 4))?.slot, 5)
+  assert.equal((await locationAt(store, GROUP, 4))?.slot, 5)
   assert.equal((await store.findTime(GROUP, 0))?.slot, 5)
   const records = await disk.journal.scan({ ...tagRange(3, 4), countMax: 100 })
   const texts = records.map(({ value }) => Buffer.from(value).toString('latin1'))
@@ -71,12 +71,12 @@ test('a row of offsets that reaches over the start of a log stays until all of i
   const disk = memoryDisk()
   const { store, log, flush } = await trimmed(disk, 3)
   assert.equal(await rowCount(disk, INDEX_TAG.LOCATION), 3)
-  assert.equal((await store.findOffset(GROUP, 4))?.slot, 5)
-  assert.equal((await store.findOffset(GROUP, 0))?.slot, 5)
+  assert.equal((await locationAt(store, GROUP, 4))?.slot, 5)
+  assert.equal((await locationAt(store, GROUP, 0))?.slot, 5)
   await persist(store, GROUP, [log.begin(8)])
   await flush(30)
   assert.equal(await rowCount(disk, INDEX_TAG.LOCATION), 2)
-  assert.equal((await store.findOffset(GROUP, 8))?.slot, 9)
+  assert.equal((await locationAt(store, GROUP, 8))?.slot, 9)
 })
 
 test('a trimmed log is found again, from its index and from its journal alone', async () => {

@@ -138,10 +138,6 @@ export abstract class StoreReader {
     return state === undefined || ![state.logStart, ...state.checkpoints].some(({ slot }) => slot === id.slot)
   }
 
-  async findOffset(group: GroupId, offset: number): Promise<BatchLocation | undefined> {
-    return (await this.readLocations(group, offset, 1))[0]
-  }
-
   async findTime(
     group: GroupId,
     timeMs: number,

@@ -9,7 +9,16 @@ import {
 } from '../../../../src/replication/storage/index/location-rows.ts'
 import { memoryDisk } from '../../../support/memory/log-store.ts'
 import { slot } from '../../../../src/base/ids.ts'
-import { applied, flippedAt, GROUP, persist, rowsWithTag, SampleLog, startStore } from '../samples.ts'
+import {
+  applied,
+  flippedAt,
+  GROUP,
+  locationAt,
+  persist,
+  rowsWithTag,
+  SampleLog,
+  startStore,
+} from '../samples.ts'
 import { scaled, test } from '../../../support/runner/tiers.ts'
 
 /** Locations with the given record counts, separated by slots without records. */
@@ -88,7 +97,7 @@ test('every offset and time is found whatever rows its locations lie in, also wh
             offset < location.baseOffset + location.recordCount;
             offset++
           )
-            assert.deepEqual(await found.findOffset(GROUP, offset), location)
+            assert.deepEqual(await locationAt(found, GROUP, offset), location)
           assert.deepEqual(
             await found.readLocations(GROUP, location.baseOffset, 2),
             locations.slice(place, place + 2),
@@ -96,7 +105,7 @@ test('every offset and time is found whatever rows its locations lie in, also wh
           assert.deepEqual(await found.findTime(GROUP, location.appendedAtMs), location)
           assert.deepEqual(await found.findTime(GROUP, location.appendedAtMs - 1), location)
         }
-        assert.equal(await found.findOffset(GROUP, end), undefined)
+        assert.equal(await locationAt(found, GROUP, end), undefined)
         await found.close()
       },
     ),
@@ -132,6 +141,6 @@ test('applying entries again after a power failure leaves no old row among the n
   await again.close()
   const { store: found } = await startStore(disk)
   for (let offset = 0; offset < 40; offset++)
-    assert.equal((await found.findOffset(GROUP, offset))?.baseOffset, offset)
+    assert.equal((await locationAt(found, GROUP, offset))?.baseOffset, offset)
   await found.close()
 })

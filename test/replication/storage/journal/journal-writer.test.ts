@@ -11,7 +11,7 @@ import { MemoryKeyValue } from '../../../support/memory/key-value.ts'
 import { memoryDisk } from '../../../support/memory/log-store.ts'
 import { DEFAULT_STORE_TUNING, type StoreTuning } from '../../../../src/replication/storage/options.ts'
 import { crashingFiles } from '../crashing-disk.ts'
-import { applied, GROUP, OTHER, persist, SampleLog, startStore } from '../samples.ts'
+import { applied, GROUP, locationAt, OTHER, persist, SampleLog, startStore } from '../samples.ts'
 
 async function start(tuning: Partial<StoreTuning> = {}) {
   const files = crashingFiles(memoryDisk())
@@ -110,9 +110,9 @@ test('lets applied state wait for the journal writes before it', async () => {
   const { store, log } = await start()
   const durable = persist(store, GROUP, log.write(1, ['a']))
   store.indexApplied(applied(1))
-  assert.equal(await store.findOffset(GROUP, 0), undefined)
+  assert.equal(await locationAt(store, GROUP, 0), undefined)
   await durable
-  assert.equal((await store.findOffset(GROUP, 0))?.slot, 1)
+  assert.equal((await locationAt(store, GROUP, 0))?.slot, 1)
 })
 
 test('a replay can wait until the index has its offsets, or the journal has failed', async () => {

@@ -28,6 +28,7 @@ import {
   bodiesOf,
   flippedAt,
   GROUP,
+  locationAt,
   OTHER,
   persist,
   rowsWithTag,
@@ -140,7 +141,7 @@ test('J2: writes nothing of a record to the index before the record is durable',
   await durable
   await flush()
   assert.equal(index.written.length, before + 1)
-  assert.equal((await store.findOffset(GROUP, 0))?.slot, 1)
+  assert.equal((await locationAt(store, GROUP, 0))?.slot, 1)
 })
 
 test('J3: recovers everything from the journal alone after garbage was collected', async () => {

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { CLUSTER_OWNER } from '../../../../src/services/access/owner.ts'
 import type { ShardCommand } from '../../../../src/services/groups/machine/commands.ts'
 import { decodeEntry, encodeCommands } from '../../../../src/services/groups/machine/entry-codec.ts'
-import { commandCount, joinEntries, stampEntry } from '../../../../src/replication/shards/command-entries.ts'
+import { joinEntries, stampEntry } from '../../../../src/replication/shards/command-entries.ts'
 import { recordsInRuns, toRuns } from '../../../../src/services/groups/machine/runs.ts'
 import { ShardMachine } from '../../../../src/services/groups/machine/shard-machine.ts'
 import { ENTRY_KIND } from '../../../../src/replication/replica/state-machine.ts'
@@ -141,7 +141,6 @@ test('entries survive joining, stamping and decoding', () => {
       const body = joinEntries(parts.map(encodeCommands))
       stampEntry(body, at, wallMs)
       assert.deepEqual(decodeEntry(new Uint8Array(body)), { at, wallMs, commands: parts.flat() })
-      assert.equal(commandCount(body), parts.flat().length)
     }),
   )
 })
