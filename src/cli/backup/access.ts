@@ -1,6 +1,6 @@
 // The keys and issuers of a backup.
-import { pages, type Schemas } from 'synod-client/api'
-import { dataOf, type ClusterClient } from '../client/cluster-client.ts'
+import type { Schemas } from 'synod-client/api'
+import { allItems, dataOf, type ClusterClient } from '../client/cluster-client.ts'
 import { isProblemWith, withHint } from '../client/errors.ts'
 import { namesText } from '../process/text.ts'
 import type { SavedAccess } from './format.ts'
@@ -13,10 +13,9 @@ const REQUEST_BYTES = 48 * 1024
 const TEMPORARY_KEY_MS = 3_600_000
 
 export async function saveAccess({ api }: ClusterClient): Promise<SavedAccess> {
-  const keys: Schemas['KeyCopy'][] = []
   try {
     const load = (query: object) => dataOf(api.GET('/v1/copy/keys', { params: { query } }))
-    for await (const { items } of pages(load)) keys.push(...items)
+    const keys = await allItems(load)
     const { items } = await dataOf(api.GET('/v1/issuers'))
     for (const issuer of items) delete issuer.keyStatus
     return { keys, issuers: items }

@@ -1,6 +1,6 @@
 // The calls that several commands make.
 import { GROUP_NAME_HINT, isGroupName } from '../../services/groups/port/name.ts'
-import { pages, type Schemas } from 'synod-client/api'
+import type { Schemas } from 'synod-client/api'
 import type { RecordLine, SynodRecord } from 'synod-client'
 import { itemSources, memberSources } from '../../base/codec/json-syntax.ts'
 import { TOPIC_NAME, TOPIC_NAME_HINT } from '../../base/topic.ts'
@@ -8,7 +8,7 @@ import { latestTerm, survivingEnd } from '../../base/terms.ts'
 import { GROUP_STATES } from '../../services/groups/port/status.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import { printable } from '../process/text.ts'
-import { dataOf, type ClusterClient } from './cluster-client.ts'
+import { allItems, dataOf, type ClusterClient } from './cluster-client.ts'
 import type { SelectionOptions } from './selection.ts'
 
 /** A cluster as one of its brokers sees it. */
@@ -80,11 +80,9 @@ export async function listTopics(
   prefix = '',
   options: { readonly linearizable?: 'true' } = {},
 ): Promise<Schemas['TopicSummary'][]> {
-  const topics: Schemas['TopicSummary'][] = []
   const filter = { limit: 1_000, ...options, ...(prefix === '' ? {} : { prefix }) }
   const load = (page: object) => dataOf(api.GET('/v1/topics', { params: { query: { ...filter, ...page } } }))
-  for await (const { items } of pages(load)) topics.push(...items)
-  return topics
+  return allItems(load)
 }
 
 export async function listTopicNames(cluster: ClusterClient, prefix = ''): Promise<string[]> {

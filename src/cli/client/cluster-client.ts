@@ -1,4 +1,4 @@
-import { createApi } from 'synod-client/api'
+import { createApi, pages } from 'synod-client/api'
 import {
   createSynodClient,
   NoResponse,
@@ -127,6 +127,15 @@ export class ClusterClient {
 /** The body of a response. Failed calls reject, so the body is always present. */
 export async function dataOf<Data>(call: Promise<{ data?: Data }>): Promise<Data> {
   return (await call).data as Data
+}
+
+/** The items of all pages of a list. */
+export async function allItems<Item>(
+  load: (query: object) => Promise<{ items: readonly Item[]; nextPageToken?: string }>,
+): Promise<Item[]> {
+  const all: Item[] = []
+  for await (const { items } of pages(load)) all.push(...items)
+  return all
 }
 
 /** Drops the undefined members, which the types of the API do not allow. */

@@ -37,3 +37,9 @@ export function chosenSelection({ key, keyPrefix, filter }: SelectionOptions): S
   if ((key ?? keyPrefix ?? filter) === undefined) return undefined
   return given({ key, keyPrefix, filter }) as SelectionOptions
 }
+
+/** The chosen selection as the body of a group or a webhook names it. */
+export function selectionBody(options: SelectionOptions) {
+  const chosen = chosenSelection(options)
+  return chosen && given({ keys: chosen.key, keyPrefixes: chosen.keyPrefix, filter: chosen.filter })
+}

@@ -10,7 +10,7 @@ import { postBatch } from '../client/calls.ts'
 import { isOutcomeUnknown } from '../client/errors.ts'
 import { schedulePath, storeSchedule, type DueOptions } from '../client/schedules.ts'
 import { inheritedTrace } from '../client/trace.ts'
-import { retrySecondsOption, parseWhole } from '../process/arguments.ts'
+import { countUpTo, parseWhole, retrySecondsOption } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import { BATCH_LIMITS, LineSource } from '../process/line-source.ts'
 import type { Output } from '../process/output.ts'
@@ -46,14 +46,11 @@ export function addProduce(program: Command, output: Output): void {
       .option(
         '--batch <count>',
         `records per request, at most ${BATCH_RECORDS_MAX}`,
-        parseWhole,
+        countUpTo(BATCH_RECORDS_MAX),
         BATCH_RECORDS_MAX,
       )
       .addOption(retrySecondsOption()),
   ).action(async (topic: string, options: ProduceOptions) => {
-    if (options.batch < 1 || options.batch > BATCH_RECORDS_MAX) {
-      throw new CommandError(EXIT.usage, `--batch must be 1 to ${BATCH_RECORDS_MAX}, not ${options.batch}.`)
-    }
     if (process.stdin.isTTY) output.note('Type one record per line. Press Ctrl-D to finish.')
     await produce(topic, options, process.stdin, output)
   })

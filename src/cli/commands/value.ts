@@ -1,6 +1,7 @@
 import { isUtf8 } from 'node:buffer'
 import { buffer } from 'node:stream/consumers'
 import { InvalidArgumentError, Option, type Command } from 'commander'
+import { pages } from 'synod-client/api'
 import { sh } from '../../base/codec/shell-word.ts'
 import type { LatestValue } from 'synod-client'
 import { hasJsonSyntax } from '../../base/codec/json-syntax.ts'
@@ -147,16 +148,14 @@ async function list(
   { cluster, json, keyPrefix }: ClientOptions & { keyPrefix?: string },
   output: Output,
 ): Promise<void> {
-  let pageToken: string | undefined
-  do {
-    const query = given({ prefix: keyPrefix, pageToken, limit: 1_000, consistency: 'linearizable' as const })
-    const call = cluster.api.GET('/v1/topics/{topic}/keys', {
-      params: { path: { topic }, query },
-      parseAs: 'text',
-    })
-    const page = await pageWithLines<{ nextPageToken?: string }>(call)
-    for (const { line } of page.lines) output.line(json === true ? line : recordText(line))
+  const filter = given({ prefix: keyPrefix, limit: 1_000, consistency: 'linearizable' as const })
+  const load = (page: object) => {
+    const params = { path: { topic }, query: { ...filter, ...page } }
+    const call = cluster.api.GET('/v1/topics/{topic}/keys', { params, parseAs: 'text' })
+    return pageWithLines<{ nextPageToken?: string }>(call)
+  }
+  for await (const { lines } of pages(load)) {
+    for (const { line } of lines) output.line(json === true ? line : recordText(line))
     await output.drained()
-    pageToken = page.nextPageToken
-  } while (pageToken !== undefined)
+  }
 }

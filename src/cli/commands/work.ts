@@ -2,7 +2,7 @@ import { InvalidArgumentError, type Command } from 'commander'
 import { sh } from '../../base/codec/shell-word.ts'
 import { plural, withCommas } from '../../base/display/words.ts'
 import { durationText, parseDuration } from '../../base/time/duration.ts'
-import { POSITIONS, parseWhole } from '../process/arguments.ts'
+import { countUpTo, POSITIONS } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import { memberOption, modeOption, runWorker, type GroupWorkerOptions } from '../worker/group-worker.ts'
 import { RecordCommand } from '../worker/record-command.ts'
@@ -68,8 +68,8 @@ export function addWork(program: Command): void {
       .addOption(modeOption())
       .addOption(memberOption())
       .option('--from <position>', `where a new group starts: ${POSITIONS} (default: earliest)`)
-      .option('--concurrency <count>', 'how many commands run at once', count, 1)
-      .option('--batch <count>', 'give each command up to this many records', count)
+      .option('--concurrency <count>', 'how many commands run at once', countUpTo(1_000), 1)
+      .option('--batch <count>', 'give each command up to this many records', countUpTo(1_000))
       .option(
         '--batch-wait <duration>',
         'how long to wait for a batch to fill (default: 100ms)',
@@ -87,12 +87,6 @@ export function addWork(program: Command): void {
       )
       .addHelpText('after', HELP),
   ).action(work)
-}
-
-function count(text: string): number {
-  const number = parseWhole(text)
-  if (number < 1 || number > 1_000) throw new InvalidArgumentError('Use a number from 1 to 1000.')
-  return number
 }
 
 function durationUpTo(max: string): (text: string) => number {

@@ -11,6 +11,14 @@ export function parseWhole(text: string): number {
   return Number(text)
 }
 
+export function countUpTo(max: number): (text: string) => number {
+  return (text) => {
+    const count = parseWhole(text)
+    if (count >= 1 && count <= max) return count
+    throw new InvalidArgumentError(count < 1 ? 'It must be at least 1.' : `It must be at most ${max}.`)
+  }
+}
+
 /** Collects the values of a repeated option. By default, Commander keeps only the last. */
 export function collectValues(text: string, before: readonly string[] = []): string[] {
   return [...before, text]

@@ -40,27 +40,15 @@ export async function exportTopic(name: string, options: ExportOptions, output: 
       `${path} is an export of another topic, not of the current ${name}.`,
       { hint: 'Export into a new file.' },
     )
-  const selection = saved === undefined ? chosenSelection(options) : saved.selection
-  const ranges = saved?.ranges ?? (await resolveRanges(topic, selection, { ...options, cluster }))
-  const history =
-    saved === undefined ? historyOf(topic) : { id: saved.topicId, term: saved.term ?? saved.topicId }
-  const ends = ranges.map(({ partition, untilOffset }) => [partition, untilOffset] as const)
+  const progress = saved ?? (await planExport(topic, { ...options, cluster }))
+  const history = { id: progress.topicId, term: progress.term ?? progress.topicId }
+  const ends = progress.ranges.map(({ partition, untilOffset }) => [partition, untilOffset] as const)
   if (saved !== undefined) await checkSameHistory(cluster, name, history, ends, 'Export into a new file.')
   let file: ExportFile | undefined
   if (path !== undefined)
-    file =
-      saved === undefined
-        ? await ExportFile.create(path, {
-            topic: name,
-            topicId: topic.id,
-            term: history.term,
-            selection,
-            ranges,
-            bytes: 0,
-          })
-        : await ExportFile.resume(path, saved)
+    file = await (saved === undefined ? ExportFile.create(path, progress) : ExportFile.resume(path, saved))
   try {
-    const recordCount = await copy({ topic: name, selection, ranges }, file, options, output)
+    const recordCount = await copy(progress, file, options, output)
     await checkSameHistory(
       cluster,
       name,
@@ -81,11 +69,8 @@ export async function exportTopic(name: string, options: ExportOptions, output: 
 }
 
 /** Resolves both ends to offsets first, so that records appended later are not exported. */
-async function resolveRanges(
-  topic: Schemas['Topic'],
-  selection: SelectionOptions | undefined,
-  options: ExportOptions,
-): Promise<ExportRange[]> {
+async function planExport(topic: Schemas['Topic'], options: ExportOptions): Promise<ExportProgress> {
+  const selection = chosenSelection(options)
   const offsetOf = async (partition: number, position: string, ifUnlisted: string): Promise<number> => {
     if (selection !== undefined && /^-\d/.test(position)) {
       // With a selection, -N means the last N matching records, so read a page to find the first of them.
@@ -109,12 +94,12 @@ async function resolveRanges(
     const untilOffset = await offsetOf(partition, options.until, 'latest')
     ranges.push({ partition, nextOffset, untilOffset: Math.max(nextOffset, untilOffset) })
   }
-  return ranges
+  return { topic: topic.name, topicId: topic.id, term: historyOf(topic).term, selection, ranges, bytes: 0 }
 }
 
 /** Writes one partition after another, resuming streams that break or end early. Returns the number of records. */
 async function copy(
-  { topic, selection, ranges }: Pick<ExportProgress, 'topic' | 'selection' | 'ranges'>,
+  { topic, selection, ranges }: ExportProgress,
   file: ExportFile | undefined,
   options: ExportOptions,
   output: Output,

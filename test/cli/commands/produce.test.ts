@@ -3,7 +3,7 @@ import { Readable } from 'node:stream'
 import { CommanderError } from 'commander'
 import { JSON_DEPTH_MAX } from '../../../src/base/codec/json-syntax.ts'
 import { produce, type ProduceOptions } from '../../../src/cli/commands/produce.ts'
-import { CommandError, EXIT } from '../../../src/cli/process/errors.ts'
+import { EXIT } from '../../../src/cli/process/errors.ts'
 import { generateKey } from '../../../src/services/access/keys.ts'
 import { NO_QUORUM, OUTCOME_UNKNOWN, type Fault } from '../faulty-proxy.ts'
 import { clusterAt, collectOutput, DEAD_URL, runCommand } from '../run-command.ts'
@@ -136,7 +136,7 @@ test('synod produce @long', async (t) => {
 })
 
 test('synod produce refuses a batch size out of bounds', async () => {
-  await assert.rejects(runCommand('produce', 'orders', '--batch', '1001'), CommandError)
-  await assert.rejects(runCommand('produce', 'orders', '--batch', '0'), CommandError)
+  await assert.rejects(runCommand('produce', 'orders', '--batch', '1001'), CommanderError)
+  await assert.rejects(runCommand('produce', 'orders', '--batch', '0'), CommanderError)
   await assert.rejects(runCommand('produce', 'orders', '--batch', 'x'), CommanderError)
 })

@@ -1,8 +1,8 @@
 // Helpers shared by the commands for keys, issuers and callers.
-import { pages, type Schemas } from 'synod-client/api'
+import type { Schemas } from 'synod-client/api'
 import { durationText } from '../../../base/time/duration.ts'
 import { ANONYMOUS } from '../../../services/access/principal.ts'
-import { dataOf, type ClusterClient } from '../../client/cluster-client.ts'
+import { allItems, dataOf, type ClusterClient } from '../../client/cluster-client.ts'
 import { errorColors, outColors, type Output } from '../../process/output.ts'
 import { bytesText } from '../../process/text.ts'
 
@@ -66,10 +66,8 @@ export function relativeText(time: string): string {
 
 /** Lists all API keys, including the pseudo-key `anonymous`, which holds the grants of callers without credentials. */
 export async function listKeys({ api }: ClusterClient): Promise<Schemas['Key'][]> {
-  const keys: Schemas['Key'][] = []
   const load = (page: object) => dataOf(api.GET('/v1/keys', { params: { query: { limit: 1_000, ...page } } }))
-  for await (const { items } of pages(load)) keys.push(...items)
-  return keys
+  return allItems(load)
 }
 
 export function isRealKey({ id }: Schemas['Key']): boolean {

@@ -6,7 +6,7 @@ import { chooseBackup, noBackupError, omissionText, readCatalog } from '../../ba
 import { createBackup, type BackupOptions } from '../../backup/create.ts'
 import { backupIds } from '../../backup/format.ts'
 import { verifyBackups } from '../../backup/verify.ts'
-import { parseWhole, retrySecondsOption } from '../../process/arguments.ts'
+import { countUpTo, retrySecondsOption } from '../../process/arguments.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
 import type { Output } from '../../process/output.ts'
 import { withAdminOptions } from '../options.ts'
@@ -189,14 +189,6 @@ function commaList(text: string, before: readonly string[] = []): string[] {
   const words = text.split(',').map((word) => word.trim())
   if (words.includes('')) throw new InvalidArgumentError('A name is empty.')
   return [...before, ...words]
-}
-
-function countUpTo(max: number): (text: string) => number {
-  return (text) => {
-    const count = parseWhole(text)
-    if (count >= 1 && count <= max) return count
-    throw new InvalidArgumentError(count < 1 ? 'It must be at least 1.' : `It must be at most ${max}.`)
-  }
 }
 
 function renaming(text: string, before: ReadonlyMap<string, string> = new Map()): Map<string, string> {

@@ -2,10 +2,10 @@ import { Option, type Command } from 'commander'
 import { sh } from '../../../base/codec/shell-word.ts'
 import { pages, type Schemas } from 'synod-client/api'
 import { GROUP_MODES, GROUP_SETTINGS, groupSettings } from '../../../services/groups/port/settings.ts'
-import { checkedSegment, getGroup, groupPath } from '../../client/calls.ts'
+import { checkedSegment, getGroup, groupPath, type NamedGroup } from '../../client/calls.ts'
 import { dataOf, given } from '../../client/cluster-client.ts'
 import { POSITIONS, setting, parseWhole } from '../../process/arguments.ts'
-import { chosenSelection, withSelectionOptions, type SelectionOptions } from '../../client/selection.ts'
+import { selectionBody, withSelectionOptions, type SelectionOptions } from '../../client/selection.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
 import type { Output } from '../../process/output.ts'
 import { confirmationNeeded, unfinishedText } from '../../client/deletions.ts'
@@ -17,7 +17,7 @@ import { configText, groupListText, seekText, selectionLine, statusText } from '
 
 export function addGroup(program: Command, output: Output): void {
   const group = program.command('group').description('inspect and manage consumer groups')
-  const add = subcommands(group, output)
+  const add = subcommands(group, output, 'group', hintsFor)
 
   withClientOptions(
     group.command('list').description('list groups with their state and lag, the worst first'),
@@ -62,6 +62,17 @@ export function addGroup(program: Command, output: Output): void {
     .addHelpText('after', REDRIVE_HELP)
   add('remove-member', 'take the partitions away from a member', removeMember).argument('<member>')
   add('delete', 'delete a group and its positions', remove).option('--yes', 'confirm the deletion')
+}
+
+function hintsFor({ topic, name }: NamedGroup): Readonly<Record<string, string>> {
+  return {
+    'topic-not-found': 'Name the topic first, then the group. To see both: synod group list',
+    'group-not-found': sh`To see the groups: synod group list ${topic}`,
+    'group-config-differs': sh`The mode and the selection are fixed. To change a setting: synod group set ${topic} ${name} NAME=VALUE`,
+    'not-found': sh`To see the members: synod group show ${topic} ${name}`,
+    'invalid-offset': `A position is ${POSITIONS}.`,
+    'offset-out-of-range': 'Use a lower offset, or latest.',
+  }
 }
 
 function settingsHelp({ command }: { readonly command: Command }): string {
@@ -112,9 +123,7 @@ async function show(run: GroupRun): Promise<void> {
 
 async function create(run: GroupRun<Schemas['GroupSpec'] & SelectionOptions>): Promise<void> {
   const { mode, from, config } = run
-  const chosen = chosenSelection(run)
-  const { key: keys, keyPrefix: keyPrefixes, filter } = chosen ?? {}
-  const selection = chosen && given({ keys, keyPrefixes, filter })
+  const selection = selectionBody(run)
   checkSettings(config ?? {})
   const params = { path: groupPath(run) }
   const { data, response } = await run.cluster.api.PUT(GROUP_ROUTE, {

@@ -1,8 +1,6 @@
 import type { Command } from 'commander'
-import { sh } from '../../../base/codec/shell-word.ts'
 import type { NamedGroup } from '../../client/calls.ts'
 import { withHint } from '../../client/errors.ts'
-import { POSITIONS } from '../../process/arguments.ts'
 import type { Output } from '../../process/output.ts'
 import { withClientOptions, type ClientOptions } from '../options.ts'
 
@@ -15,8 +13,13 @@ export type GroupRun<Options = unknown> = NamedGroup &
 
 export type AddSubcommand = ReturnType<typeof subcommands>
 
-/** Returns a function that adds a subcommand whose first arguments are a topic and a group. */
-export function subcommands(parent: Command, output: Output) {
+/** Returns a function that adds a subcommand whose first arguments are a topic and a name. `hintsFor` returns hints by error code. */
+export function subcommands(
+  parent: Command,
+  output: Output,
+  noun: 'group' | 'webhook',
+  hintsFor: (named: NamedGroup) => Readonly<Record<string, string>>,
+) {
   return <Options, Third>(
     word: string,
     description: string,
@@ -25,7 +28,7 @@ export function subcommands(parent: Command, output: Output) {
     const command = withClientOptions(parent.command(word).description(description))
     return command
       .argument('<topic>', 'the name of the topic')
-      .argument('<group>', 'the name of the group')
+      .argument(`<${noun}>`, `the name of the ${noun}`)
       .action((topic: string, name: string, third: Third) =>
         action({ ...command.opts<GroupRun<Options>>(), topic, name, output }, third).catch(
           (error: unknown) => {
@@ -33,17 +36,6 @@ export function subcommands(parent: Command, output: Output) {
           },
         ),
       )
-  }
-}
-
-function hintsFor({ topic, name }: NamedGroup): Readonly<Record<string, string>> {
-  return {
-    'topic-not-found': 'Name the topic first, then the group. To see both: synod group list',
-    'group-not-found': sh`To see the groups: synod group list ${topic}`,
-    'group-config-differs': sh`The mode and the selection are fixed. To change a setting: synod group set ${topic} ${name} NAME=VALUE`,
-    'not-found': sh`To see the members: synod group show ${topic} ${name}`,
-    'invalid-offset': `A position is ${POSITIONS}.`,
-    'offset-out-of-range': 'Use a lower offset, or latest.',
   }
 }
 

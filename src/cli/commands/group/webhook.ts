@@ -1,15 +1,14 @@
 import { InvalidArgumentError, type Command } from 'commander'
 import { sh } from '../../../base/codec/shell-word.ts'
-import { pages, type Schemas } from 'synod-client/api'
+import type { Schemas } from 'synod-client/api'
 import { plural } from '../../../base/display/words.ts'
 import { durationText, parseDuration } from '../../../base/time/duration.ts'
 import { webhookGroup } from '../../../services/groups/port/name.ts'
 import { WEBHOOK_NAME, WEBHOOK_NAME_HINT } from '../../../services/metadata/port/webhook.ts'
 import { checkedSegment, groupPath, groupStateText } from '../../client/calls.ts'
-import { dataOf, given } from '../../client/cluster-client.ts'
+import { allItems, dataOf, given } from '../../client/cluster-client.ts'
 import { variable } from '../../client/credentials.ts'
-import { withHint } from '../../client/errors.ts'
-import { chosenSelection, withSelectionOptions, type SelectionOptions } from '../../client/selection.ts'
+import { selectionBody, withSelectionOptions, type SelectionOptions } from '../../client/selection.ts'
 import { POSITIONS, setting } from '../../process/arguments.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
 import { outColors, type Output } from '../../process/output.ts'
@@ -17,7 +16,7 @@ import { settingsText, table } from '../../process/text.ts'
 import { confirmationNeeded, unfinishedText } from '../../client/deletions.ts'
 import { withClientOptions, type ClientOptions } from '../options.ts'
 import { checkSettings } from './group.ts'
-import { GROUP_ROUTE, print, type GroupRun } from './subcommands.ts'
+import { GROUP_ROUTE, print, subcommands, type GroupRun } from './subcommands.ts'
 import { numberText, reasonText, selectionLine, verdictText } from './text.ts'
 
 type Webhook = Schemas['Webhook']
@@ -37,24 +36,10 @@ export function addWebhook(program: Command, output: Output): void {
     .command('webhook')
     .description('send the records of a topic to a URL')
     .addHelpText('after', GROUP_HELP)
-  const add = <Options>(
-    word: string,
-    description: string,
-    action: (run: GroupRun<Options>, third: string) => Promise<void>,
-  ) => {
-    const command = withClientOptions(parent.command(word).description(description))
-    return command
-      .argument('<topic>', 'the name of the topic')
-      .argument('<webhook>', 'the name of the webhook')
-      .action((topic: string, name: string, third: string) =>
-        action({ ...command.opts<GroupRun<Options>>(), topic, name, output }, third).catch(
-          (error: unknown) => {
-            const hint = sh`To see the webhooks: synod webhook list ${topic}`
-            throw withHint(error, { 'not-found': hint, 'group-not-found': hint })
-          },
-        ),
-      )
-  }
+  const add = subcommands(parent, output, 'webhook', ({ topic }) => {
+    const hint = sh`To see the webhooks: synod webhook list ${topic}`
+    return { 'not-found': hint, 'group-not-found': hint }
+  })
 
   withClientOptions(parent.command('list').description('list webhooks with their state and lag'))
     .argument('[topic]', 'only the webhooks of this topic')
@@ -118,8 +103,7 @@ async function list(
             params: { path: { topic: checkedSegment(topic) }, query },
           }),
         )
-  const webhooks: Webhook[] = []
-  for await (const { items } of pages(load)) webhooks.push(...items)
+  const webhooks = await allItems(load)
   // Show only the origin of each URL, because the path is often long, and sometimes a credential.
   const rows = webhooks.map((each) => [
     each.topic,
@@ -159,9 +143,7 @@ async function show(run: GroupRun): Promise<void> {
 async function put(run: GroupRun<PutOptions>, url: string): Promise<void> {
   const { topic, name, from, config, header: headers } = run
   checkSettings(config ?? {})
-  const chosen = chosenSelection(run)
-  const selection =
-    chosen && given({ keys: chosen.key, keyPrefixes: chosen.keyPrefix, filter: chosen.filter })
+  const selection = selectionBody(run)
   const body = { url, ...given({ headers, from, selection, config, secret: variable(SECRET_VARIABLE) }) }
   const webhook = await dataOf(run.cluster.api.PUT(ROUTE, { params: paramsOf(run), body }))
   const own =

@@ -1,9 +1,9 @@
 import { InvalidArgumentError, type Command } from 'commander'
 import { sh } from '../../../base/codec/shell-word.ts'
-import { pages, type Schemas } from 'synod-client/api'
+import type { Schemas } from 'synod-client/api'
 import { durationText } from '../../../base/time/duration.ts'
 import { TRANSACTION_NAME } from '../../../services/log/port/transaction.ts'
-import { dataOf, given, type ClusterClient } from '../../client/cluster-client.ts'
+import { allItems, dataOf, given, type ClusterClient } from '../../client/cluster-client.ts'
 import { withHint } from '../../client/errors.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
 import type { Output } from '../../process/output.ts'
@@ -31,10 +31,9 @@ function nameOf(text: string): string {
 }
 
 async function openTransactions({ api }: ClusterClient, topic?: string): Promise<Transaction[]> {
-  const found: Transaction[] = []
   const load = (page: object) =>
     dataOf(api.GET('/v1/transactions', { params: { query: { ...given({ topic }), limit: 1_000, ...page } } }))
-  for await (const { items } of pages(load)) found.push(...items)
+  const found = await allItems(load)
   return found.sort((a, b) => Date.parse(a.startedAt) - Date.parse(b.startedAt))
 }
 
