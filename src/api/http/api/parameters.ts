@@ -3,7 +3,7 @@ import { z } from '@hono/zod-openapi'
 import { DURATION_SYNTAX, parseDuration } from '../../../base/time/duration.ts'
 import type { Freshness } from '../../../services/log/port/log.ts'
 import { SELECTION_LIMITS, type Selection } from '../../../services/log/port/selection.ts'
-import type { FreshnessOf } from '../../service/read/start.ts'
+import type { FreshnessOf, TargetRequest } from '../../service/read/start.ts'
 import { topicNameSchema } from './schemas.ts'
 
 /** A schema that parses a decimal string as an integer from 0 to `max`. */
@@ -192,3 +192,13 @@ export const linearizable = booleanParameter(
   '`true` checks with a majority first, so the result is at least as recent as every earlier response.',
   'false',
 )
+
+/** The partitions, the start and the selection that a read asks for. `fallback` is the default for `from`. */
+export function targetRequest(
+  topicName: string,
+  query: z.output<z.ZodObject<typeof selectionShape & { from: typeof from; partition: typeof partition }>>,
+  fallback: TargetRequest['fallback'],
+): TargetRequest {
+  const partitions = query.partition === undefined ? undefined : [query.partition]
+  return { topicName, partitions, from: query.from, fallback, selection: selectionIn(query) }
+}

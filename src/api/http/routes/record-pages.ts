@@ -30,8 +30,8 @@ import {
   readAfter,
   recordParams,
   redirect,
-  selectionIn,
   selectionShape,
+  targetRequest,
   topicParams,
 } from '../api/parameters.ts'
 import {
@@ -135,13 +135,8 @@ export const RECORD_PAGE_ENDPOINTS: readonly Endpoint[] = [
     async handle(exchange, { params: { topic: topicName, partition }, query, headers }) {
       const { from, until } = query
       const isNewest = query.order === 'newest'
-      const target = await findTarget(exchange, {
-        topicName,
-        partitions: [partition],
-        from,
-        fallback: isNewest ? 'latest' : 'earliest',
-        selection: selectionIn(query),
-      })
+      const wanted = targetRequest(topicName, { ...query, partition }, isNewest ? 'latest' : 'earliest')
+      const target = await findTarget(exchange, wanted)
       if (redirected(exchange, query, target.topic, [partition])) return
       const page = await (isNewest ? readNewestPage : readPartitionPage)(
         exchange,
@@ -205,13 +200,8 @@ export const RECORD_PAGE_ENDPOINTS: readonly Endpoint[] = [
         })
       const from = query.cursor === undefined ? query.from : fromCursor(query.cursor)
       const isNewest = query.order === 'newest'
-      const target = await findTarget(exchange, {
-        topicName,
-        partitions: undefined,
-        from,
-        fallback: isNewest ? 'latest' : 'earliest',
-        selection: selectionIn(query),
-      })
+      const wanted = targetRequest(topicName, { ...query, from }, isNewest ? 'latest' : 'earliest')
+      const target = await findTarget(exchange, wanted)
       if (redirected(exchange, query, target.topic, target.plan.keys())) return
       sendPage(
         exchange,
@@ -261,12 +251,7 @@ export const RECORD_PAGE_ENDPOINTS: readonly Endpoint[] = [
     handle: async ({ env: exchange, req }) => {
       const { topic: topicName, partition, offset } = req.valid('param')
       const [query, headers] = [req.valid('query'), req.valid('header')]
-      const wanted = {
-        topicName,
-        partitions: [partition],
-        from: String(offset),
-        fallback: 'earliest',
-      } as const
+      const wanted = targetRequest(topicName, { partition, from: String(offset) }, 'earliest')
       const target = await findTarget(exchange, wanted)
       if (redirected(exchange, query, target.topic, [partition])) return ALREADY_SENT
       const { record, batch } = await readRecord(exchange, target, freshnessOf(query, headers))

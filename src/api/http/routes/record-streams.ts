@@ -12,7 +12,6 @@ import {
   resumeOrRestart,
   type ReadReset,
   type ReadStart,
-  type TargetRequest,
 } from '../../service/read/start.ts'
 import { currentEnds, positionList, TopicSubscription } from '../../service/read/subscription.ts'
 import { ALREADY_SENT, endpoint, type Endpoint } from '../api/endpoint.ts'
@@ -24,8 +23,8 @@ import {
   partition,
   readAfter,
   redirect,
-  selectionIn,
   selectionShape,
+  targetRequest,
   ticket,
   topicParams,
 } from '../api/parameters.ts'
@@ -146,15 +145,6 @@ export const STREAM_ENDPOINTS: readonly Endpoint[] = [
     },
   }),
 ]
-
-function targetRequest(
-  topicName: string,
-  query: z.output<z.ZodObject<typeof selectionShape & { from: typeof from; partition: typeof partition }>>,
-  fallback: TargetRequest['fallback'],
-): TargetRequest {
-  const partitions = query.partition === undefined ? undefined : [query.partition]
-  return { topicName, partitions, from: query.from, fallback, selection: selectionIn(query) }
-}
 
 /** The wire format of a record stream: NDJSON or server-sent events. */
 interface StreamFormat {

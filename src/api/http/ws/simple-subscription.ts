@@ -8,7 +8,7 @@ import { GroupSubscription } from '../../service/groups/subscription.ts'
 import { CREDIT_MAX } from '../../service/read/credit.ts'
 import { findTarget, resolveStart, type ReadStart } from '../../service/read/start.ts'
 import { TopicSubscription } from '../../service/read/subscription.ts'
-import { freshnessOf, selectionIn } from '../api/parameters.ts'
+import { freshnessOf, selectionIn, targetRequest } from '../api/parameters.ts'
 import { inputReader, listNamesOf, queryNamesOf, type RouteInput } from '../api/validation.ts'
 import type { RequestContext } from '../server/context.ts'
 import { describeError, reportSafely } from '../server/rejection.ts'
@@ -72,20 +72,13 @@ export async function prepareSubscription(
   )
   checkGroupParameters(query)
   const style = styleOf(query)
-  const { group, mode, member, from, partition } = query
-  const selection = selectionIn(query)
+  const { group, mode, member, from } = query
   if (group !== undefined) {
+    const selection = selectionIn(query)
     const target = await findGroupTarget(context, { topic: topicName, group, mode, member, from, selection })
     return (connection) => new SimpleSubscription(context, connection, groupSource(context, target, style))
   }
-  const partitions = partition === undefined ? undefined : [partition]
-  const target = await findTarget(context, {
-    topicName,
-    partitions,
-    from,
-    fallback: 'latest',
-    selection,
-  })
+  const target = await findTarget(context, targetRequest(topicName, query, 'latest'))
   const location = leaderAddress(context, query, target.topic, target.plan.keys())
   // WebSocket clients expect a ws: or wss: location.
   if (location !== undefined) throw new LeaderRedirect(location.replace(/^http/, 'ws'))
