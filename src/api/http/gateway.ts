@@ -4,7 +4,8 @@ import type { Socket } from 'node:net'
 import { invariant } from '../../base/invariant.ts'
 import { requestClass } from '../../base/listener/http-server.ts'
 import { Listener } from '../../base/listener/listener.ts'
-import { bufferEncryptedInput, respondAfterHalfClose } from '../../base/listener/node-internals.ts'
+import { respondAfterHalfClose } from '../../base/listener/node-internals.ts'
+import { asPaced } from '../../base/listener/paced-socket.ts'
 import type { Pool } from '../../base/pools/pool.ts'
 import { newRequestId } from '../service/caller.ts'
 import { strangersTurn } from '../service/gate.ts'
@@ -145,16 +146,17 @@ export class Gateway {
     respondAfterHalfClose(server)
     server.maxHeadersCount = REQUEST_HEADERS_MAX
     server.maxRequestsPerSocket = 0
-    bufferEncryptedInput(server)
     server.on('request', (request, response) => this.#take(request, response, false))
     server.on('checkContinue', (request, response) => this.#take(request, response, true))
     // Ignore `Expect` values other than 100-continue, as RFC 9110, 10.1.1 allows.
     server.on('checkExpectation', (request, response) => this.#take(request, response, false))
     server.on('clientError', (error, socket) => handleConnectionError(error, socket, errorParts))
     server.on('upgrade', (request: IncomingMessage, socket: Socket, head: Buffer) => {
-      // Mark the upgraded socket as unusable for HTTP, so that no HTTP error response is written to it.
-      if (socket.destroyed || !this.#connections.markBroken(socket)) socket.destroy()
-      else void this.#subscribe.upgrade(request, this.#connections.accountOf(socket), head)
+      // Marking the socket keeps HTTP errors from being written to it.
+      if (socket.destroyed || !this.#connections.markBroken(socket)) return void socket.destroy()
+      // A WebSocket paces its own frames, so it uses the socket directly.
+      request.socket = asPaced(socket).release()
+      void this.#subscribe.upgrade(request, this.#connections.accountOf(request.socket), head)
     })
     return server
   }

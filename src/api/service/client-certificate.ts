@@ -2,6 +2,7 @@ import type { X509Certificate } from 'node:crypto'
 import type { Socket } from 'node:net'
 import { TLSSocket } from 'node:tls'
 
+import { socketOf } from '../../base/listener/paced-socket.ts'
 import { SUBJECT } from '../../services/access/issuers.ts'
 import type { Statement } from '../../services/access/statement.ts'
 
@@ -9,7 +10,8 @@ import type { Statement } from '../../services/access/statement.ts'
 const certificates = new WeakMap<TLSSocket, Statement | string | undefined>()
 
 /** The identity in the client's certificate. A string says why it is not valid. */
-export function certificateOf(socket: Socket): Statement | string | undefined {
+export function certificateOf(connection: Socket): Statement | string | undefined {
+  const socket = socketOf(connection)
   if (!(socket instanceof TLSSocket)) return undefined
   if (!certificates.has(socket)) certificates.set(socket, read(socket))
   return certificates.get(socket)

@@ -6,11 +6,8 @@ import {
   type ServerOptions,
 } from 'node:http'
 import type { Socket } from 'node:net'
-import { withParserHooks } from './node-internals.ts'
-import { chargeParser, endPace, PARSER_WORK } from './read-pace.ts'
-
-/** Body chunks below this size are charged as parser work, because parsing them takes longer than processing their bytes. */
-const SMALL_CHUNK_BYTES = 256
+import { withUpgradeChoice } from './node-internals.ts'
+import { asPaced, socketOf } from './paced-socket.ts'
 
 /**
  * The class of requests for a server that chooses which upgrades it takes. Some clients offer HTTP/2 with every request, and must
@@ -24,17 +21,16 @@ export function requestClass(
   takesUpgrade: (request: IncomingMessage) => boolean,
   Base = IncomingMessage,
 ): typeof IncomingMessage {
-  const isUpgrade = (request: IncomingMessage, isOffered: boolean): boolean => {
-    const isTaken = request.socket.destroyed || (isOffered && takesUpgrade(request))
-    if (isTaken) endPace(request.socket)
-    return isTaken
-  }
-  return class extends withParserHooks(Base, isUpgrade) {
-    #smallChunkCount = 0
+  const isUpgrade = (request: IncomingMessage, isOffered: boolean): boolean =>
+    request.socket.destroyed || (isOffered && takesUpgrade(request))
+  return class extends withUpgradeChoice(Base, isUpgrade) {
+    constructor(socket: Socket) {
+      super(socket)
+      asPaced(socket).noteRequest()
+    }
 
     override push(chunk: Buffer | null, encoding?: BufferEncoding): boolean {
-      if (chunk !== null && chunk.byteLength < SMALL_CHUNK_BYTES && this.#smallChunkCount++ > 0)
-        chargeParser(this.socket, PARSER_WORK.smallChunk)
+      if (chunk !== null) asPaced(this.socket).noteBody(chunk)
       return super.push(chunk, encoding)
     }
   }
@@ -60,8 +56,8 @@ export function createSingleRequestServer(options: ServerOptions, handle: Reques
     handle(request, response)
   })
   server.on('clientError', (_error, socket: Socket) => {
-    // Send the 400 only if nothing was written yet. Otherwise it could land in the middle of another response.
-    if (socket.writable && socket.bytesWritten === 0) socket.write(BAD_REQUEST)
+    // After a request has begun, these bytes could land in the middle of its response.
+    if (socket.writable && socketOf(socket).bytesWritten === 0) socket.write(BAD_REQUEST)
     socket.destroySoon()
   })
   return server

@@ -5,17 +5,21 @@ import { Pool, type Claim } from '../pools/pool.ts'
 import { plainAddress, strangerAt } from '../pools/holder.ts'
 import { invariant } from '../invariant.ts'
 import { rawSocketOf, trackConnections } from './node-internals.ts'
+import { PacedSocket, socketOf } from './paced-socket.ts'
 import { disconnect } from './raw-socket.ts'
 import { ReadPace } from './read-pace.ts'
 import { TlsFront, type TlsFrontOptions } from './tls-front.ts'
+
+/** Passes a connection to the HTTP server, with the input that was read from it and not used. */
+export type ServeHttp = (unused: readonly Buffer[]) => void
 
 interface HttpPort {
   /** The port's name in metrics and logs. */
   readonly name: 'public' | 'internal' | 'management'
   /** Serves the plain and the decrypted connections. It must not listen itself. */
   readonly http: HttpServer
-  /** Gets each connection before the HTTP server does. Calling `serveHttp` passes it on, along with any unread bytes. */
-  readonly intercept?: ((socket: Socket, serveHttp: () => void) => void) | undefined
+  /** Gets each connection before `http` does. */
+  readonly intercept?: ((socket: Socket, serveHttp: ServeHttp) => void) | undefined
   /** Includes connections that are still in their handshake. */
   readonly connectionsMax: number
 }
@@ -99,17 +103,21 @@ export class Listener {
   #serve(socket: Socket, refusing?: HttpServer): void {
     const options = this.#options
     const place = this.placeOf(socket)
-    place.unpin(() => disconnect(socket))
-    if (refusing !== undefined) return this.#pace.serve(socket, place, refusing)
-    if (options.http === undefined) return options.serve(socket)
-    const serveHttp = (): void => this.#pace.serve(socket, place, options.http)
-    if (options.intercept === undefined) serveHttp()
-    else options.intercept(socket, serveHttp)
+    let paced: PacedSocket | undefined
+    place.unpin(() => disconnect(paced ?? socket))
+    const serveHttp = (http: HttpServer, unused?: readonly Buffer[]): void => {
+      paced = new PacedSocket(socket, place, this.#pace, unused)
+      http.emit('connection', paced)
+    }
+    if (refusing !== undefined) serveHttp(refusing)
+    else if (options.http === undefined) options.serve(socket)
+    else if (options.intercept === undefined) serveHttp(options.http)
+    else options.intercept(socket, (unused) => serveHttp(options.http, unused))
   }
 
   /** A connection's slot in the pool, charged to the client's address until the server moves it to an identified caller. */
   placeOf(socket: Socket): Claim {
-    const place = this.#places.get(rawSocketOf(socket))
+    const place = this.#places.get(rawSocketOf(socketOf(socket)))
     invariant(place !== undefined, 'The listener has accepted the connection.')
     return place
   }
@@ -139,7 +147,6 @@ export class Listener {
       new Promise((resolve) => this.#tcp.close(resolve)),
       ...[...this.#adopted].map((socket) => new Promise((resolve) => socket.once('close', resolve))),
     ]
-    this.#pace.close()
     this.#front?.close()
     this.#options.http?.close()
     await Promise.all(closed)

@@ -12,6 +12,7 @@ import { DrainMonitor } from '../../../src/api/http/server/drain-monitor.ts'
 import { loadCertificates } from '../../../src/base/listener/certificates.ts'
 import { Listener } from '../../../src/base/listener/listener.ts'
 import { respondAfterHalfClose } from '../../../src/base/listener/node-internals.ts'
+import { socketOf } from '../../../src/base/listener/paced-socket.ts'
 import {
   ANSWER_BYTES_MIN,
   type HandshakeOutcome,
@@ -37,7 +38,7 @@ async function openListener(
   })
   const outcomes: HandshakeOutcome[] = []
   const http = createServer((request, response) => {
-    const { encrypted, authorized } = request.socket as Partial<TLSSocket>
+    const { encrypted, authorized } = socketOf(request.socket) as Partial<TLSSocket>
     response.end(JSON.stringify({ encrypted, authorized }))
   })
   const listener = new Listener({
@@ -201,7 +202,7 @@ test('a slow reader is seen to make progress within one large write @long', asyn
   const accepted = once(http, 'connection') as Promise<[Socket]>
   const client = await secure()
   const [socket] = await accepted
-  const monitor = new DrainMonitor(socket)
+  const monitor = new DrainMonitor(socketOf(socket))
   socket.write(Buffer.alloc(48 << 20))
   await eventually(() => assert.ok(!monitor.moved()))
   await eventually(

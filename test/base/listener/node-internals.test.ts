@@ -1,5 +1,4 @@
-// listener.test.ts covers `respondAfterHalfClose` and `queuedBytesOf`. read-pace.test.ts covers `resetSocket`, `resumeBeforeUpgrade`
-// and discarded bodies.
+// listener.test.ts covers `respondAfterHalfClose` and `queuedBytesOf`. read-pace.test.ts covers `resetSocket` and `emitInput`.
 import assert from 'node:assert/strict'
 import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
@@ -13,7 +12,6 @@ import {
 import { connect, createServer as createTcpServer, type AddressInfo, type Socket } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { test, type TestContext } from 'node:test'
-import { setImmediate } from 'node:timers/promises'
 import { connect as connectTls, createServer as createTlsServer, type TLSSocket } from 'node:tls'
 import { WebSocketServer } from 'ws'
 import * as internals from '../../../src/base/listener/node-internals.ts'
@@ -55,7 +53,6 @@ function serve(t: TestContext, socket: Socket, options: ServerOptions = {}) {
   const http = createServer(options, (_request, response) => responses.push(response))
   t.after(() => http.close())
   internals.trackConnections(http)
-  internals.bufferEncryptedInput(http)
   http.emit('connection', socket)
   const received = (count: number) => eventually(() => assert.equal(responses.length, count))
   return { http, responses, received }
@@ -78,16 +75,17 @@ test('allowPartialTrustChain makes a certificate below the root a trust anchor',
   assert.equal((await tlsPair(t, internals.allowPartialTrustChain)).socket.authorized, true)
 })
 
-test('divertInput keeps bytes and their end from the stream, which can get them later', async (t) => {
+test('divertInput keeps bytes from the stream, which reads again after continueInput', async (t) => {
   for (const open of [tcpPair, tlsPair]) {
     const { client, socket } = await open(t)
-    const input: (Buffer | null)[] = []
-    const push = internals.divertInput(socket, (chunk) => input.push(chunk) > 0)
-    client.end('abc')
-    await eventually(() => assert.equal(input.at(-1), null))
-    assert.equal(socket.readableLength, 0)
-    for (const chunk of input) push(chunk)
-    assert.equal(await text(socket), 'abc')
+    const input: Buffer[] = []
+    const endDiversion = internals.divertInput(socket, (chunk) => input.push(chunk) === 0)
+    client.write('abc')
+    await eventually(() => assert.equal(input.join(''), 'abc'))
+    client.end('def')
+    endDiversion()
+    internals.continueInput(socket)
+    assert.equal(await text(socket), 'def')
   }
 })
 
@@ -133,9 +131,9 @@ test('isChunked tells a stream in HTTP/1.1 from one in HTTP/1.0', async (t) => {
   )
 })
 
-test('withParserHooks can decline an upgrade, and stop the parser of a destroyed socket', async (t) => {
+test('withUpgradeChoice can decline an upgrade, and stop the parser of a destroyed socket', async (t) => {
   const { client, socket } = await tcpPair(t)
-  const Hooked = internals.withParserHooks(IncomingMessage, () => socket.destroyed)
+  const Hooked = internals.withUpgradeChoice(IncomingMessage, () => socket.destroyed)
   const { http, responses, received } = serve(t, socket, { IncomingMessage: Hooked })
   http.on('upgrade', () => {})
   client.write(get('Connection: Upgrade\r\nUpgrade: h2c\r\n'))
@@ -144,33 +142,4 @@ test('withParserHooks can decline an upgrade, and stop the parser of a destroyed
   client.write(get().repeat(10))
   await once(socket, 'close')
   assert.equal(responses.length, 2)
-})
-
-test('bufferEncryptedInput loses no request that arrives while the parser is paused', async (t) => {
-  const { client, socket } = await tlsPair(t)
-  const { http, received } = serve(t, socket)
-  http.on('request', (_request, response) => response.end(Buffer.alloc(128 * 1024)))
-  client.resume().write(get(`Padding: ${'x'.repeat(2_000)}\r\n`).repeat(30))
-  await received(30)
-})
-
-test('suspendReading leaves input in the kernel, even if the socket is resumed', async (t) => {
-  const { client, socket } = await tcpPair(t)
-  const { received } = serve(t, socket)
-  const resume = internals.suspendReading(socket)
-  socket.resume()
-  await new Promise((resolve) => client.write(get(), resolve))
-  for (let turn = 0; turn < 5; turn++) await setImmediate()
-  assert.equal(socket.bytesRead, 0)
-  resume()
-  await received(1)
-})
-
-test('observeHeaders reports headers before their end', async (t) => {
-  const { client, socket } = await tcpPair(t)
-  serve(t, socket)
-  let count = 0
-  internals.observeHeaders(socket, () => count++)
-  client.write(`GET / HTTP/1.1\r\n${'a: b\r\n'.repeat(100)}`)
-  await eventually(() => assert.equal(count, 3))
 })

@@ -9,7 +9,8 @@ import { loadCertificates } from '../../../src/base/listener/certificates.ts'
 import { requestClass } from '../../../src/base/listener/http-server.ts'
 import { Listener } from '../../../src/base/listener/listener.ts'
 import { disconnect } from '../../../src/base/listener/raw-socket.ts'
-import { afterReading, chargeParser } from '../../../src/base/listener/read-pace.ts'
+import { asPaced, type PacedSocket } from '../../../src/base/listener/paced-socket.ts'
+import { ReadPace } from '../../../src/base/listener/read-pace.ts'
 import { eventually } from '../../support/eventually.ts'
 import { upTo } from '../../support/lists.ts'
 import { tempDir } from '../../support/temp-dir.ts'
@@ -34,8 +35,6 @@ async function open(t: TestContext, { handle = sendLength, isEncrypted = false }
       if (chunks.inIteration++ === 0) setImmediate(() => (chunks.inIteration = 0))
       chunks.inIterationMax = Math.max(chunks.inIterationMax, chunks.inIteration)
       chunks.count += chunk?.length ?? 0
-      // Node 26 joins the chunks of a read, which makes them cheap. The tests need the same debt on every version.
-      if (chunk !== null && chunk.length > 2) chargeParser(this.socket, chunk.length)
       return super.push(chunk)
     }
   }
@@ -44,8 +43,19 @@ async function open(t: TestContext, { handle = sendLength, isEncrypted = false }
   const tls = { certificates: () => certificates, allowsPlaintext: false, onHandshake: () => {} }
   const options = { IncomingMessage: requestClass(() => true, CountingRequest), maxHeaderSize: 32 * 1024 }
   const http = createServer(options, handle)
-  const served: Socket[] = []
-  http.on('connection', (socket) => served.push(socket))
+  const served: PacedSocket[] = []
+  /** The connections whose input has reached the parser, its bytes, and the most in one iteration. */
+  const parsed = { sockets: new Set<PacedSocket>(), bytes: 0, inIteration: 0, inIterationMax: 0 }
+  http.on('connection', (socket) => {
+    served.push(asPaced(socket))
+    socket.on('data', ({ length }: Buffer) => {
+      if (parsed.inIteration === 0) setImmediate(() => (parsed.inIteration = 0))
+      parsed.sockets.add(asPaced(socket))
+      parsed.bytes += length
+      parsed.inIteration += length
+      parsed.inIterationMax = Math.max(parsed.inIterationMax, parsed.inIteration)
+    })
+  })
   const listener = new Listener({
     name: 'public',
     http,
@@ -66,7 +76,7 @@ async function open(t: TestContext, { handle = sendLength, isEncrypted = false }
     clients.push(isEncrypted ? connectTls({ ...address, ca: files.ca }) : connect(address))
     return clients.at(-1)!.on('error', () => {})
   }
-  const hasStarted = () => served.some(({ bytesRead }) => bytesRead > 0)
+  const hasStarted = () => parsed.bytes > 0
   /** All clients send at once, when the server has their connections. Resolves when it has read the first. */
   const flood = async (bytes = TINY_CHUNKS): Promise<Socket[]> => {
     const sockets = upTo(CLIENTS).map(dial)
@@ -75,7 +85,7 @@ async function open(t: TestContext, { handle = sendLength, isEncrypted = false }
     while (!hasStarted()) await new Promise(setImmediate)
     return sockets
   }
-  return { listener, http, chunks, served, dial, flood }
+  return { listener, http, chunks, parsed, served, dial, flood }
 }
 
 const answerOf = async (socket: Socket): Promise<string> => String((await once(socket, 'data'))[0])
@@ -89,10 +99,10 @@ for (const isEncrypted of [false, true])
   })
 
 test('a body that is discarded after its response is paced too @long', async (t) => {
-  const { chunks, flood } = await open(t, { handle: (_request, response) => void response.end() })
+  const { parsed, flood } = await open(t, { handle: (_request, response) => void response.end() })
   await flood()
-  await eventually(() => assert.equal(chunks.count, CLIENTS * CHUNKS))
-  assert.ok(chunks.inIterationMax < 3 * CHUNKS, `${chunks.inIterationMax} in one iteration`)
+  await eventually(() => assert.equal(parsed.bytes, CLIENTS * TINY_CHUNKS.length))
+  assert.ok(parsed.inIterationMax < 3 * TINY_CHUNKS.length, `${parsed.inIterationMax} in one iteration`)
 })
 
 test("a debtor's new connections wait, but a usual request from its address passes them @long", async (t) => {
@@ -111,11 +121,11 @@ test("a debtor's new connections wait, but a usual request from its address pass
 })
 
 test('a timeout is judged only after the connection has had its turn @long', async (t) => {
-  const { served, flood } = await open(t)
+  const { served, parsed, flood } = await open(t)
   await flood()
-  const waiting = served.findLast(({ bytesRead }) => bytesRead === 0)!
-  await new Promise<void>((resolve) => afterReading(waiting, resolve))
-  assert.ok(waiting.bytesRead > 0)
+  const waiting = served.findLast((socket) => !parsed.sockets.has(socket))!
+  await new Promise<void>((resolve) => waiting.afterReading(resolve))
+  assert.ok(parsed.sockets.has(waiting))
 })
 
 test('a request that names another caller does not free the connections that have not been read @long', async (t) => {
@@ -130,20 +140,23 @@ test('a request that names another caller does not free the connections that hav
 })
 
 test('headers that never end are paced, unless Node rejects them early @long', async (t) => {
-  const { served, dial } = await open(t)
+  const { served, parsed, dial } = await open(t)
   const clients = upTo(40).map(dial)
   await eventually(() => assert.equal(served.length, clients.length))
   for (const client of clients) client.write(`GET / HTTP/1.1\r\n${'a:\r\n'.repeat(15_000)}`)
-  const readCount = () => served.filter(({ bytesRead }) => bytesRead > 0).length
+  const readCount = () => parsed.sockets.size
   while (readCount() === 0) await new Promise(setImmediate)
-  const parsedCount = served.filter(({ bytesRead, writable }) => bytesRead > 0 && writable).length
+  const parsedCount = [...parsed.sockets].filter(({ writable }) => writable).length
   assert.ok(parsedCount < clients.length / 2, `${parsedCount} in one iteration`)
   await eventually(() => assert.equal(readCount(), clients.length))
 })
 
 test('a connection that is upgraded while it waits is read afterwards', async (t) => {
   const { http, dial } = await open(t, { handle: (_request, response) => void response.end() })
-  http.on('upgrade', (_request, socket) => socket.once('data', (data) => socket.end(data)).write('upgraded'))
+  http.on('upgrade', (_request, paced) => {
+    const socket = asPaced(paced).release().resume()
+    socket.once('data', (data) => socket.end(data)).write('upgraded')
+  })
   const client = dial()
   const [head, body] = TINY_CHUNKS.split(/(?<=chunked\r\n\r\n)/)
   client.write(head!)
@@ -168,3 +181,39 @@ for (const isEncrypted of [false, true])
     // After a normal close, the first write would succeed.
     assert.ok(await new Promise((resolve) => client.write('x', resolve)))
   })
+
+test('no encrypted request is lost while Node has paused its parser', async (t) => {
+  let count = 0
+  const handle: RequestListener = (_request, response) =>
+    void response.end(Buffer.alloc(128 * 1024), () => count++)
+  const { dial } = await open(t, { isEncrypted: true, handle })
+  dial()
+    .resume()
+    .write(`GET / HTTP/1.1\r\nHost: a\r\nPadding: ${'x'.repeat(2_000)}\r\n\r\n`.repeat(30))
+  await eventually(() => assert.equal(count, 30))
+})
+
+test('of a body that no handler reads, one read is held and charged, and the rest stays in the kernel', async (t) => {
+  const { listener, http, served, parsed, dial } = await open(t, { handle() {} })
+  const body = upTo(200_000).join()
+  dial().write(`POST / HTTP/1.1\r\nHost: a\r\nContent-Length: ${body.length}\r\n\r\n${body}`)
+  const [request] = (await once(http, 'request')) as [IncomingMessage]
+  const { socket } = served[0]!
+  await eventually(() => assert.ok(socket.bytesRead > parsed.bytes))
+  for (let turn = 0; turn < 5; turn++) await new Promise(setImmediate)
+  const heldBytes = socket.bytesRead - parsed.bytes
+  assert.ok(heldBytes <= 64 * 1024 && heldBytes < listener.connections.used * 11 * 1024, `${heldBytes} bytes`)
+  assert.ok((await text(request)) === body)
+  assert.equal(listener.connections.used, 1)
+})
+
+test('an ordinary request is not charged, and neither are the lines of a large body', async (t) => {
+  const charge = t.mock.method(ReadPace.prototype, 'charge')
+  const { http, dial } = await open(t)
+  const client = dial()
+  client.write('POST / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n')
+  await once(http, 'request')
+  client.write(`${`600\r\n${'a\r\n'.repeat(0x200)}\r\n`.repeat(5)}0\r\n\r\n`)
+  assert.match(await answerOf(client), /length 7680$/)
+  assert.equal(charge.mock.callCount(), 0)
+})

@@ -1,12 +1,13 @@
 import type { Socket } from 'node:net'
 
-import { divertInput, type ReceiveInput } from '../../../base/listener/node-internals.ts'
+import type { ServeHttp } from '../../../base/listener/listener.ts'
+import { divertInput } from '../../../base/listener/node-internals.ts'
+import { CHUNK_OVERHEAD_BYTES } from '../../../base/listener/paced-socket.ts'
 import { disconnect } from '../../../base/listener/raw-socket.ts'
-import { afterReading } from '../../../base/listener/read-pace.ts'
 import type { Claim } from '../../../base/pools/pool.ts'
 import type { ConnectionAccount } from '../../service/resources/connection-account.ts'
 import type { Dispatcher, ProduceTarget, WholeRequest } from '../dispatch.ts'
-import { CHUNK_OVERHEAD_BYTES, FREE_BYTES } from '../server/accounted-request.ts'
+import { FREE_BYTES } from '../server/accounted-request.ts'
 import type { TextResponse } from '../server/response.ts'
 import { parseSimpleHead, type SimpleHead } from './simple-head.ts'
 
@@ -36,20 +37,18 @@ export class FastConnection implements WholeRequest {
   idleCount = 0
   readonly #host: FastHost
   readonly #socket: Socket
-  /** Passes input to the socket's stream. */
-  #push!: ReceiveInput
-  readonly #serveHttp: () => void
-  /** The memory pool reservation for received bytes that no handler has taken yet. */
+  readonly #serveHttp: ServeHttp
+  /** The bytes that no handler has taken yet. */
   readonly #claim: Claim
   /** The buffer for the current request, sized to include the part of its body that has not arrived yet. */
   #bytes: Buffer | undefined
   #filled = 0
-  #hasEarlyBytes = false
+  /** What the client has sent behind the running request. */
+  readonly #early: Buffer[] = []
   #hasEnded = false
   #isHandedOver = false
 
-  /** `serveHttp` passes the socket to Node's server. */
-  constructor(host: FastHost, socket: Socket, account: ConnectionAccount, serveHttp: () => void) {
+  constructor(host: FastHost, socket: Socket, account: ConnectionAccount, serveHttp: ServeHttp) {
     this.#host = host
     this.#socket = socket
     this.account = account
@@ -57,22 +56,17 @@ export class FastConnection implements WholeRequest {
     this.#claim = account.claim('pipelines')
     // If the memory pool evicts this connection, hand it to Node's server. That is unsafe while a request runs, so then disconnect.
     this.#claim.unpin(() => (this.isBusy ? disconnect(socket) : this.handOver()))
-    socket.on('error', ignore).once('close', this.#release)
+    socket.on('error', ignore).on('end', this.#onEnd).once('close', this.#release)
   }
 
-  /** Intercepts input before the socket's stream sees it, so that unused bytes and EOF can still be pushed to the stream later. */
   start(): void {
-    const socket = this.#socket
-    // The stream may already hold the first bytes, because the listener read them to tell TLS from plain HTTP.
-    const first = socket.read() as Buffer | null
-    this.#push = divertInput(socket, (chunk) => this.#receive(chunk))
-    if (first !== null) this.#receive(first)
+    divertInput(this.#socket, (chunk) => this.#receive(chunk))
   }
 
   takeBody(): Buffer {
     const body = this.#bytes!.subarray(this.head.text.length)
     this.#bytes = undefined
-    if (!this.#hasEarlyBytes) this.#claim.release()
+    if (this.#early.length === 0) this.#claim.release()
     return body
   }
 
@@ -85,7 +79,7 @@ export class FastConnection implements WholeRequest {
     const text = this.#host.textOf(response)
     socket.write(text)
     this.account.wrote(text)
-    if (this.#hasEarlyBytes || this.#hasEnded) this.handOver()
+    if (this.#early.length > 0 || this.#hasEnded) this.handOver()
   }
 
   abort(): void {
@@ -102,13 +96,10 @@ export class FastConnection implements WholeRequest {
     const socket = this.#socket
     if (this.#isHandedOver || socket.destroyed) return
     this.#isHandedOver = true
-    socket.off('close', this.#release)
-    divertInput(socket, this.#push)
-    if (this.#bytes !== undefined) socket.push(this.#bytes.subarray(0, this.#filled))
+    socket.off('end', this.#onEnd).off('close', this.#release)
+    const unused = this.#bytes === undefined ? this.#early.splice(0) : [this.#bytes.subarray(0, this.#filled)]
     this.#release()
-    this.#serveHttp()
-    // Deliver EOF later, as the network would, so that Node's server can still send a rejection of these bytes.
-    if (this.#hasEnded) afterReading(socket, () => socket.push(null))
+    this.#serveHttp(unused)
   }
 
   readonly #release = (): void => {
@@ -117,19 +108,22 @@ export class FastConnection implements WholeRequest {
     this.#host.forget(this)
   }
 
-  /** Handles bytes from the socket, or null for EOF. Returns false to pause reading. */
-  #receive(chunk: Buffer | null): boolean {
-    if (chunk === null) this.#hasEnded = true
-    if (this.isBusy) return chunk !== null && this.#holdEarly(chunk)
-    if (chunk === null || !(this.#bytes === undefined ? this.#begin(chunk) : this.#continue(chunk)))
-      this.handOver()
+  readonly #onEnd = (): void => {
+    this.#hasEnded = true
+    if (!this.isBusy) this.handOver()
+  }
+
+  /** Returns false to stop the socket from reading. */
+  #receive(chunk: Buffer): boolean {
+    if (this.isBusy) return this.#holdEarly(chunk)
+    if (!(this.#bytes === undefined ? this.#begin(chunk) : this.#continue(chunk))) this.handOver()
     else if (this.#filled < this.#bytes!.length) this.#host.setWaiting(this, true)
     else {
       this.isBusy = true
       this.#host.setWaiting(this, false)
       this.#host.dispatcher.dispatchWhole(this)
     }
-    return true
+    return !this.#isHandedOver
   }
 
   /** Starts a new request. Returns false unless the chunk is exactly one simple produce request, or the beginning of one. */
@@ -171,11 +165,10 @@ export class FastConnection implements WholeRequest {
     return fits
   }
 
-  /** Buffers pipelined bytes that arrive while a request is running. Node's server gets them after the response. */
+  /** The client pipelines. Node's server gets its bytes after the response. */
   #holdEarly(chunk: Buffer): false {
-    this.#hasEarlyBytes = true
+    this.#early.push(chunk)
     this.account.grow(this.#claim, chunk.length + CHUNK_OVERHEAD_BYTES)
-    this.#push(chunk)
     return false
   }
 }

@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net'
 
+import type { ServeHttp } from '../../../base/listener/listener.ts'
 import type { ConnectionAccount } from '../../service/resources/connection-account.ts'
 import type { Dispatcher } from '../dispatch.ts'
 import type { GatewayOptions } from '../options.ts'
@@ -35,7 +36,7 @@ export class FastPath implements FastHost {
   }
 
   /** Takes a new connection. `serveHttp` passes it to Node's server. */
-  take(socket: Socket, account: ConnectionAccount, serveHttp: () => void): void {
+  take(socket: Socket, account: ConnectionAccount, serveHttp: ServeHttp): void {
     const connection = new FastConnection(this, socket, account, serveHttp)
     this.#connections.add(connection)
     this.setWaiting(connection, true)

@@ -1,13 +1,12 @@
 import { IncomingMessage } from 'node:http'
 
+import { CHUNK_OVERHEAD_BYTES } from '../../../base/listener/paced-socket.ts'
 import type { Claim } from '../../../base/pools/pool.ts'
 import type { ConnectionAccount } from '../../service/resources/connection-account.ts'
 
 /** The estimated memory of Node's request and response objects, excluding the text of the headers. */
 const REQUEST_BYTES = 4 * 1024
-/** The memory of a buffered chunk besides its content. */
-export const CHUNK_OVERHEAD_BYTES = 512
-/** This much of a connection's first request is not charged to a memory pool, so a small one never fails while it awaits authorization. */
+/** A connection's pool slot covers this much of its first request, so a small request never fails while its caller is checked. */
 export const FREE_BYTES = 16 * 1024
 
 /**

@@ -6,7 +6,7 @@ import { SynodError } from '../../../base/errors.ts'
 import type { Claim } from '../../../base/pools/pool.ts'
 import { closeQueuedResponse } from '../../../base/listener/node-internals.ts'
 import { disconnect } from '../../../base/listener/raw-socket.ts'
-import { afterReading, chargeParser, PARSER_WORK } from '../../../base/listener/read-pace.ts'
+import { asPaced, socketOf } from '../../../base/listener/paced-socket.ts'
 import { PauseDetector } from '../../../base/time/pause-detector.ts'
 import type { GatewayOptions } from '../options.ts'
 import { problemHeaders, toProblem } from '../problem.ts'
@@ -68,6 +68,7 @@ export class ConnectionTracker {
     this.#placeOf = placeOf
   }
 
+  /** A socket and its `PacedSocket` have an account each, because each has its own unsent bytes. */
   accountOf(socket: Socket): ConnectionAccount {
     return (this.#connections.get(socket) ?? this.#open(socket)).account
   }
@@ -89,7 +90,7 @@ export class ConnectionTracker {
     })
     request.chargeTo(account, pending.size > 1)
     if (pending.size === 1) return undefined
-    chargeParser(socket, PARSER_WORK.pipelinedRequest)
+    asPaced(socket).notePipelined()
     if (pending.size > PENDING_RESPONSES_MAX) disconnect(socket)
     return latest !== undefined && pending.has(latest) ? latest : undefined
   }
@@ -99,17 +100,14 @@ export class ConnectionTracker {
       account: new ConnectionAccount(socket, this.#pools, this.#placeOf(socket)),
       pending: new Set(),
       latest: undefined,
-      drain: new DrainMonitor(socket),
+      drain: new DrainMonitor(socketOf(socket)),
       movedAtMs: performance.now(),
     }
     this.#connections.set(socket, connection)
-    // Destroy the socket on EOF in mid-body: after an Upgrade header, Node reports no parser error, and the body would be awaited forever.
-    // Wait a tick, because Node's own listener must run first, and is added later if the connection began in the fast path.
-    socket.once('end', () =>
-      process.nextTick(() => {
-        if (connection.latest?.req.complete === false && !this.isBroken(socket)) socket.destroy()
-      }),
-    )
+    // Node reports no parser error after an offer of an upgrade, so a body that is cut off would be awaited forever.
+    socket.once('end', () => {
+      if (connection.latest?.req.complete === false && !this.isBroken(socket)) socket.destroy()
+    })
     socket.once('close', () => {
       this.#connections.delete(socket)
       connection.account.close()
@@ -166,7 +164,7 @@ export class ConnectionTracker {
       const { pending, drain } = connection
       const isWaiting = pending.size > 0 && drain.waitingBytes > 0
       if (drain.moved() || !isWaiting || wasPaused) connection.movedAtMs = nowMs
-      else if (nowMs - connection.movedAtMs >= this.#responseStallMs) disconnect(socket as Socket)
+      else if (nowMs - connection.movedAtMs >= this.#responseStallMs) disconnect(socket)
     }
   }
 }
@@ -242,7 +240,7 @@ export function handleConnectionError(
   if (error.code !== 'ERR_HTTP_REQUEST_TIMEOUT') return failConnection(error, socket, parts)
   // Read pending input before reporting a timeout: the headers may have arrived while the process was paused or the socket was throttled.
   const latest = parts.connections.latestOn(socket)
-  afterReading(socket as Socket, () => {
+  asPaced(socket).afterReading(() => {
     if (parts.connections.latestOn(socket) === latest) failConnection(error, socket, parts)
   })
 }

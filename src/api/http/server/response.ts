@@ -2,6 +2,7 @@ import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:
 
 import { escapeLineSeparators, jsonLine } from '../../../base/json-line.ts'
 import { isChunked, resetSocket } from '../../../base/listener/node-internals.ts'
+import { socketOf } from '../../../base/listener/paced-socket.ts'
 import type { Topic } from '../../../base/topic.ts'
 import type { Caller } from '../../service/caller.ts'
 import type { GatewayOptions } from '../options.ts'
@@ -153,8 +154,8 @@ export function streamHeaders(type: 'application/x-ndjson' | 'text/event-stream'
 export function abortWithProblem(response: ServerResponse, problem: Problem, limits: GatewayOptions): void {
   if (response.destroyed) return
   const { socket } = response.req
-  // Without chunked encoding (HTTP/1.0), a normal close looks like a complete response, so reset the connection instead.
-  const abort = (): void => (isChunked(response) ? void socket.destroy() : resetSocket(socket))
+  // HTTP/1.0 has no last chunk to leave out. Only a reset differs from a complete response there.
+  const abort = (): void => (isChunked(response) ? void socket.destroy() : resetSocket(socketOf(socket)))
   const written = new Promise((resolve) => response.write(jsonLine({ problem }), resolve))
   discardBody(response.req, limits, () => void written.then(() => setTimeout(abort, ABORT_DELAY_MS)))
 }

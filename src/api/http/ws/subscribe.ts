@@ -115,6 +115,7 @@ export class UpgradeHandler {
     return this.subscribers.open(prepare, (open, serve) => {
       webSockets.once('headers', addHeaders)
       webSockets.handleUpgrade(request, socket, head, (webSocket) => {
+        socket.resume()
         const connection = new WebSocketConnection(webSocket, socket, options.timers.nowMs(), account, meter)
         options.traffic.responded(context.operationId, 101)
         serve(open(connection))
