@@ -36,13 +36,16 @@ export class QueueRecords {
     const { verdicts, foreign: lost } = verdictsOf(command)
     const remaining: RecordId[] = []
     let settled = 0
+    let returnedCount = 0
     for (const { id, outcome, isNamed } of verdicts) {
       const record = find(group, id)
+      const isHeld = isLeasedTo(record, command.delivery)
+      if (isHeld && outcome !== undefined) returnedCount++
       // Did the worker settle this record earlier? A live delivery loses records only that way, or to an operator (`taken`).
       const wasNamedBefore =
         delivery === undefined
           ? record?.delivery === command.delivery && record.isReturned
-          : !isLeasedTo(record, delivery.id) && !isInRuns(delivery.taken ?? [], id)
+          : !isHeld && !isInRuns(delivery.taken ?? [], id)
       if (!isNamed && wasNamedBefore) {
         const isAsked = outcome !== undefined || command.extend === true
         if (isAsked && delivery !== undefined && wasNotRevived(delivery, id, record)) lost.push(id)
@@ -52,7 +55,7 @@ export class QueueRecords {
       else if (this.settleRecord(group, command.delivery, id, outcome)) settled++
       else lost.push(id)
     }
-    if (delivery !== undefined) this.#afterReturns(delivery)
+    if (delivery !== undefined) this.#afterReturns(delivery, returnedCount)
     if (command.extend !== true) return { settled, lost, expiresAt: undefined }
     const expiresAt = this.extend(group, command, remaining)
     for (const id of remaining)
@@ -274,9 +277,11 @@ export class QueueRecords {
   }
 
   /** Removes a delivery that holds nothing, and finishes the seeks that waited only for its records. */
-  #afterReturns(delivery: Delivery): void {
+  #afterReturns(delivery: Delivery, returnedCount = 0): void {
     const { group, runs } = delivery
-    if (this.held(delivery).length === 0) this.#state.removeDelivery(delivery)
+    // Most commands settle a whole delivery at once, and then its records need not be looked up again.
+    const isWhole = returnedCount === runs.reduce((sum, [, , count]) => sum + count, 0)
+    if (isWhole || this.held(delivery).length === 0) this.#state.removeDelivery(delivery)
     for (const [index] of runs) {
       const partition = group.partitions[index]
       if (partition?.seekTo !== undefined && !hasSoughtLease(partition)) this.finishSeek(partition)

@@ -209,7 +209,7 @@ export class ShardState {
     const { group } = partition
     const records = (partition.records ??= new OpenRecords())
     const old = records.set(offset, record)
-    if (records.byOffset.size === 0) partition.records = undefined
+    if (record === undefined && records.byOffset.size === 0) partition.records = undefined
 
     const opened = Number(record !== undefined) - Number(old !== undefined)
     group.open += opened
