@@ -138,8 +138,8 @@ const CHANGEABLE_REFUSALS: ReadonlySet<ErrorCode> = new Set([
 ])
 
 /**
- * Whether an earlier attempt of the refused write may have been accepted. The client would conclude from this error that the write
- * is not stored, so a broker first looks for the receipt of a write with an idempotency key or a sequence number.
+ * Whether the error's cause, such as a setting, can change between a write and its retry. The first attempt may then be stored although the
+ * retry is refused. So before reporting such an error, a broker looks for a receipt with the same idempotency key or sequence number.
  */
 export function isChangeableRefusal(error: unknown): error is SynodError {
   return error instanceof SynodError && CHANGEABLE_REFUSALS.has(error.code)

@@ -37,7 +37,7 @@ export interface Health {
 export interface PaxosState {
   readonly answeredBy: BrokerId
   readonly ballot: string
-  /** Undefined if the leader seems to be down, even though a replica without a majority still follows it. */
+  /** The group's leader. Undefined if it seems to be down, even if no new one can be elected and this replica still follows it. */
   readonly leader: BrokerId | undefined
   readonly role: 'leader' | 'candidate' | 'follower' | 'retired'
   readonly promised: string

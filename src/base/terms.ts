@@ -37,13 +37,13 @@ export function termAt({ id, terms }: History, partition: number, offset: number
   return terms === undefined ? id : terms[indexAt(terms, partition, offset)]!.id
 }
 
-/** The id of the term that wrote this offset, or undefined for the topic's own first term, which is not sent to workers. */
+/** Like `termAt`, but undefined for the topic's own first term, because records sent to workers omit the term's id in that case. */
 export function otherTermAt(history: History, partition: number, offset: number): string | undefined {
   const term = termAt(history, partition, offset)
   return term === history.id ? undefined : term
 }
 
-/** The oldest term that has all records before these positions, which are the next offsets by partition. */
+/** The id of the newest term that wrote any record before a reader's `positions`, which map each partition to its next offset. */
 export function termBefore({ id, terms }: History, positions: ReadonlyMap<number, number>): string {
   if (terms === undefined) return id
   let index = 0

@@ -176,7 +176,7 @@ export const topicSettings = new Settings<TopicConfig, TopicSetting>('topic', TO
 
 export const DEFAULT_TOPIC_CONFIG = topicSettings.map<TopicConfig>((setting) => setting.default)
 
-/** Whether compaction removes records after the change that it would have kept before, including when a restore ends. */
+/** Whether compaction removes more with the settings `after` than with `before`. It counts as off while a topic is being restored. */
 export function compactsMore(before: TopicConfig, after: TopicConfig): boolean {
   if (!isCompacted(cleanupOf(after))) return false
   if (!isCompacted(cleanupOf(before))) return true

@@ -36,13 +36,13 @@ export interface PartitionPlacement {
   /** The brokers in `replicas`, each with its store id. If undefined, the brokers' registered stores apply. */
   readonly voters?: readonly ReplicaId[] | undefined
   /**
-   * Future replicas, which pull the log without voting. After its promotion was requested, a learner stays listed until
-   * a later configuration is recorded, because the request may still succeed.
+   * Future replicas, which pull the log without voting. Once a learner's promotion to voter has been requested, it stays listed until the
+   * metadata records a newer Paxos configuration, because until then the promotion may still take effect.
    */
   readonly learners: readonly BrokerId[]
   /** Set while replicas are being moved. */
   readonly change?: PlacementChange | undefined
-  /** The intended number of replicas. Set only once the partition has had to give some up, so that it gets them back. */
+  /** The intended number of replicas. Set only after the partition was forced to shrink below it, so that it can grow back later. */
   readonly replicationFactor?: number
 }
 

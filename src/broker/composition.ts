@@ -60,7 +60,7 @@ export interface CompositionOptions extends NodeEnvironment {
 
 /** A leaving broker keeps responding for this long, so that callers learn the new leaders from it. */
 const DRAIN_MS = 100
-/** How long a Paxos message that was sent as JSON waits for the replica's reply. */
+/** When a Paxos message arrives as JSON instead of over a lane, how long its request waits for the local replica's reply. */
 const TYPED_WAIT_MS = 1_000
 
 /**
@@ -205,7 +205,8 @@ export class Composition {
     if (this.#isStopped) return
     await voteEligibility.begin()
     const { askHello } = this.#options.bootstrapCalls
-    // Before voting, ask whether an unsafe recovery declared this store lost. Such brokers could return together and form an old majority.
+    // Before voting, ask the peers whether an unsafe recovery has declared this store lost. Otherwise several such brokers could restart
+    // together, form a majority of the old configuration, and split the cluster.
     if (recovered.some(({ group }) => group === start.group)) {
       const peers = peerAddresses(heldNow(), config)
       if (await isGivenUp(node.self.store, peers, askHello)) return voteEligibility.onGivenUp()

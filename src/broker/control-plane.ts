@@ -51,7 +51,8 @@ export class ControlPlane {
     this.group.events.on('change', (event) => this.#onEvent(event))
     registry.addReplica(this.group.replica)
     const { metadata, replica } = this.group
-    // If the metadata was just reset to a checkpoint, also create missing replicas: a crash may have come before they were created.
+    // If the metadata log was replaced by a checkpoint just before this restart, the broker may have crashed before creating the replicas
+    // that the checkpoint assigns to it. So create missing replicas too, instead of only opening the existing ones.
     if (replica.appliedSlot < replica.paxos.logStart.slot)
       for (const topic of metadata.topics()) hosting.altered(topic)
     else hosting.openAll(metadata.topics())

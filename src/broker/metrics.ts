@@ -62,7 +62,7 @@ export function describeMetrics(
   }
 }
 
-/** Registers the health gauges. Unlike the `condition` metric, they show the current state, even while the broker awaits a controller. */
+/** Registers the health gauges, such as `ready`. Unlike the `condition` metric, they are current even before there is a controller. */
 export function describeHealthMetrics({ gauge, labelled }: Metrics, { node, ports }: Composition): void {
   const { conditions, heartbeats, metadata, self } = node
   const peers = () => metadata.brokers().filter(({ id }) => id !== self.broker)

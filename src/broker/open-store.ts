@@ -92,8 +92,8 @@ async function openOrReplace(
 }
 
 /**
- * Moves the damaged store aside, and returns its new path. A `replaces` note on disk keeps the new store from bootstrapping a cluster if
- * all stores were damaged at once. It is written first: after a crash, it may be the only trace of the old store.
+ * Moves the damaged store aside, and returns its new path. It first saves a note, `replaces`, which forbids the new, empty store to
+ * bootstrap a cluster, even after a crash. Otherwise brokers whose stores were all damaged at once would form a new, empty cluster.
  */
 async function replace(folder: string, storeId: string): Promise<string> {
   await new NotesOnDisk(folder).write('replaces', { storeId })

@@ -39,7 +39,7 @@ type Given = AllOf<NonNullable<Parameters<AnyService>[1]>>
 /** Everything that the services provide to each other. */
 export type Provided = { readonly metadataGroup: MetadataGroup } & AllOf<Started['provides']>
 
-/** The ports that work before the broker belongs to a cluster. The services replace some members of `cluster`. */
+/** The API's interfaces that work before the broker has joined a cluster. Services override some methods of `cluster` when they start. */
 type EarlyPorts = Pick<Ports, 'audit' | 'cluster'>
 
 /** Runs the services of one broker, and bundles their ports (DESIGN.md#services). */
@@ -57,7 +57,7 @@ export class ServiceSet {
     const refuse = () => {
       throw starting()
     }
-    // Reading a port that does not exist yet reaches the prototype, which throws.
+    // Until the services start, their ports are missing from this object, so accessing one reaches the Proxy prototype, which throws.
     // The cast lets the compiler check that the services provide all ports.
     const missing = Object.create(new Proxy({}, { get: refuse })) as AllOf<Started['ports']>
     this.ports = Object.assign(missing, early)

@@ -78,7 +78,7 @@ function chainOf(endpoint: Endpoint, steps: Steps): Handler<Env>[] {
 function audit(route: Route): MiddlewareHandler<Env> {
   return async ({ env }, next) => {
     for (const [name, value] of env.query) env.changes?.set(name, value)
-    // Reject names that look like a credential, which the audit log would redact. Only a PUT can create a resource named in its path.
+    // Do not let a PUT create a resource whose name looks like a credential: the audit log would redact that name.
     if (route.method === 'put') checkRecordable(env.params)
     await next()
     auditSuccess(env)
@@ -95,7 +95,8 @@ function validation({ route, hidesBody }: Endpoint): MiddlewareHandler<Env> {
   const [media] = Object.values(body?.content ?? {})
   const schema = media !== undefined && 'schema' in media ? media.schema : undefined
   return ({ req, env }, next) => {
-    // Reject '#' in the query. Only endpoints that bypass Hono accept it, because shell scripts send them unescaped keys and reasons.
+    // Reject an unescaped '#' in the query, which a proxy may read as a fragment. Endpoints that bypass Hono tolerate it, because shell
+    // scripts often call them with unescaped record keys and failure reasons.
     if (env.search.includes('#')) throw ambiguous(env.path)
     const { params, query, headers } = readInput(env.params, env.query, env.incoming.headers)
     req.addValidatedData('param', params)

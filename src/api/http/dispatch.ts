@@ -57,7 +57,7 @@ export interface WholeRequest {
   readonly head: RequestHead
   readonly target: ProduceTarget
   readonly account: ConnectionAccount
-  /** Hands over the body. Until this call, its memory is charged to the connection. */
+  /** Returns the request body. Until this call, the body counts towards the connection's memory use. */
   takeBody(): Buffer
   respond(response: TextResponse): void
   /** Ends the connection without a response. */

@@ -80,7 +80,7 @@ function managementApp({ health, metrics, log, machine }: ManagementOptions) {
   app.get('/metrics', async (c) => c.text(await metrics()))
   for (const path of PROBE_PATHS)
     app.get(path, (c) => {
-      // `isClosing` can stay false, because `health()` already reports "not ready" before the broker closes any port.
+      // `isClosing` is always false here: during shutdown, `health()` itself reports "not ready" before the broker closes any port.
       const { status, body } = probeResponse(path, health(), { isClosing: false, isShown: true, machine })
       return c.json(body, status)
     })

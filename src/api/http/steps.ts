@@ -115,7 +115,7 @@ function limitOf({ route: { access }, body, isStream }: Endpoint): Terms['limit'
   return isRead ? 'readBytesPerSecond' : undefined
 }
 
-/** Charges the read rate limit when the response is ready, not when it is read. HEAD is charged too, as it costs the broker as much. */
+/** Counts the response's Content-Length against the caller's read rate limit once the response is ready. HEAD costs the same as GET. */
 function payWhenSent({ meter, principal, outgoing }: Exchange): void {
   if (principal.limits.readBytesPerSecond === undefined) return
   outgoing.once('prefinish', () => {
@@ -124,7 +124,7 @@ function payWhenSent({ meter, principal, outgoing }: Exchange): void {
   })
 }
 
-/** Limits the number of JSON values in a restore request. Its size limit allows for one long string; many small values parse slowly. */
+/** Limits the number of JSON values in a restore request. Its byte limit is high, and a body full of tiny values would parse slowly. */
 function checkCopyBody(request: RequestHead, route: Route, body: Buffer): void {
   if (route.request?.body?.content['application/json'] === undefined) return
   checkJsonType(request, route, body)

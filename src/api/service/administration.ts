@@ -31,8 +31,8 @@ export class AdminRequest {
   }
 
   /**
-   * The topic as of the start of the request or later, for a caller that has been authorized. All lookups share one call to the
-   * controller. Errors: 'invalid-parameter', 'topic-not-found', 'no-leader', 'no-quorum'.
+   * Looks up a topic in metadata that is at least as recent as this request, which asks the controller only once. Authorize the caller
+   * first. Errors: 'invalid-parameter', 'topic-not-found', 'no-leader', 'no-quorum'.
    */
   async topic(name: string): Promise<Topic> {
     checkName('topic', name)

@@ -139,7 +139,7 @@ export class Caller implements Arrival {
     return false
   }
 
-  /** The log port for this caller. Disk access and calls to other brokers count against the caller's share. */
+  /** The log port, wrapped so that disk access and calls to other brokers count against this caller's share of those resources. */
   get log(): Log {
     const { ports, meter } = this
     return (this.#log ??= {
@@ -160,7 +160,7 @@ export class Caller implements Arrival {
     checkNeed(principal, need)
     this.#setPrincipal(principal)
     this.account.identify(this.meter.holder)
-    // Public requests skip the rest: a starting broker serves them before it can track changes of credentials.
+    // Do not track credential changes for a public request: a starting broker serves those before such tracking is available.
     if (need.rule === 'public') return
     this.#changeCount = this.service.longRequests.changeCount
     this.#granted = need
@@ -171,8 +171,8 @@ export class Caller implements Arrival {
   }
 
   /**
-   * Gives an open connection new credentials, and ends the work that they do not allow. An error leaves the caller as it was.
-   * Errors: 'forbidden' for another key or subject, and any from `authorizeAgain`.
+   * Replaces an open connection's credentials, and ends running work that the new ones do not allow. An error leaves the caller as it was.
+   * Throws 'forbidden' if they belong to a different API key or subject.
    */
   renew(identified: Principal): void {
     const before = this.#principal
@@ -202,8 +202,8 @@ export class Caller implements Arrival {
   }
 
   /**
-   * Checks the right now and after each change of credentials, and ends `watcher` if it is lost, before the broker confirms the change.
-   * Watchers are ended in the order in which they were added. Returns a function that stops watching.
+   * Checks the right now and whenever credentials change. If a change revokes it, `watcher` is ended before the administrator gets a
+   * response. Watchers are ended in the order in which they were added. Returns a function that stops watching.
    */
   watch(need: Need, watcher: Watcher): () => void {
     this.authorizeAgain(need)

@@ -11,16 +11,16 @@ import type { ApiService } from './service.ts'
 /** The access rule, limit and audit policy of an operation. */
 export interface Terms {
   readonly need: Need
-  /** The limit to check at admission, besides the request rate. A request that is throttled at its byte limit instead names none. */
+  /** The limit to check before the request runs, besides the request rate. Undefined for requests that are slowed instead of rejected. */
   readonly limit: 'produceBytesPerSecond' | 'readBytesPerSecond' | 'streams' | undefined
   /** What to audit: every outcome of the request (`change`), only a use of the cluster secret (`secret-use`), or nothing. */
   readonly audit: 'change' | 'secret-use' | 'nothing'
 }
 
 /**
- * Identifies the caller, checks its rights and limits, and waits for its turn. Call it before anything is parsed or looked up,
- * so that a rejected caller learns nothing. Returns a promise only if it has to wait, so a produce pays for none.
- * Errors: 'unauthenticated', 'token-expired', 'forbidden', 'rate-limited', 'no-leader' while the broker starts, and ClientGone.
+ * Identifies the caller, checks its rights and limits, and waits until the request scheduler lets it run. Call it before anything is parsed
+ * or looked up, so that a rejected caller learns nothing. For speed, it returns a promise only if it has to wait. Errors:
+ * 'unauthenticated', 'token-expired', 'forbidden', 'rate-limited', 'no-leader' while the broker starts, and ClientGone.
  */
 export function admit(
   caller: Caller,
@@ -37,8 +37,8 @@ export function admit(
 }
 
 /**
- * Call it before an error is sent. It charges the failed request, and makes an unauthenticated caller wait its turn. Resolves with
- * the error to send, which is 'rate-limited' if this request has used up the caller's limit.
+ * Call it before sending an error. It counts a denied request against the caller's rate limit, and paces responses to unauthenticated or
+ * rate-limited callers. Resolves with the error to send, which becomes 'rate-limited' if the limit is now exceeded.
  */
 export async function chargeFailure(caller: Caller, error: unknown): Promise<unknown> {
   const limited = chargeRefusal(caller, error)

@@ -12,7 +12,7 @@ export const ONE_BATCH = { recordsMax: 1, bytesMax: 1, waitMs: 0, signal: undefi
 const RETRY_FIRST_MS = 100
 const RETRY_MS_MAX = 2_000
 
-/** A reader's cost in units of the reader pool. One unit covers the memory of a waiting read, 8 watched keys, or one filter term. */
+/** How much a reader counts against the broker's limit on partition readers: 1 per partition, plus more for its selection's memory. */
 export function readerPlaces(partitionCount: number, selection: Selection | undefined): number {
   if (selection === undefined) return partitionCount
   const keyCount = (selection.keys?.length ?? 0) + (selection.keysBase64?.length ?? 0)

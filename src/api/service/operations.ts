@@ -6,7 +6,7 @@ import { requireWhole } from '../../services/log/port/copy.ts'
 import type { Caller } from './caller.ts'
 import { checkName, findTopic } from './topics.ts'
 
-/** Starts erasing the records of these keys, for an authorized caller. With no keys, it also works on a deleted topic. */
+/** Starts erasing the records of these keys. Authorize the caller first. The topic must still exist, unless `keys` is empty. */
 export async function startErasure(caller: Caller, name: string, keys: readonly (string | Buffer)[]) {
   const { topics, schedules, operations } = caller.ports
   checkName('topic', name)
@@ -21,7 +21,7 @@ export async function startErasure(caller: Caller, name: string, keys: readonly 
 
 /** Finds a long-running operation. The caller needs the grant `observe`, or for an erasure `manage` on its topic. */
 export async function findOperation({ principal, ports }: Caller, id: string) {
-  // Only a caller who may start an erasure gets as far as the lookup without `observe`.
+  // Reject callers with neither `observe` nor any `manage` grant before the lookup, because they may see no operation at all.
   if (!principal.grants.some((grant) => grant.startsWith('manage'))) authorize(principal, 'observe')
   const operation = await ports.operations.find(id)
   const subject = operation?.subject

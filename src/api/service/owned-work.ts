@@ -35,8 +35,8 @@ export async function ownedWork(caller: Caller, group: string): Promise<OwnedWor
 }
 
 /**
- * Runs a change of credentials, and also returns the background work that it stops. `changed` names the owner that may lose rights. If it
- * is undefined, none does, except that a cluster's first credentials lock out anonymous callers.
+ * Runs a change of credentials, and also returns the background work (such as webhooks) that loses its rights by it. `changed` names the
+ * affected API key or issuer, if any. Creating a cluster's first credentials affects the work of anonymous callers instead.
  */
 export async function endingWork<Result>(
   caller: Caller,
@@ -66,7 +66,8 @@ function endedAmong({ ports: { access } }: Caller, group: string, work: OwnedWor
   const deadLetters = work.deadLetters.filter(
     ({ owner, topic, target }) => whyCopyingStopped(access, owner, topic, target) !== undefined,
   )
-  // Report an issuer's stopped schedules as unknown: they are counted only by topic, but rights can also depend on subject and key.
+  // For an issuer, it is unknown which schedules stop. Only their count per topic is available, but whether one may still fire can also
+  // depend on its owner's subject and on its record key.
   if (access.issuers().some(({ name }) => group === `issuer:${name}`))
     return {
       transactions,
@@ -89,8 +90,8 @@ function endedAmong({ ports: { access } }: Caller, group: string, work: OwnedWor
 }
 
 /**
- * Gives an API key all schedules, webhooks and dead letters of the owner named `group`, and returns them. It is safe to repeat. Errors:
- * 'not-found', 'invalid-field', 'no-quorum', and any from `Schedules.transfer`, `Webhooks.transfer` and `ConsumerGroups.alter`.
+ * Makes an API key the owner of all schedules, webhooks and dead-letter copying of the previous owner `group` (such as `key:ID`), and
+ * returns that work. It is safe to repeat. Errors include 'not-found', 'invalid-field' and 'no-quorum'.
  */
 export async function transferWork(caller: Caller, group: string, keyId: string): Promise<OwnedWork> {
   const { access, topics, webhooks, schedules, groups } = caller.ports

@@ -59,9 +59,8 @@ export async function findTopicWith(caller: Caller, name: string, partition: num
 }
 
 /**
- * Creates a missing topic if `autoCreateTopics` is on and the caller may manage it. Concurrent requests share one creation.
- * Returns a promise only if this broker does not know the topic, or a partition that a record names, which may just have been
- * added. Errors: 'overloaded', and any from `findTopic` and `Topics.create`.
+ * Finds a topic, or creates it if `autoCreateTopics` is on and the caller may manage it. Concurrent requests share one creation. Returns a
+ * promise only if this broker does not know the topic yet, or a partition that a record names. Errors include 'overloaded'.
  */
 export function findOrCreateTopic(
   caller: Caller,
@@ -195,7 +194,7 @@ export async function changeTopic(caller: Caller, name: string, change: TopicCha
 
 /**
  * Begins a new topic term at the current end of each partition. A restore passes the backup's terms as `inherited`, and the topic's own
- * first term then follows them. Errors: 'forbidden', and any from `findTopic`, `Log.resolve` and `Topics.inheritTerms`.
+ * first term then follows them. Errors include 'forbidden'.
  */
 export async function beginTerm(
   caller: Caller,

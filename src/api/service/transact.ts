@@ -52,7 +52,7 @@ interface Prepared {
   readonly plans: readonly TopicPlan[]
   readonly acks: readonly { readonly ref: GroupRef; readonly ack: TransactionAck }[]
   readonly participants: readonly GroupId[]
-  /** Why the transaction cannot run now. */
+  /** A validation error to throw, unless the request turns out to be a retry of a transaction that has already committed. */
   readonly refusal?: SynodError
 }
 
@@ -64,9 +64,8 @@ interface StoredReceipts {
 }
 
 /**
- * Stores the records and acknowledges the inputs, all or nothing. `parse` runs after admission, and `byteCount` is the size of
- * what it parses. Only after 'outcome-unknown' may the transaction have committed. Errors: 'overloaded', 'batch-too-large',
- * 'invalid-field', and any from `Caller.authorize`, `planAppend`, `Log.append`, `ConsumerGroups.stage` and `Transactions.begin`.
+ * Stores records and applies consumer group acks, all or nothing. `parse` runs once the write queue has admitted the request's `byteCount`.
+ * Any error but 'outcome-unknown' means that nothing committed, such as 'overloaded', 'batch-too-large' or 'invalid-field'.
  */
 export async function transact(
   caller: Caller,
@@ -94,7 +93,7 @@ async function run(caller: Caller, request: TransactionRequest) {
   const { idempotency } = request
   const prepared = await prepare(caller, request).catch((error: unknown): Prepared => {
     if (idempotency === undefined || !isChangeableRefusal(error)) return throwAborted(error)
-    // Defer the error and ask the coordinator first, because an earlier attempt with this idempotency key may have committed.
+    // Defer the validation error: this may be a retry of a transaction that committed while it was still valid. The coordinator knows.
     return { plans: [], acks: [], participants: [], refusal: error }
   })
   const begun = await caller.ports.transactions
@@ -193,7 +192,7 @@ async function commit(begun: SingleTransaction, stored: StoredReceipts): Promise
   }
 }
 
-/** Rethrows an error from before the commit. 'outcome-unknown' becomes 'no-quorum', since an uncommitted write is never visible. */
+/** Rethrows an error from before the commit. The transaction has certainly not committed, so 'outcome-unknown' becomes 'no-quorum'. */
 function throwAborted(cause: unknown): never {
   if (!hasCode(cause, 'outcome-unknown')) throw cause
   throw new SynodError(
@@ -224,7 +223,7 @@ function receiptsOf(
   })
 }
 
-/** Rejects two acks for the same delivery or ordered partition. The second could wait for the first, and so for its own transaction. */
+/** Rejects two acks for the same delivery or assigned partition. The second could deadlock, waiting for the first one to commit. */
 function checkAcks(settle: readonly GroupAck[]): void {
   const seen = new Set<string>()
   for (const each of settle) {

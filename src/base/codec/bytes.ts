@@ -164,7 +164,7 @@ export class ByteWriter {
   #position: number
   #listedBytes = 0
 
-  /** Pass a buffer with enough room to write numbers into it in place. */
+  /** Writing starts at `position` in `block`. To write numbers directly into an existing buffer, pass one that is large enough. */
   constructor(block: Buffer = Buffer.allocUnsafe(BLOCK_BYTES), position = 0) {
     this.#block = block
     this.#position = position

@@ -3,9 +3,9 @@
  * and 100 MB for 4 MiB of tiny objects. The caller checks that the source is UTF-8. This module also runs in browsers.
  */
 
-/** Maximum nesting of a value. The envelope does not count, so every endpoint accepts the same values. */
+/** The deepest nesting of a record's JSON value. The request's JSON around it does not count, so all endpoints accept the same values. */
 export const JSON_DEPTH_MAX = 32
-/** The nesting limit when slicing JSON: far more than a value in its envelope needs, but low enough not to overflow the stack. */
+/** The nesting limit when splitting a JSON object or array into its parts. It is ample for any record, but prevents a stack overflow. */
 export const SLICED_DEPTH_MAX = 1_000
 
 export const QUOTE = 0x22
@@ -80,7 +80,7 @@ export function itemSources(array: string): string[] {
   return partsOf(array, OPEN_BRACKET, CLOSE_BRACKET)
 }
 
-/** The items of an array, or the names and values of an object in turn. */
+/** Splits JSON into source texts: the items of an array, or name, value, name, value and so on for an object. */
 function partsOf(container: string, open: number, close: number): string[] {
   const source = encoder.encode(container)
   checkSyntax(source, SLICED_DEPTH_MAX)

@@ -1,7 +1,10 @@
 // Figures of a consumer group that the console and the command both derive from its status.
 import { plural } from './words.ts'
 
-/** Says how many dead letters have not been copied back. `count` is the redrive group's lag, or else the dead-letter topic's size. */
+/**
+ * A sentence that says how many records of a dead-letter topic have not been redriven (copied back to their original topic). `count` is the
+ * lag of the consumer group that does the copying or, failing that, the size of the dead-letter topic.
+ */
 export function unredrivenText(count: number): string {
   if (count === 0) return 'No dead letter awaits a redrive.'
   const records = plural(count, 'record there has', 'records there have')
@@ -9,8 +12,8 @@ export function unredrivenText(count: number): string {
 }
 
 /**
- * How many records awaiting a retry a forward seek skips, on top of the `records` that it reports. That count already includes records
- * queued behind an earlier one of their key. `partition` is the status before the seek.
+ * When a consumer group seeks forward, it also skips records that await a retry. Returns how many of them are missing from the seek's own
+ * count, `records`, which does include records queued behind another with the same key. `partition` is the status before the seek.
  */
 export function alsoSkipped(
   { before, after, records }: Readonly<Record<'before' | 'after' | 'records', number>>,

@@ -47,7 +47,7 @@ export function limitsOf({ cleanup, retentionMs, retentionBytes, onFull }: Topic
   }
 }
 
-/** The retention limits that a change lowers, including by turning them on or by ending a restore. Undefined if it lowers none. */
+/** The retention limits that are stricter in `after`, or undefined if none is. A topic that is being restored counts as unlimited. */
 export function loweredLimits(before: TopicConfig, after: TopicConfig) {
   const [old, { ageMs, bytes }] = [limitsOf(cleanupOf(before)), limitsOf(cleanupOf(after))]
   if (ageMs >= old.ageMs && bytes >= old.bytes) return undefined

@@ -28,9 +28,9 @@ function compareDigits(value: string, operand: string): number {
 }
 
 /**
- * Compares two times, independently of the machine's time zone. If both times name their zone, they are instants. Otherwise they count as
- * they are written: a day or a minute equals every time within it, but `>` counts from its start. Seconds and milliseconds since 1970 are
- * written in UTC.
+ * Compares two times, independently of the machine's time zone. If both have a zone, they are compared as instants. Otherwise they are
+ * compared as text, at the operand's precision: `2030-01-31` equals every time on that day, but `>2030-01-31` means after its start. A Unix
+ * timestamp in seconds or milliseconds is first converted to UTC text.
  */
 function compareTimes(value: string, operand: string, isAfter: boolean): number {
   const isEpoch = /^\d{10}(?:\d{3})?$/.test(value)

@@ -10,7 +10,7 @@ export interface PathProgress {
   /** Set once the filter's path has matched: `exact` if it starts at the root of the JSON, `deeper` if it starts further down. */
   readonly found: 'exact' | 'deeper' | undefined
   readonly depth: number
-  /** Bit n is set if the names so far end with the first n + 1 names of the path. */
+  /** A bit mask of partial matches: bit n is set if the last n + 1 enclosing field names are the first n + 1 of the filter's path. */
   readonly ends: number
 }
 

@@ -66,7 +66,7 @@ export function valueMeets(
     steps.take(COMPARISON_STEPS)
     if (comparison === ':' && pattern.parts.length > 1)
       return pattern.fits(value, steps) || (trimmed.length < value.length && pattern.fits(trimmed, steps))
-    // Charge extra work for a long operand, which may be a time (7 characters or more). Times cost much more to compare than numbers.
+    // Count the operand's length eightfold towards the filter's work limit: a long operand may be a time, which is costly to compare.
     steps.take(trimmed.length + 8 * pattern.text.length)
     const order = compareToOperand(trimmed, pattern.text, comparison === '>')
     if (comparison === ':') return order === 0

@@ -6,7 +6,7 @@ const REPEAT_MAX = 1_000
 const QUANTIFIER = /[*+?]|\{(\d+)(,(\d*))?\}/y
 const GROUP_START = /\((?:\?(?:P?<\w+>|([imsU]*)(?:-([imsU]+))?([:)])))?/y
 const CLASS_NAME = /\[:(\w+):\]/y
-/** Each pair of characters is a range. */
+/** The named character classes, as pairs of a range's first and last character: '09AZ' means [0-9A-Z]. */
 // prettier-ignore
 const CLASSES = new Map(Object.entries({
   d: '09', w: '09AZ__az', s: '\t\r  ', digit: '09', word: '09AZ__az', alpha: 'AZaz', alnum: '09AZaz', lower: 'az', upper: 'AZ',

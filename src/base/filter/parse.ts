@@ -23,7 +23,7 @@ export interface Term {
   readonly operand: string
   /** The possible interpretations of the operand: "C:\temp" may hold a tab, or a backslash. */
   readonly patterns: readonly Pattern[]
-  /** Literal texts that also satisfy the term anywhere in a record, because a URL or a time only looks like `field:value`. */
+  /** The whole term as plain text to search for as well, because a term such as `http://host` or `12:30` only looks like `field:value`. */
   readonly texts: readonly Pattern[]
   /** Whether invisible characters are compared instead of ignored. True if the term itself contains some. */
   readonly keepsInvisible: boolean

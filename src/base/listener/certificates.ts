@@ -101,7 +101,7 @@ function checkFitness(
     )
 }
 
-/** Puts each certificate before its issuer, whatever the order in the file, and leaves out those that were renewed. */
+/** Sorts a file's certificates so that each precedes its issuer. Drops an expired one if an unexpired one has the same subject. */
 function chainOf(own: X509Certificate, listed: readonly X509Certificate[]): X509Certificate[] {
   const isRenewed = (old: X509Certificate) =>
     hasExpired(old) && listed.some((each) => each.subject === old.subject && !hasExpired(each))

@@ -15,7 +15,7 @@ export type HandshakeLimits = Readonly<typeof HANDSHAKE_LIMITS>
 export interface HandshakeQueueOptions<Connection> {
   readonly limits: HandshakeLimits
   start(connection: Connection): void
-  /** Whether the rest of the handshake is cheap for this process. It may then finish outside the limit. */
+  /** Whether the rest of the handshake needs little CPU. If so, it may finish without counting towards `runningMax`. */
   isAlmostDone(connection: Connection): boolean
   /** The queue has given up on the connection, and the callback must close it. */
   drop(connection: Connection): void

@@ -10,12 +10,12 @@ import { withUpgradeChoice } from './node-internals.ts'
 import { asPaced, socketOf } from './paced-socket.ts'
 
 /**
- * The class of requests for a server that chooses which upgrades it takes. Some clients offer HTTP/2 with every request, and must
- * be served normally. Node then ignores further requests in the same socket read: a client must wait for the answer to its offer
- * (RFC 9110, 7.8).
+ * Returns an `IncomingMessage` subclass with which `takesUpgrade` decides whether an `Upgrade` header is honoured. Some clients offer
+ * HTTP/2 with every request, and must be served normally. After a declined upgrade, Node ignores further requests in the same socket read.
+ * That is allowed, because a client must wait for the answer to its offer (RFC 9110, 7.8).
  *
- * Node also parses all requests of one socket read at once, up to 2,000, even if the first has ended the connection. It stops
- * only at an upgrade, so a request on a destroyed socket claims to be one. An `upgrade` listener must expect such sockets.
+ * Node also parses all requests of one socket read, up to 2,000, even if the first has closed the connection. Only an upgrade stops it, so
+ * a request on a destroyed socket is reported as an upgrade. An `upgrade` listener must therefore expect destroyed sockets.
  */
 export function requestClass(
   takesUpgrade: (request: IncomingMessage) => boolean,

@@ -115,7 +115,7 @@ export class Listener {
     else options.intercept(socket, (unused) => serveHttp(options.http, unused))
   }
 
-  /** A connection's slot in the pool, charged to the client's address until the server moves it to an identified caller. */
+  /** The socket's reservation in the connection pool. It counts against the client's IP address until the caller is identified. */
   placeOf(socket: Socket): Claim {
     const place = this.#places.get(rawSocketOf(socketOf(socket)))
     invariant(place !== undefined, 'The listener has accepted the connection.')
@@ -141,7 +141,7 @@ export class Listener {
     })
   }
 
-  /** Stops accepting, and closes idle connections and handshakes. Resolves when the caller has closed the others. */
+  /** Stops listening, and closes idle connections and TLS handshakes. Resolves once the calling code has closed the busy ones too. */
   async close(): Promise<void> {
     const closed = [
       new Promise((resolve) => this.#tcp.close(resolve)),

@@ -60,7 +60,7 @@ export class TlsFront {
     this.#queue = new HandshakeQueue({
       limits: this.#limits,
       start: (socket) => this.#tlsServer().emit('connection', socket),
-      // The rest is cheap once the server has sent its certificate, unless it must still verify the client's, which costs as much again.
+      // A handshake needs little more CPU once the server has sent its certificate, unless it must still verify a client certificate.
       isAlmostDone: (socket) =>
         socket.bytesWritten >= ANSWER_BYTES_MIN && options.tls.certificates()?.listen.requestCert !== true,
       drop: (socket) => {

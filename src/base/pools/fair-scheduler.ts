@@ -1,7 +1,7 @@
 import { invariant } from '../invariant.ts'
 import { FairQueue } from './fair-queue.ts'
 
-/** From this queue length on, some event loop iterations are kept free of work, because Node accepts only one connection in each. */
+/** With this many jobs waiting, the scheduler leaves some event loop iterations idle, as Node accepts only one connection in each. */
 const CROWD_SIZE = 8
 /** A long queue yields to new connections for at most this long at a time. */
 const ACCEPTING_MS_MAX = 20
@@ -31,7 +31,7 @@ export class FairScheduler {
     this.#budget = budget
   }
 
-  /** Call it before the work. If it returns a promise, wait for it first. `turn` names the caller. */
+  /** Asks to run a job. Returns undefined if it may run now, or else a promise to await first. `turn` names the caller for round-robin. */
   enter(cost: number, turn: string): Promise<void> | undefined {
     if (this.#waiting.size === 0 && this.#spent < this.#budget) {
       this.#spent += cost
@@ -47,7 +47,7 @@ export class FairScheduler {
     setImmediate(() => this.#next())
   }
 
-  /** All pending immediates run before the loop polls its sockets, so each iteration admits only one budget of work. */
+  /** Starts waiting jobs up to the budget of one event loop iteration. The rest wait, so that Node can poll its sockets in between. */
   #next(): void {
     this.#isScheduled = false
     const isCrowded = this.#waiting.size >= CROWD_SIZE

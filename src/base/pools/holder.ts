@@ -2,7 +2,7 @@ export const ANONYMOUS_GROUP = 'anonymous'
 
 /** The caller that a pool charges for the resources of a request or a connection. It is plain JSON. */
 export interface Holder {
-  /** A key, an issuer, or all anonymous callers. A group can create callers at will, so pools compare groups first. */
+  /** The caller's API key or issuer, or one name for all anonymous callers. Pools compare these first, as each can have many callers. */
   readonly group: string
   /** Within the group: the subject of the credentials, or else the client's network. */
   readonly caller: string

@@ -18,7 +18,7 @@ export interface PoolOptions {
   readonly capacity: number
   /**
    * What happens when the pool is full and its largest user asks for more. `newest` refuses the request, so that running work can finish.
-   * `oldest` evicts the user's oldest reservation, which suits things that are old only if they are stuck or unused.
+   * `oldest` evicts that user's oldest reservation. Use it where an old reservation is likely to be stuck or unused.
    */
   readonly loser: 'newest' | 'oldest'
 }
@@ -126,7 +126,7 @@ export class Pool {
     while (this.#used + amount > this.#callerMax) {
       const group = this.#groups.get(holder.group)
       const own = group?.parts.get(holder.caller)
-      // A caller's only claim may exceed the share. Otherwise a large record might never fit into a small pool.
+      // Skip the per-caller limit if this is the caller's only reservation. Otherwise a large record might never fit into a small pool.
       const isAboveShare =
         own !== undefined && own.amount > claim.amount && own.amount + amount > this.#callerMax
       if (!isAboveShare && this.#used + amount <= usedMax) break
@@ -142,7 +142,7 @@ export class Pool {
     return true
   }
 
-  /** For `PoolClaim` only. Adds `amount`, which may be negative, to the claim and its accounts. */
+  /** For `PoolClaim` only. Adds `amount`, which may be negative, to a reservation and to the totals of its caller, group and pool. */
   book(claim: PoolClaim, amount: number): void {
     const account = (claim.account ??= this.#open(claim.holder))
     const { group } = account
@@ -180,7 +180,7 @@ export class Pool {
     return account
   }
 
-  /** Picks a reservation to evict: the oldest of the largest caller in the largest group, unless that is the requesting caller. */
+  /** Picks the oldest reservation of the heaviest caller of the heaviest key or issuer, to evict. Undefined if that is the requester. */
   #claimOfLarger(group: GroupAccount | undefined, own: CallerAccount | undefined): PoolClaim | undefined {
     const otherGroup = largest(this.#groups, group === undefined ? 0 : weightOf(group), weightOf)
     const callers = (otherGroup ?? group)?.parts
@@ -205,7 +205,7 @@ function weightOf({ name, amount }: GroupAccount): number {
   return name === ANONYMOUS_GROUP ? amount * ANONYMOUS_WEIGHT : amount
 }
 
-/** The largest account above `above` that has a claim to evict. Of equal ones, the oldest. */
+/** Finds the heaviest user of the pool that holds more than `above` and has an evictable reservation. A tie goes to the oldest. */
 function largest<Found extends Account<unknown>>(
   accounts: ReadonlyMap<string, Found>,
   above: number,

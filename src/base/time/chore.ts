@@ -14,13 +14,13 @@ export interface ChoreSpec {
   /** Names the work for an operator, as the subject of a sentence: "The compaction of orders/0". */
   readonly subject: () => string
   /**
-   * Starts the work that is due, or returns undefined if none is. A `SynodError` says what the work waits for. Any other error is
-   * a fault of the broker. The chore runs again after both.
+   * Starts the work that is due, or returns undefined if none is. It throws a `SynodError` if it is blocked, such as by a missing leader.
+   * Any other error counts as a fault of the broker. In either case, the chore is retried.
    */
   readonly run: () => Promise<unknown> | undefined
   /** The pause after a failure. It doubles with each further one. */
   readonly pauseMs?: { readonly min: number; readonly max: number }
-  /** For an owner that decides itself when to call `poll`. The chore calls this after each run and pause, instead of running again. */
+  /** If set, the chore calls this when a run or a retry delay ends, instead of running again. Its owner then decides when to `poll`. */
   readonly onFree?: () => void
   /** Set if the chore's owner reports a blocked chore itself, so that 'background-work-waiting' is not raised as well. */
   readonly reportsWaiting?: boolean

@@ -4,7 +4,7 @@ import { sleep, yieldTurn, type Clock } from './clock.ts'
 const SHARE = 0.1
 /** After a quiet period, jobs run without a pause until they have taken this long. */
 const BURST_MS = 100
-/** A job that seems to take longer was probably interrupted by a pause of the process. */
+/** The cap on a job's measured duration. A longer one probably includes a time in which the whole process was suspended. */
 const JOB_MS_MAX = 250
 
 /**
@@ -14,7 +14,7 @@ const JOB_MS_MAX = 250
 export class Throttle {
   readonly #clock: Pick<Clock, 'nowMs' | 'soon' | 'later'>
   #last: Promise<unknown> = Promise.resolve()
-  /** The time at which the pauses owed for all past jobs end. */
+  /** When the time used by past jobs will have fallen to their allowed `SHARE`. The pause before the next job is derived from it. */
   #paidAtMs = -Infinity
 
   constructor(clock: Pick<Clock, 'nowMs' | 'soon' | 'later'>) {

@@ -5,7 +5,7 @@ export const DEFAULT_MEMORY = '1GiB'
 export const MEMORY_BYTES_MIN = 128 * MIB
 /** The least memory for writes that are being stored: twice the largest batch, so that smaller batches cannot starve a large one. */
 const STORING_BYTES_MIN = 8 * MIB
-/** The least memory for request bodies. Those that are being stored cannot be evicted, so the pool needs extra space for others. */
+/** The least memory for request bodies. Bodies that are being written cannot be evicted, so those still arriving need extra space. */
 const BODY_BYTES_MIN = 2 * STORING_BYTES_MIN
 /** The least memory for records that wait for slow readers: enough for the largest batch and its encoding. */
 const BACKLOG_BYTES_MIN = 32 * MIB

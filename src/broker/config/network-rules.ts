@@ -73,7 +73,6 @@ export function checkTls(settings: ValidSettings, report: ReportProblem): void {
     )
 }
 
-/** The ports that a broker listens on. */
 export function listenersOf(settings: Pick<ValidSettings, 'public' | 'internal' | 'management' | 'kafka'>) {
   return (['public', 'internal', 'management', 'kafka'] as const).flatMap((name) => {
     const { host, port } = { host: settings.public.host, ...settings[name] }

@@ -120,8 +120,8 @@ export function isOnlyMachine({ seeds, brokerId: own }: BrokerConfig): boolean {
 }
 
 /**
- * The seeds of one process. With several machines, only each machine's first process forms the cluster; the others join like new brokers.
- * If the machine is a seed, the process adds itself, because that entry is the address that it gives to peers.
+ * The seed list of one process. With several machines, only each machine's first process bootstraps the cluster; the others join later. On
+ * a seed machine, each process is added to its own list, because a broker advertises the address in its own seed entry.
  */
 function seedsOf(machine: BrokerConfig, index: number, count: number): readonly Seed[] {
   const own = machine.seeds.find(({ id }) => id === machine.brokerId)

@@ -20,11 +20,11 @@ export type HandOverParts = Pick<Node, 'self' | 'registry' | 'heartbeats' | 'loo
 type Led = ReturnType<Node['registry']['led']>[number]
 
 /**
- * Transfers all leaderships of this broker evenly to in-sync replicas, before a shutdown or while the disk is full.
- * Groups without an eligible target are skipped, so that a shutdown of the whole cluster does not wait.
+ * Transfers all leaderships of this broker evenly to in-sync replicas, before a shutdown or while the disk is full. Groups without an
+ * eligible target are skipped, so that a shutdown of the whole cluster does not wait.
  *
- * A stopping broker first finishes the appends of each partition. A transfer waits only briefly for a slow disk, and a leader
- * that resigns may never learn their outcome.
+ * A stopping broker first waits for each partition's pending appends. The transfer itself waits only briefly for a slow disk, and after
+ * resigning, this broker might never learn whether those appends were committed.
  */
 export async function handOverAll(parts: HandOverParts, { isStopping = false } = {}): Promise<void> {
   const given = new Map<BrokerId, number>()

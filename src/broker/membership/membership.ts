@@ -33,7 +33,7 @@ export interface MembershipOptions {
   pause(delayMs: number): Promise<void>
 }
 
-/** Configuration numbers: of a new cluster, and of the placeholder that a joining broker starts with. */
+/** The number of a new cluster's first Paxos configuration. A broker that joins later starts with the placeholder `LEARNER_NUMBER`. */
 const FIRST_NUMBER = 1
 const LEARNER_NUMBER = 0
 

@@ -176,7 +176,7 @@ export class Registration {
 
 /** Rejections must last this long to prove a duplicate broker id. A restarted broker is rejected as one too, but for at most 5 s. */
 const CERTAIN_AFTER_MS = 15_000
-/** A gap this long ends a series of duplicate-id rejections. A rejected broker redials several times per second, so it was accepted. */
+/** After this long without a duplicate-id rejection, peers must have accepted this broker, since it redials several times per second. */
 const SERIES_GAP_MS = 3_000
 
 /** Detects another process with this broker's id by how long peers keep rejecting this one as a duplicate. */

@@ -178,7 +178,7 @@ export function takeCensus(node: CensusParts): PartitionCensus {
   return census
 }
 
-/** Partitions that have lost their majority and have no voter on this broker. If all their replicas are down, none could report that. */
+/** Partitions hosted on other brokers that have lost their majority. Every broker reports them, as all their replicas may be down. */
 function abandoned({ registry, metadata, peers }: CensusParts): GroupId[] {
   const down = metadata
     .brokers()

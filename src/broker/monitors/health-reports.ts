@@ -13,10 +13,13 @@ import type { ClusterSecrets } from '../../base/cluster-secrets.ts'
 import { isCallFailure } from '../../replication/routing/call-table.ts'
 import { secretFingerprint } from '../secrets.ts'
 
-/** How long to retry a health request. A connection stuck behind a lost packet reconnects within this time, and passes small ones again. */
+/** How long to retry a health request: long enough for a connection that is blocked by a dropped large packet to be reopened. */
 const PATIENCE_MS = 4_500
 const RETRY_MS = 100
-/** The timeout of the large link probe. It is shorter than the silence that makes a lane reconnect, so the result can still be sent. */
+/**
+ * The timeout of the probe that tests a link with a large request. A dropped packet blocks the connection, which is reopened after a period
+ * of silence. This timeout is shorter, so that the result of the probe can still be sent.
+ */
 const LARGE_TIMEOUT_MS = 2_500
 /** The size of the probe that detects links that drop large packets. It is larger than a jumbo frame. */
 const LARGE_BYTES = 16 * 1024
@@ -38,7 +41,7 @@ export class HealthReports {
   readonly #parts: Parts
   readonly #whyNotReady: () => string | undefined
   readonly #throttle: Throttle
-  /** The call that fetches a broker's health report. Sent to another broker, it is relayed, which can get around a broken link. */
+  /** Fetches the health report of the given broker. The call can go to a third broker, which forwards it around a broken link. */
   readonly #reportCall: Call<BrokerId, HealthReport | undefined>
   readonly #probesCall: Call<undefined, readonly FailedProbe[]>
   readonly #echoCall: Call<string, undefined>

@@ -6,7 +6,7 @@ import { Ticker } from '../../base/time/ticker.ts'
 import { ANONYMOUS_GROUP, type Holder } from '../../base/pools/holder.ts'
 
 const CHECK_MS = 1_000
-/** A pool is reported as full for this long after an eviction or refusal, so that alternating callers cannot flood the log. */
+/** How long a "pool is full" message stays unchanged. It names the last caller refused or evicted, so updates could flood the log. */
 const FULL_MS = 60_000
 
 /** Reports the use of all pools as metrics, and names the caller that is evicted or refused in a full one. */

@@ -23,7 +23,7 @@ export interface SeedParts extends Pick<Node, 'store' | 'heartbeats' | 'conditio
 export class SeedMonitor {
   readonly #ticker: Ticker
   readonly #parts: SeedParts
-  /** The seeds whose last response named another cluster, so the conflict persists while such a seed restarts. */
+  /** The seeds whose last response named another cluster. A seed stays in this set while it is down, so a restart hides no conflict. */
   readonly #foreign = new Set<BrokerId>()
   #conflict: string | undefined
 

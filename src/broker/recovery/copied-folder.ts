@@ -27,8 +27,8 @@ interface FolderNote {
 }
 
 /**
- * The state of a data folder. `current`: it has all that its broker ever stored. `new`: it has no history. `knowsSinceMs`: it was new, and
- * has been up to date since that time. `copySinceMs`: it is a copy, first used at that time.
+ * The state of a data folder. `current`: it has all that its broker ever stored. `new`: it started empty. `knowsSinceMs`: it started empty,
+ * and caught up with the metadata at that time. `copySinceMs`: it was restored from a copy, and first used at that time.
  */
 type FolderState = 'current' | 'new' | { readonly knowsSinceMs: number } | { readonly copySinceMs: number }
 
@@ -102,7 +102,7 @@ export class CopiedFolder {
       this.#chore = chores.add({ subject, run, pauseMs: { min: 200, max: 5_000 } })
   }
 
-  /** Waits a limited time for a restored folder's new terms; the work then continues in the background. Needs up-to-date metadata. */
+  /** If the folder is a copy, waits up to `START_MS` while the topics get new terms. Call it once the metadata is up to date. */
   async settle(): Promise<void> {
     const { clock, wallMs } = this.#node
     if (this.#state === 'new') this.#state = { knowsSinceMs: wallMs() }
@@ -115,7 +115,7 @@ export class CopiedFolder {
     this.#chore?.stop()
   }
 
-  /** Opens a new term in each topic. It starts at the first record since `sinceMs`, as clients and schedules may already have appended. */
+  /** Opens a new term in each topic, backdated to the first start on the copy (`sinceMs`), as records may have been appended since. */
   async #openTerms({ directory, log, groups }: Uses, sinceMs: number): Promise<void> {
     const { metadata, store, logger } = this.#node
     const startsOf = async (topic: Topic) => {

@@ -100,8 +100,8 @@ export interface CutTopic {
 }
 
 /**
- * The client-readable topics that need a new term: those with a recovered partition. If the metadata itself was recovered, all topics do,
- * because any of them may have lost added partitions that could be added again.
+ * The client-readable topics that need a new term: those with a recovered partition. If the metadata itself was recovered, all topics do:
+ * it may have forgotten a recently added partition, and adding that partition again would reuse its offsets.
  */
 export function cutTopics(
   metadata: Metadata,

@@ -9,7 +9,7 @@ import type { Copy } from './recovery-plan.ts'
 
 const TIMEOUT_MS = 10_000
 const POLL_MS = 10
-/** Recovered metadata skips this many group ids to avoid reusing one: far more than a cluster creates while a working broker lags. */
+/** How many group ids to skip after recovering the metadata. The surviving replica may have lagged, and not know the latest ids in use. */
 const GROUP_IDS_SKIPPED = 100_000
 /** The maximum number of groups in one call. */
 export const GROUPS_MAX = 1_000

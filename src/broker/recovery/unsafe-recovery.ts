@@ -126,7 +126,7 @@ class UnsafeRecovery {
       const reports = await Promise.all(
         responding.map(({ broker }) => this.#survivors.report(broker, groups)),
       )
-      // Start over if the metadata has changed: no broker was asked about a new partition, so it would seem to have no replica left.
+      // Start over if the metadata changed while the reports were fetched. They omit any new partition, so it would seem to be lost.
       if (metadata.appliedSlot !== appliedSlot)
         throw new SynodError('no-quorum', 'The metadata keeps changing.')
       const survivors = responding.filter((_, at) => !reports[at]!.isFenced)
@@ -145,8 +145,8 @@ class UnsafeRecovery {
   }
 
   /**
-   * Whether an earlier recovery was interrupted before it removed the lost brokers. It must already have declared every missing store lost,
-   * so that resuming it cannot write off a broker that has merely stopped since.
+   * Whether an earlier recovery was interrupted before it removed the lost brokers from the cluster. False if any missing store has not
+   * been declared lost yet: its broker may merely have stopped after that recovery, and must not be removed by resuming it.
    */
   #lacksRemovals({ lostBrokers, lostStores }: RecoveryPlan, responding: readonly ReplicaId[]): boolean {
     const { metadata, heartbeats } = this.#parts.node
@@ -244,7 +244,7 @@ class UnsafeRecovery {
     return ends
   }
 
-  /** Opens the topics' new terms, and waits until all survivors know them. One that did not would label new records like lost ones. */
+  /** Opens the topics' new terms, and waits until all surviving brokers know them, so that none serves new records under the old term. */
   async #openTerms(cuts: readonly CutTopic[], survivors: readonly ReplicaId[]): Promise<void> {
     const open = ({ topic, ends }: CutTopic) =>
       this.#retry(() => this.#parts.directory.openTerm(topic, ends)).catch((error: unknown) => {

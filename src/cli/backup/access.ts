@@ -99,7 +99,7 @@ async function withTemporaryKey<Result>(
     return await work(cluster)
   } finally {
     await cluster.api.DELETE('/v1/keys/{key}', { params: { path: { key: id } } }).catch((error: unknown) => {
-      // An earlier attempt has already revoked the temporary key.
+      // The key deletes itself, so if a response is lost, the retry fails as 'unauthenticated'. That counts as success.
       if (!isProblemWith(error, 'unauthenticated')) throw error
     })
   }

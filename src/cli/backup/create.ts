@@ -104,7 +104,7 @@ async function checkSelection(
   return names.filter((name) => !isTopicChosen(name, patterns))
 }
 
-/** The saved partitions by topic id, from this cluster's newest backup that has the topic. Only reusable blocks are kept. */
+/** For an incremental backup: each topic's partitions as last saved, by topic id, listing only the data files that can be reused. */
 async function latestPartitions(
   { store }: BackupJob,
   clusterId: string,
@@ -139,7 +139,7 @@ function warnOfOtherTopics(
       partitions.some(({ blocks }) => blocks.some(({ spans }) => spans !== undefined)),
   )
   if (linked.length === 0 || others.length === 0) return
-  // A dead-letter topic is certain to be affected, so it is named first.
+  // List dead-letter topics first in the warning, because they are the only topics that the saved groups are known to write to.
   const deadLetters = new Set(linked.flatMap(({ deadLetterTopics }) => deadLetterTopics))
   const missing = others.toSorted((a, b) => Number(deadLetters.has(b)) - Number(deadLetters.has(a)))
   reporter.warn(

@@ -45,8 +45,8 @@ export async function chosenTopics(
 }
 
 /**
- * Saves all topics, in repeated passes until the snapshot is consistent. The topics that are inconsistent even in the last pass are
- * omitted, so that no tenant can prevent the backup of the others. Errors: `tryAgain` after a recovery.
+ * Saves all topics, in repeated passes until the snapshot is consistent. Topics that are still inconsistent in the last pass are omitted,
+ * so that no tenant can block the whole backup. Fails with exit code `tryAgain` if an unsafe recovery happens meanwhile.
  */
 export async function saveCut(job: CutJob): Promise<{ topics: SavedTopic[]; omitted: OmittedTopic[] }> {
   const cut = new Cut(job)
@@ -64,7 +64,8 @@ export async function saveCut(job: CutJob): Promise<{ topics: SavedTopic[]; omit
     const { deleted } = cut
     const trimmed = savers.filter(({ wasTrimmed }) => wasTrimmed)
     if (omitted.length > 0 && count < PASSES_MAX) continue
-    // Workers may have processed the deleted or trimmed records. Another pass picks up their outputs.
+    // If records were deleted or trimmed during the first pass, make a second one. Workers may have processed those records meanwhile, and
+    // the backup would otherwise have neither the records nor the results that the workers produced.
     if (count === 1 && deleted.length + trimmed.length > 0) continue
     for (const { name, saved } of trimmed)
       job.reporter.warn(`${name} was trimmed meanwhile, so its backup begins at offset ${saved!.start}.`)
@@ -88,7 +89,7 @@ class Cut {
   readonly #seen = new Map<string, LiveTopic>()
   readonly #job: CutJob
   readonly #savers = new Map<string, PartitionSaver[]>()
-  /** Errors by topic id. An error counts only if its topic turns out to still exist. */
+  /** The errors from saving each topic, by topic id. An error is ignored if its topic turns out to have been deleted meanwhile. */
   readonly #failures = new Map<string, unknown>()
 
   constructor(job: CutJob) {
@@ -99,7 +100,10 @@ class Cut {
     return this.#savers.get(topicId) ?? []
   }
 
-  /** One attempt at a snapshot: groups, then schedules, then records. Topics are listed again in between, as outputs may be in new ones. */
+  /**
+   * One attempt at a snapshot: saves consumer groups, then schedules, then records. It lists the topics again between these steps, because
+   * a worker may have written its results to a topic that was created meanwhile.
+   */
   async pass(): Promise<SavedTopic[]> {
     const job = this.#job
     const isFirst = this.#savers.size === 0
@@ -153,7 +157,7 @@ class Cut {
     return topics
   }
 
-  /** Orders the partitions for reading. Later passes have little to read, and begin with the partitions that compaction could change. */
+  /** Splits the partitions into batches to read in order. When a snapshot is retried, those that compaction could change come first. */
   #inTurns(topics: readonly LiveTopic[], isFirst: boolean): Place[][] {
     const places = topics.flatMap((topic) => {
       const savers = this.#savers.get(topic.id) ?? []

@@ -35,12 +35,12 @@ export interface SavedPartition {
   readonly start: number
   readonly end: number
   readonly blocks: readonly RecordBlock[]
-  /** Grows when compaction or erasure rewrites the log. The next backup reuses the blocks only if it is equal and `history` is intact. */
+  /** The log's version, raised by compaction and erasure. The next backup reuses these files only if it and `history` still match. */
   readonly rewrite: number
   readonly history?: string | undefined
   /** Records below this offset were copied by compaction, an erasure or a restore, and no longer name their transactions. */
   readonly copiedBelow: number
-  /** The time at which a backup found that the log had lost its earlier history. Older backups belong to a different log. */
+  /** When a backup found that the log no longer continues what the previous backup saved. Older backups hold a diverged history. */
   readonly forkedAt?: string | undefined
 }
 

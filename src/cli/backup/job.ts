@@ -42,7 +42,7 @@ export interface LeftOut {
 /** The dependencies of a restore. */
 export interface RestoringJob extends BackupJob {
   readonly reporter: BackupReporter & { leaveOut(item: LeftOut): void }
-  /** Whether schedules go back to the keys that owned them. Otherwise the caller owns them. */
+  /** Whether restored schedules keep the API keys that owned them. Otherwise they belong to the user who runs the restore. */
   readonly keepsOwners: boolean
 }
 

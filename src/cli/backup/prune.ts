@@ -58,7 +58,10 @@ export async function pruneBackups(job: BackupJob, own: BackupSummary, keep: num
   return { deletedBackups, freedBytes: await deleteUnusedBlocks(job, own.id) }
 }
 
-/** Deletes the files that no backup uses. To spare concurrent backups, it must list blocks, then running backups, then manifests. */
+/**
+ * Deletes the data files that no backup uses. It must list the data files first, then the running backups, then the manifests. In that
+ * order, a concurrent backup that wrote a listed file is seen either as running or by its manifest.
+ */
 async function deleteUnusedBlocks({ store, reporter }: BackupJob, ownId: string): Promise<number> {
   const blocks = (await store.list('blocks')).filter(({ name }) => BLOCK_FILE.test(name))
   // Rewrite this backup's in-progress file: its modification time then gives the current time by the store's clock.

@@ -25,8 +25,8 @@ export function readBounds(
 }
 
 /**
- * Stores the records that the partition lacks, up to the first one that was appended at or after `until`.
- * Returns how many it has then. Errors: DamagedBackupError, before any record of that block is sent.
+ * Restores a partition's records from before `until`, skipping those that an interrupted restore has already stored. Returns the number of
+ * records in the partition afterwards. Throws DamagedBackupError for a damaged file, before sending any of its records.
  */
 export async function restorePartition(
   { cluster, store, reporter }: BackupJob,

@@ -50,7 +50,7 @@ export interface PlannedTopic {
   readonly deadLetterTopics: ReadonlyMap<string, string>
   /** Why this topic cannot be restored. The other topics are not affected. */
   readonly error: CommandError | undefined
-  /** How far an interrupted run of the same restore has come. `taken` means that another topic has the name. */
+  /** The topic's state in the cluster. An interrupted restore may have `created` or `finished` it. `taken`: another topic has its name. */
   readonly state: 'missing' | 'created' | 'finished' | 'taken'
 }
 
@@ -205,13 +205,13 @@ function takenError({ config: { origin } }: Schemas['TopicSummary']): CommandErr
   })
 }
 
-/** Where the restored records of each partition end. Undefined unless the topic was restored from the saved one. */
+/** If this existing topic was restored from `saved`, the offset in each partition at which the restored records end. Else undefined. */
 function restoredEnds({ id, terms }: Schemas['TopicSummary'], saved: SavedTopic) {
   const own = terms.findIndex((term) => term.id === id)
   return terms[own - 1]?.id === saved.terms.at(-1)!.id ? terms[own]!.starts : undefined
 }
 
-/** Chooses the restored groups' dead-letter topics. A renamed topic is usually a copy, and must not write to its original's. */
+/** Chooses the restored groups' dead-letter topics. A topic restored under a new name must not use the original's dead-letter topic. */
 function planDeadLetters(
   { reporter }: BackupJob,
   { name, deadLetterTopics }: SavedTopic,

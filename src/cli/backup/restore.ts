@@ -65,7 +65,7 @@ class TopicFailures {
 export async function restoreTopics(job: RestoringJob, plan: RestorePlan): Promise<RestoreOutcome> {
   const failures = new TopicFailures()
   const unfinished = plan.topics.filter(({ state }) => state !== 'finished')
-  // All names are taken first, so that no producer creates a topic of its own under one of them.
+  // Create all topics before filling any, so that no producer can auto-create a topic with one of their names meanwhile.
   await mapConcurrently(
     unfinished.filter(({ state }) => state === 'missing'),
     BLOCKS_AT_ONCE,

@@ -19,7 +19,7 @@ type Bounds = Schemas['CopyBounds']
 /** Whether a transaction had been decided at the moment of the backup's snapshot. Partitions hide the aborted ones themselves. */
 export type IsDecided = (producerId: number, serial: number) => boolean
 
-/** The bounds of an empty log, used as the earlier state of a partition that was created during the snapshot. */
+/** The bounds of an empty log. They stand in for the initial bounds of a partition that was created while the backup ran. */
 const UNBORN: Bounds = {
   logStart: 0,
   end: 0,
@@ -51,7 +51,7 @@ export class PartitionSaver {
   saved: SavedPartition | undefined
   /** Why the records just saved are inconsistent with the snapshot, if they are. The text is meant to follow the partition's name. */
   fault: string | undefined
-  /** Records were trimmed before a pass could read them. */
+  /** Whether the log was trimmed during the backup, which deleted records that had not been saved yet. */
   wasTrimmed = false
   readonly #job: SavingJob
   readonly #topic: Schemas['TopicSummary']
@@ -85,12 +85,15 @@ export class PartitionSaver {
     return this.fault !== undefined || isCompacted(this.#topic.config)
   }
 
-  /** The number of offsets that the pass covers, roughly. */
+  /** Roughly how many offsets there are to save in this partition. */
   get offsetCount(): number {
     return this.#latest.logEnd - this.#latest.logStart
   }
 
-  /** Notes the log's bounds before the snapshot of transactions. All records up to there are saved, except those of open transactions. */
+  /**
+   * Reads the log's bounds. Call it before the backup fetches which transactions are decided. All records within these bounds are saved,
+   * except those of transactions that are still open then.
+   */
   async beforeCut(): Promise<void> {
     const { saved } = this
     const startMs = performance.now()
@@ -132,7 +135,8 @@ export class PartitionSaver {
     await this.#saveUpTo(end, old?.blocks.filter(isWorthKeeping) ?? [])
     await this.#followRounds(before)
     const { history, copiedBelow } = this.#latest
-    // If blocks were reused, keep their old `rewrite` (the log's version), so that the next backup replaces them after a compaction.
+    // If files of an earlier backup or attempt were reused, record the log version (`rewrite`) at which they were read. If the log was
+    // compacted after that, the next backup then sees a different version, and replaces them.
     const rewrite = old !== undefined && old.blocks.length > 0 ? old.rewrite : before.rewrite
     const { forkedAt } = this.saved ?? {}
     this.saved = {
@@ -164,14 +168,17 @@ export class PartitionSaver {
     this.#sinceMs = undefined
   }
 
-  /** Whether compaction may have dropped a tombstone before it was saved, although an earlier block still has that key's value. */
+  /** Whether the backup has run so long that compaction may have dropped an unsaved tombstone. A restore would revive the deleted key. */
   #mayLackTombstones({ rewrite }: Bounds): boolean {
     const { config } = this.#topic
     const isLong = performance.now() - (this.#sinceMs ?? Infinity) >= config.tombstoneMs
     return isLong && isCompacted(config) && rewrite !== this.saved?.rewrite
   }
 
-  /** Where to stop saving: the lowest offset that includes all transactions of the snapshot, so that few open ones leave gaps. */
+  /**
+   * The offset at which to stop saving: the log's end before the snapshot, extended to cover every transaction that the snapshot counts as
+   * decided. It goes no further, because records of undecided transactions are left out, and would leave gaps.
+   */
   async #endOfCut(): Promise<number> {
     const { logStart, logEnd } = this.#latest
     let end = this.#before?.logEnd ?? logEnd
@@ -190,8 +197,9 @@ export class PartitionSaver {
   }
 
   /**
-   * Saves further records if compaction ran meanwhile, since it may have removed a key's record in favour of one beyond the saved end. If a
-   * transaction has also ended, its compacted records are indistinguishable from others, so this sets `fault` instead.
+   * Saves further records if compaction ran during the backup, since it may have removed a key's record in favour of one beyond the saved
+   * end. If a transaction also ended meanwhile, this sets `fault` instead: compacted records no longer name their transaction, so those
+   * that were committed after the snapshot could not be left out.
    */
   async #followRounds(before: Bounds): Promise<void> {
     for (let [count, seen] = [0, before]; ; count++) {
@@ -205,7 +213,7 @@ export class PartitionSaver {
     }
   }
 
-  /** Saves the records up to `end`, reusing earlier blocks. A block with trimmed records is not reused, so the backup has none of those. */
+  /** Saves the records up to `end`. It reuses the files in `reusable`, except any that holds records which the log has since trimmed. */
   async #saveUpTo(end: number, reusable: readonly RecordBlock[]): Promise<void> {
     let index = 0
     while (this.#next < end) {

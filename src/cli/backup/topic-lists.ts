@@ -47,8 +47,8 @@ async function restoreGroups(job: RestoringJob, planned: PlannedTopic): Promise<
 }
 
 /**
- * Restores schedules; none fires until the topic is writable. Those with the same due time fire in the order of their last changes, so they
- * are put one after the other. A resumed restore puts all of them again, which gives the same order.
+ * Restores schedules; none fires until the topic is writable. Brokers fire schedules with the same due time in the order in which they were
+ * last written, so those are sent sequentially. Rerunning an interrupted restore sends them all again, in the same order.
  */
 async function restoreSchedules(job: RestoringJob, planned: PlannedTopic): Promise<number> {
   let [count, dueCount] = [0, 0]
@@ -103,7 +103,8 @@ async function putSchedule(
     })
     return false
   }
-  // The idempotency key keeps a delayed copy of this request from moving the schedule behind later ones.
+  // Schedules with the same due time fire in the order of their last writes. The idempotency key keeps a delayed duplicate of this request
+  // from writing the schedule again, which would change that order.
   const params = { path: { topic, schedule: name }, header: { 'idempotency-key': randomUUID() } }
   const body = given({ at, cron, timeZone, encoded, owner: keepsOwner ? owner : undefined })
   const putting = job.cluster.api

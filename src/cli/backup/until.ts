@@ -58,7 +58,7 @@ function endsBefore({ topics }: Manifest, untilMs: number): boolean {
   )
 }
 
-/** The newest backup with no record from the `--until` time on. All effects of its groups and schedules therefore precede that time. */
+/** The newest backup whose records all predate `--until`. Its groups and schedules therefore reflect no work done after that time. */
 async function lastBackupBefore(
   { store }: Job,
   backup: Manifest,
@@ -69,7 +69,7 @@ async function lastBackupBefore(
   )
   const found: Manifest[] = []
   for (const id of (await backupIds(store)).toReversed()) {
-    // After a match, look only at the other backups of the same second. Ids sort by time, except within one second.
+    // Once a backup qualifies, check only those taken in the same second. One may be newer, as ids sort by time only to the second.
     if (found.length > 0 && id.slice(0, -6) !== found[0]!.id.slice(0, -6)) break
     const other = await readManifest(store, id).catch(unlessDamaged)
     if (other === undefined || other.createdAt >= backup.createdAt || !isSameSeries(other, backup)) continue
@@ -79,7 +79,7 @@ async function lastBackupBefore(
   return found.toSorted((a, b) => Date.parse(a.createdAt) - Date.parse(b.createdAt)).at(-1)
 }
 
-/** Merges in the earlier backup's lists. The last entry of a name wins: the earlier groups and schedules, but the later webhooks. */
+/** Adds the groups, schedules and webhooks of an older backup, `former`. If both have an item, the older wins, except for webhooks. */
 function withFormerLists(topic: SavedTopic, former: SavedTopic | undefined): SavedTopic {
   if (former === undefined) return topic
   const { groups, schedules, webhooks } = topic.lists
@@ -94,7 +94,7 @@ function withFormerLists(topic: SavedTopic, former: SavedTopic | undefined): Sav
   }
 }
 
-/** Finds the transactions with records on both sides of the time. It may also name some that lie wholly after it. */
+/** Finds the transactions with records both before and after `untilMs`. The result may include some that lie wholly after it. */
 async function straddlingTransactions(job: Job, { topics }: Manifest, untilMs: number) {
   const cuts = topics.flatMap(({ name, partitions }) => partitions.map(({ blocks }) => ({ name, blocks })))
   const unreadable = new Set<string>()
@@ -113,7 +113,8 @@ async function straddlingTransactions(job: Job, { topics }: Manifest, untilMs: n
         unreadable.add(name)
       }
     })
-  // Transactions are numbered in order per shard. To save memory, track only those up to the last one with a record before the time.
+  // Each shard numbers its transactions in order. `lastEarly` is the highest number with a record before `untilMs`. `late` holds the
+  // numbers with a record after it, but only up to `lastEarly`, to save memory.
   const shards = Array.from({ length: TRANSACTION_SHARDS }, () => ({ lastEarly: 0, late: new Set<number>() }))
   await eachSpan(
     true,
@@ -148,7 +149,10 @@ function warnOfLists({ reporter }: Job, earlier: Manifest | undefined, until: st
   )
 }
 
-/** Warns of groups that no earlier backup has, so that they cannot be rewound. Damaged files are ignored: the restore reports them. */
+/**
+ * Warns of consumer groups that cannot be rewound to `--until`, because the older backup lacks them. It ignores damaged files, which the
+ * restore reports later.
+ */
 async function warnOfGroupsAhead(
   { store, reporter }: Job,
   topic: SavedTopic,

@@ -174,8 +174,8 @@ export async function readNewest(
 }
 
 /**
- * Streams are opened by name and offset, which refer to other records after the topic is created again, restored or recovered.
- * This checks that the offsets below `ends`, by partition, still have the records that they had in `before`, and returns the topic.
+ * Fetches the topic, and throws if the offsets below `ends` no longer hold the records that they held in `before`. That happens if the
+ * topic was recreated, restored or recovered. A stream would not notice, because it is opened only by topic name and offset.
  */
 export async function checkSameHistory(
   cluster: ClusterClient,

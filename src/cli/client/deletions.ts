@@ -20,7 +20,7 @@ import { dataOf, type ClusterClient } from './cluster-client.ts'
 import { isProblemWith } from './errors.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 
-/** Count losses this far ahead, because a new age limit also deletes the records that expire before the user can react. */
+/** The preview of a lower retention also counts records that expire within this time, since they are gone before the user can react. */
 const REACTION_MS = 60_000
 /** The time limit for counting the records of given keys, which requires reading the topic. */
 const KEY_COUNT_MS = 10_000

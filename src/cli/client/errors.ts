@@ -35,7 +35,7 @@ export class UnreachableError extends CommandError {
   }
 }
 
-/** The error of a call whose last attempt failed with `error`, after the `earlier` ones. Other errors are returned as they are. */
+/** Converts an error of the client library to a CommandError; others pass through. `earlier` holds the call's previous failures. */
 export function explainFailure(
   error: unknown,
   earlier: readonly (SynodProblem | NoResponse)[] = [],

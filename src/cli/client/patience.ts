@@ -35,7 +35,7 @@ export class Patience {
       ? (this.#limitedSinceMs ?? Infinity) + RATE_LIMITED_SECONDS_MAX * 1_000
       : this.#sinceMs + seconds * 1_000
     if (!isWorthRetrying(error) || nowMs + pauseMs >= endMs) return false
-    // Without a deadline the error is never thrown, so every new reason is printed.
+    // Print each new connection failure. With endless retries, print other errors too, because the user would otherwise never see them.
     if (error.message !== this.#reported && (isEndless || error instanceof UnreachableError)) {
       note(`${error.message} Retrying${isEndless ? '' : ` for up to ${seconds} s`}.`)
       this.#reported = error.message

@@ -164,7 +164,7 @@ function textReporter(output: Output, options: DevOptions): Reporter {
       output.line(welcomeText(running, options.data, access))
     },
     event(event) {
-      // During startup, the command's own success or failure reports these events.
+      // Print no broker events during startup: the welcome message or the startup error covers them.
       if (!isReady) return
       if (event.kind === 'ready') return report(`broker ${event.id} is back (pid ${event.pid})`)
       if (event.kind === 'removed')

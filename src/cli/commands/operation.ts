@@ -149,7 +149,7 @@ async function untilEnded(
   return seen
 }
 
-/** Adds the brokers that --url does not name. They are needed if the operation removes the named one. */
+/** Returns a client for all brokers of the cluster, so that polling can continue if the operation removes the broker given in --url. */
 async function withAllBrokers(cluster: ClusterClient): Promise<ClusterClient> {
   try {
     const { items } = await dataOf(cluster.api.GET('/v1/brokers'))

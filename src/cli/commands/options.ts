@@ -56,7 +56,7 @@ function brokerUrl(text: string): string {
   const url = text.includes('://') ? text : `${isLoopbackUrl(`http://${text}`) ? 'http' : 'https'}://${text}`
   if (!/^https?:\/\//i.test(url) || !URL.canParse(url))
     throw new InvalidArgumentError(`Expected a URL such as ${DEFAULT_URL}.`)
-  // `fetch` rejects credentials with an error that would look like an unreachable broker.
+  // Reject `user:password@` here. `fetch` rejects it too, but with an error that would look like an unreachable broker.
   if (new URL(url).username !== '' || new URL(url).password !== '')
     throw new InvalidArgumentError('A user and password in the URL are not supported.')
   return url.replace(/^\w+/, (scheme) => scheme.toLowerCase())

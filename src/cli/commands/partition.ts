@@ -71,7 +71,7 @@ async function move(topic: string, partition: number, options: MoveOptions, outp
 }
 
 async function reset(topic: string, partition: number, options: ResetOptions, output: Output): Promise<void> {
-  // Ask for confirmation only for internal topics. The broker rejects any other topic, and says what to do instead.
+  // Only internal topics can be reset, so only they need --yes. For any other topic, the broker refuses and says what to do instead.
   if (options.yes !== true && isInternalTopic(topic))
     throw new CommandError(
       EXIT.usage,

@@ -82,7 +82,7 @@ function docOf(field: ConfigField): string {
 async function serve(options: ServeOptions, flags: ConfigFlags, output: Output): Promise<void> {
   try {
     const { config, warnings } = loadConfig({ file: options.config, env: process.env, flags })
-    // The restarted program reads the settings again, which it could not do from a pipe.
+    // Re-execute with a broker's Node options, unless --config is a pipe, which the new program could not read a second time.
     if (options.config === undefined || statSync(options.config).isFile())
       restartAsBrokerProcess(config.memory.budgetBytes)
     const stopRequested = stopRequest(options.readyJson === true)
@@ -149,7 +149,7 @@ async function run(
   process.umask(0o077)
   // Imported late, so that other commands do not load the broker's code.
   const { startBroker } = await import('../../broker/broker.ts')
-  // `synod dev` reads this output. As the parent of all brokers, it can kill even one that hangs.
+  // Asks the parent `synod dev`, which reads this output, to kill a broker. The parent can do that even if the broker hangs.
   const kill = (id: string) => output.line(JSON.stringify({ kill: id }))
   const dev = devRestart === undefined ? undefined : { restartAfterMs: Number(devRestart) || undefined, kill }
   const starting = startBroker(config, { dev, machine })

@@ -115,7 +115,7 @@ export async function tail(name: string, options: TailOptions, output: Output): 
       try {
         for await (const records of cluster.stream(topic, read)) await print(records)
       } catch (error) {
-        // Skip such topics under a pattern, which can also match topics that the caller may see but not read.
+        // With a topic pattern, skip a matching topic that the caller may not read, or that was deleted after it was listed.
         if (!isPattern || !isProblemWith(error, 'forbidden', 'topic-not-found')) throw error
         output.note(`Skipped ${topic}. ${error.message}`)
       }
@@ -182,7 +182,8 @@ async function startOffsets(
   for (const each of topic.partitions) {
     const { partition } = each
     if (options.partition !== undefined && options.partition !== partition) continue
-    // Subtracting offsets miscounts in compacted topics, and for callers restricted to some keys, whom the first request detects.
+    // For `-N`, subtracting from the end offset is wrong if the topic is compacted, or if the caller may read only some keys. So ask the
+    // broker for compacted topics, and always for the first partition, since that request detects such a caller.
     const mustAsk = start !== 'latest' && (offsets.size === 0 || isCompacted(topic.config))
     const known = mustAsk ? undefined : offsetFromEnd(each, start)
     offsets.set(

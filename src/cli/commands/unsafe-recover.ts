@@ -36,7 +36,7 @@ async function recover(options: Options, flags: ConfigFlags, output: Output): Pr
     )
     const by = `${userInfo().username}@${hostname()}`
     const lost = options.lost?.map(brokerId)
-    // The JSON text equals the API's response, because undefined members are left out.
+    // Serialize the result, which drops undefined fields, so that it has exactly the form of the API's response.
     const json = JSON.stringify(
       recoveryJson(await recoverUnsafely(processConfig(config, 0, count), { isDryRun, lost, by }, siblings)),
     )

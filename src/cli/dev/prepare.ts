@@ -73,7 +73,7 @@ export async function prepareCluster(folder: string, request: ClusterRequest): P
   return { cluster, notes }
 }
 
-/** The existing ids, then new ones. Skips the id of a removed broker whose folder still exists. */
+/** The ids of the brokers to run: the existing ones, plus new ones up to `requested`. Skips ids whose old data folder still exists. */
 function brokerIds(
   folder: string,
   before: DevClusterFile | undefined,

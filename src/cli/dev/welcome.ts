@@ -30,8 +30,8 @@ function adminKeyPath(folder: string): string {
 }
 
 /**
- * If the cluster listens beyond loopback, creates a key unless `admin.key` holds a valid one. Returns that key for the further calls of
- * this process. They do not use the cluster secret, because the audit log records each use.
+ * If the cluster listens beyond loopback, creates an API key unless the file `admin.key` holds a valid one. Returns the key, so that `synod
+ * dev` can use it for its own requests. Using the cluster secret instead would add an audit event for each request.
  */
 export async function prepareAccess({
   urls,

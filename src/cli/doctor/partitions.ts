@@ -10,7 +10,7 @@ interface Check {
   /** Completes '2 of 6 partitions …'. */
   readonly text: string
   readonly todo: string
-  /** The name under which brokers report this fault themselves. Their reports also cover internal topics and other brokers' links. */
+  /** The brokers' health condition for the same fault. Unlike this check, it also covers internal topics and each broker's own view. */
   readonly condition?: ConditionName
 }
 

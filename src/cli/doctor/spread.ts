@@ -10,7 +10,7 @@ export function checkSpread(
   brokers: readonly Pick<BrokerView, 'id' | 'url' | 'failureDomain'>[],
   partitions: readonly PartitionView[],
 ): readonly Finding[] {
-  // Identify machines by their public host, which their processes also share, because the API does not show the internal one.
+  // `machineOf` wants the internal host, which the API does not show. The public host works too, as a machine's brokers share it.
   const machines = new Map(
     brokers.map(({ id, url, failureDomain = '' }) => [
       id,

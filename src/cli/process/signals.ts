@@ -2,7 +2,10 @@ import { isatty } from 'node:tty'
 
 export const STOP_SIGNALS = ['SIGINT', 'SIGTERM'] as const
 export const SECOND_SIGNAL_AFTER_MS = 500
-/** How often to check whether npx has exited. It is short, so that a signal to the whole process group does not count as two. */
+/**
+ * How often to check whether npx has exited, which counts as a stop signal. One signal can reach both npx and this process. The exit must
+ * then be noticed within `SECOND_SIGNAL_AFTER_MS`, or it would look like a second request to stop.
+ */
 const PARENT_CHECK_MS = SECOND_SIGNAL_AFTER_MS / 5
 
 /** Without a listener, SIGUSR1 makes Node open its debugger, which lets every local user run code in this process. */

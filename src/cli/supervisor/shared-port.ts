@@ -98,7 +98,8 @@ export class SharedPort {
       worker.reportedAtMs = performance.now()
       worker.reason = message.reason
       send(worker, { kind: 'machine', reason: this.#whyNotReady() })
-      // After three reports without a receipt, the offered socket is lost. Node drops it if the broker has no free file descriptor.
+      // Give up on a connection that was passed to the broker if three readiness reports arrive without a confirmation of it. Node drops a
+      // passed socket if the receiving process has no free file descriptor.
       if (++worker.reportsSinceOffer > 2) {
         worker.offered?.destroy()
         worker.offered = undefined

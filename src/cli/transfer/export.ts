@@ -136,9 +136,9 @@ async function copy(
 }
 
 /**
- * Yields the records of a range, each time with the offset up to which it has been read. A stream is faster than pages, but it does not say
- * how far it has looked. So pages are used with a selection, and for what remains after a stream: a gap at the end, or records that the
- * broker lacks. Errors: `tryAgain` if the broker has not caught up.
+ * Yields batches of a range's records, each with the next offset to read. A streaming read is faster than paged reads, but does not report
+ * the offsets that it skipped. So paged reads are used if records are filtered, and if the stream ends before the range does, because of an
+ * offset gap or a lagging broker. Fails with exit code `tryAgain` if the broker has not caught up.
  */
 async function* partsOf(
   cluster: ClusterClient,
@@ -226,7 +226,7 @@ class ExportFile {
     this.#bytes = saved.bytes
   }
 
-  /** Never overwrites a file. Saves the progress first, because a file without progress counts as complete. */
+  /** Creates the export file, which must not exist. Its progress file is written first, as an export without one counts as complete. */
   static async create(path: string, progress: ExportProgress): Promise<ExportFile> {
     if (existsSync(path))
       throw new CommandError(EXIT.usage, `${path} already exists.`, {

@@ -94,7 +94,7 @@ class Loader {
   /** The next sequence number, by producer id and partition. */
   readonly #seqs = new Map<string, number>()
 
-  /** The producer `named` is for records with an explicit partition, `chosen` for those that the import places. */
+  /** `producerIds.named` is used for lines that specify their partition, and `chosen` for lines whose partition the import picks. */
   constructor(
     cluster: ClusterClient,
     topic: string,
@@ -132,7 +132,7 @@ class Loader {
           this.counts[duplicate ? 'knownCount' : 'storedCount']++
         return
       } catch (error) {
-        // An earlier run has stored all records below the number that the cluster expects.
+        // If the cluster expects a higher sequence number, an earlier import of this input stored the records below it. Skip them.
         const expectedSeq = isProblemWith(error, 'sequence-gap') ? Number(error.problem['expectedSeq']) : seq
         if (!(expectedSeq > seq)) throw error
         this.counts.knownCount += Math.min(expectedSeq, endSeq) - seq
@@ -165,8 +165,8 @@ function batchesByPartition(records: readonly ImportedRecord[]): Batch[][] {
 }
 
 /**
- * The producer id for records whose partition the import chooses. It depends on the placement: with another placement,
- * the same sequence numbers belong to other records, which must not be dropped as duplicates.
+ * The producer id for records whose partition the import chooses. It changes with the partition count and the repartition option: they
+ * decide which record gets which sequence number, so a rerun with the same id could have new records dropped as duplicates.
  */
 function idOfChosen(id: string, { partitionCount, isRepartitioned }: ImportPlacement): string {
   const hash = createHash('sha256').update(JSON.stringify([id, partitionCount, isRepartitioned]))

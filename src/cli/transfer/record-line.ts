@@ -40,7 +40,7 @@ const BATCH_FIELDS = [
 /** `topic` and `offset` describe the record's origin and are ignored. */
 const FIELDS = ['topic', 'offset', 'partition', ...BATCH_FIELDS] as const
 const FIELDS_HINT = `Valid fields: ${FIELDS.join(', ')}.`
-/** Stays below the broker's request limit of 4 MiB. Only text can exceed this, because JSON escapes make it up to six times longer. */
+/** A text record with longer JSON is sent as a raw body, because escapes can grow it sixfold, beyond the request limit of 4 MiB. */
 const BATCHED_BYTES_MAX = 3 * 1024 * 1024
 
 type Line = Readonly<Partial<Record<(typeof FIELDS)[number], unknown>>>
@@ -141,8 +141,8 @@ function chosenPartition({ key, keyBase64 }: Line, placement: ImportPlacement): 
 }
 
 /**
- * Stores records of `batchRecordJson` with one request. A text that is too long for a batch must be the only record.
- * `producer` are the headers that make the request safe to repeat.
+ * Produces records, as built by `batchRecordJson`, in one request. A text record above `BATCHED_BYTES_MAX` must be passed alone. `producer`
+ * holds the HTTP headers that make the request idempotent.
  */
 export async function postRecords(
   cluster: ClusterClient,

@@ -48,8 +48,8 @@ export function setupProblem(program: string): CommandError | undefined {
 }
 
 /**
- * Explains what is wrong with a program that a shell could not start, as in `sh -c './send-mail "$KEY"'`. Only the worker's own arguments
- * count, because a record that names a program must not be able to stop the worker.
+ * Explains why a shell could not start a program, as in `sh -c './send-mail "$KEY"'`. This error stops the worker, so it is returned only
+ * if the program is named on the worker's command line. Otherwise a record that names a missing program could stop the worker.
  */
 export function innerProblem(
   args: readonly string[],

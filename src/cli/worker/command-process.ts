@@ -186,7 +186,7 @@ class Relay {
     for (let seenBytes = -1; seenBytes < this.#readBytes && seenBytes < enoughBytes;) {
       seenBytes = this.#readBytes
       await this.#lastWrite
-      // Between two turns of the event loop, Node reads what is in the pipe.
+      // Yield to the event loop twice, so that Node polls the pipe for new output at least once in between.
       await nextTurn()
       await nextTurn()
     }

@@ -139,7 +139,7 @@ export function sessionClient(
   return createSynodClient(urls, { WebSocket, onWarning: output.note, token, tls: tls() })
 }
 
-/** The URLs of --url, then those of other brokers that report the same cluster id. Behind a tunnel, they could reach another cluster. */
+/** The URLs of --url, plus the advertised broker URLs that answer with the same cluster id. From here, one may lead to another cluster. */
 async function brokerUrls(cluster: ClusterClient): Promise<string[]> {
   const { id, brokers } = await readCluster(cluster).catch((error: unknown) => {
     // An anonymous caller may not list the brokers.

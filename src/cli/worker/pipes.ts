@@ -5,7 +5,7 @@ import { Socket } from 'node:net'
 import { createInterface } from 'node:readline'
 
 const PIPES_PER_SHELL = 16
-/** A shell script that creates pipes. Each stage prints its process id, and keeps its pipe open until the shell's input ends. */
+/** A shell pipeline, run only to create pipes. Each of its processes prints its pid, and stays alive until the shell's input ends. */
 const PIPELINE = `trap '' HUP INT TERM; exec 3<&0 4>&1
 hold() { exec 5>&1 >&4; read -r pid rest </proc/self/stat; echo "$pid"; read -r rest <&3; }
 ${'hold | '.repeat(PIPES_PER_SHELL)}:`

@@ -9,10 +9,13 @@ import { Pipes } from './pipes.ts'
 import { BatchResults, exitResult, givenBack, STOPPING, type Report, type Result } from './record-results.ts'
 import type { WorkerOutput, WorkerStop } from './worker-output.ts'
 
-/** How long to wait for a stop signal before blaming a failure on the record. A service manager may signal the command first. */
+/**
+ * After a command fails, how long to wait for the worker's own stop signal before counting the record as failed. A service manager that
+ * stops the worker may signal its child process first, and that is not the record's fault.
+ */
 const STOP_WAIT_MS = { afterSignal: 1_000, afterOtherFailure: 20 }
 const STOP_SIGNALS = ['SIGTERM', 'SIGINT', 'SIGHUP'] as const
-/** Above this size, E2BIG is blamed on the record. The environment variables of a record without key and headers are smaller. */
+/** If `spawn` fails with E2BIG, the record is at fault only if its key and headers bring its environment variables above this size. */
 const PLAIN_VARIABLES_BYTES = 1_024
 
 export interface CommandOptions {
@@ -117,7 +120,8 @@ export class RecordCommand {
       const isUseless = open.length === 0 ? isOverdue : open.every(({ signal }) => signal.aborted)
       if (this.#isTerminating || isUseless) run.terminate()
     }
-    // Enforce the time limit here too, because the client library signals it only through records that have no result yet.
+    // Enforce the group's time limit with a timer too. The client library only aborts unfinished records, so it would not stop a command
+    // that hangs after reporting all its results.
     const onLimit = (): void => {
       isOverdue = true
       endIfUseless()

@@ -149,7 +149,7 @@ export class BatchResults {
       this.open.map((record) => {
         const result = this.answers.named.get(recordId(record)) ?? others
         const aborted = abortResult(record)
-        // Finished work is worth an ack even after its lease was lost.
+        // A timeout or lost lease overrides the command's result, except that a success is still acknowledged after a lost lease.
         const isKept = aborted === undefined || (aborted.outcome === 'lost' && result.outcome === 'done')
         return this.#settle(record, this.#isBehind ? BEHIND : isKept ? result : aborted)
       }),
@@ -165,7 +165,7 @@ export class BatchResults {
     this.#isBehind ||= record.fence !== undefined && outcome !== 'done'
     if (outcome === 'released') record.release({ delayMs })
     else if (outcome === 'failed' || outcome === 'parked') record.fail({ reason, park: outcome === 'parked' })
-    // Only aborted records need an explicit ack. The client library acknowledges the rest together when the handler returns.
+    // Acknowledge explicitly only if the record's abort signal has fired. The client library acks all others when the handler returns.
     else if (outcome === 'done' && record.signal.aborted) record.done()
     return [record, result]
   }

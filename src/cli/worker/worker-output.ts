@@ -112,7 +112,7 @@ export class Outlet {
     return this.lastWrite
   }
 
-  /** Fails the output if it has stalled for `patienceMs`. It counts ticks, so a pause of this process is not blamed on the reader. */
+  /** Fails the output if writes have been blocked for `patienceMs`. It counts timer calls, so time spent suspended does not count. */
   tick(patienceMs: number): void {
     if (this.#pending.size === 0) return
     if (this.#stalledMs >= patienceMs)

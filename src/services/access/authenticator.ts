@@ -33,13 +33,13 @@ export interface PresentedCredentials {
   readonly ticket?:
     | { readonly text: string; readonly isFrom: (origin: string | undefined) => boolean }
     | undefined
-  /** The login cookie, if it counts for this request. */
+  /** The value of the login cookie. Undefined if the request has none, or may not use it. */
   readonly login?: string | undefined
   /** A proxy says that it relays the request for another machine. */
   readonly isRelayed: boolean
   /** The connection is encrypted, or comes from the broker's own machine. */
   readonly isPrivate: boolean
-  /** The connection's client certificate, if it counts for this request. A string says why it is not valid. */
+  /** The TLS client certificate, or a string that says why it is invalid. Unset for requests via a proxy or from another site's page. */
   readonly certificate?: Statement | string | undefined
 }
 
@@ -121,7 +121,8 @@ export class Authenticator {
     const { expiresAtMs } = identity
     if (expiresAtMs <= this.#options.wallMs())
       throw new SynodError('token-expired', `The token expired at ${new Date(expiresAtMs).toISOString()}.`)
-    // Check that the signing secret still exists, as connections and tickets outlast verification. 'token-expired' makes clients renew.
+    // An open connection or a ticket keeps its identity after the token was verified, so check that the cluster secret that signed the
+    // token still exists. The code 'token-expired' makes clients get a new token.
     if (
       'signer' in identity &&
       !this.#options.clusterSecrets().some((each) => signerOf(each) === identity.signer)
@@ -224,7 +225,8 @@ export class Authenticator {
     const credentials = this.#options.credentials()
     const identity = { kind: 'anonymous', isRemote } as const
     const { grants, limits: stored } = credentials.key(ANONYMOUS)!
-    // Do not limit anonymous callers that have no grants. Most are sessions about to send a token, and many can share one address.
+    // Apply no limits if anonymous callers have no grants. Most such callers are then WebSocket sessions that have yet to send their token,
+    // and all those behind one IP address would share one limit.
     const limits = grants.length === 0 ? {} : stored
     if (!credentials.isEmpty) return { id: ANONYMOUS, name: ANONYMOUS, identity, grants, limits }
     const openTo = this.#options.openTo()

@@ -33,7 +33,7 @@ export class CredentialUse {
     return principal
   }
 
-  /** Errors that say nothing about the credential are not counted. */
+  /** Counts a failed authentication if the credential was expired or invalid. Other errors, such as overload, are not counted. */
   rejected(caller: PresentedCredentials, error: unknown): void {
     if (!(error instanceof SynodError)) return
     if (error.code === 'token-expired') this.#countsOf(kindOf(caller)).expired++

@@ -99,7 +99,8 @@ export function intersect(one: readonly Grant[], other: readonly Grant[]): Grant
     ...one.filter((grant) => covers(other, grant)),
     ...other.filter((grant) => covers(one, grant)),
   ])
-  // Compare the remaining grants pairwise. A caller cannot make this expensive, because a new token's grants are covered by its key's.
+  // Intersect the remaining grants pairwise, which takes quadratic time. A caller cannot exploit that with a large token: a new token's
+  // grants are all covered by its key's, so none of them remains here.
   const [oneRest, otherRest] = [one, other].map((grants) => grants.filter((grant) => !common.has(grant)))
   for (const grant of [...overlaps(oneRest!, otherRest!), ...overlaps(otherRest!, oneRest!)])
     common.add(grant)

@@ -70,7 +70,7 @@ export interface ProviderLogin {
   /** Added to the authorization request. */
   readonly parameters?: Readonly<Record<string, string>> | undefined
   readonly useIdToken?: boolean | undefined
-  /** A stored issuer has both endpoint URLs. Discovery fills in what the administrator leaves out. */
+  /** The provider's OAuth endpoints. If the administrator omits one, OpenID discovery fills it in before the issuer is stored. */
   readonly authorizationUrl?: string | undefined
   readonly tokenUrl?: string | undefined
 }

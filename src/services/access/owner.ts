@@ -20,7 +20,7 @@ export interface Owner {
   readonly group: string
   /** The subject of a token, a JWT or a certificate. */
   readonly subject?: string | undefined
-  /** For a JWT or a certificate: the claim values that matched the issuer's rules. `names` are those by which it can be blocked. */
+  /** For a JWT or certificate: the claim values that matched the issuer's rules. `names` are checked against its `blocked` list. */
   readonly matched?: Statement['matched']
   readonly names?: readonly string[] | undefined
   readonly issuedAtMs?: number | undefined

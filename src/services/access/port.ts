@@ -14,7 +14,7 @@ export interface Propagated<Value> {
   readonly brokersBehind: readonly BrokerId[]
 }
 
-/** `hasNewSecrets`: the cluster secrets have changed, which can end a token although its key is the same. */
+/** Called when rights may have changed. `hasNewSecrets`: the cluster secrets that sign tokens changed, so any token may be invalid. */
 export type ChangeListener = (hasNewSecrets?: boolean) => Promise<void> | undefined
 
 /**
@@ -30,8 +30,8 @@ export interface Access extends Owners {
   /** The current rights of a caller that was identified earlier. Errors: 'unauthenticated', 'token-expired'. */
   resolve(identity: Identity): Principal
   /**
-   * Calls `listener` whenever `resolve` may return something new, except for expiry. If it returns a promise, the broker
-   * confirms the change only after that. Returns a function that unsubscribes.
+   * Calls `listener` whenever callers' rights may have changed, except by expiry. If the listener returns a promise, this broker reports
+   * the change (such as a revocation) as applied only once that has settled. Returns a function that unsubscribes.
    */
   onChange(listener: ChangeListener): () => void
   /** Errors: 'forbidden', 'invalid-field', 'invalid-config', 'upgrade-unfinished'. */

@@ -94,7 +94,7 @@ export interface Author {
   readonly principal: string
   readonly keyId?: string | undefined
   readonly issuer?: Principal['issuer'] | undefined
-  /** The limit `partitions` of an issuer's principal. A key's limit is looked up when the command is applied. */
+  /** How many partitions a JWT or certificate caller may create. For a key, the state machine looks this limit up itself. */
   readonly partitionsMax?: number | undefined
 }
 

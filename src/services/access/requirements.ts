@@ -61,8 +61,9 @@ export function permits(grants: readonly Grant[], requirement: Requirement, targ
 }
 
 /**
- * Whether the grants allow a transactional id that is free, or the caller's own. A producer needs no `transact` for a name that it
- * could also give to a group. That keeps tenants apart, and suits Kafka Streams, whose ids begin with the name of its group.
+ * Whether the grants allow a transactional id that no other caller owns. That takes `transact` on the id, or any `produce` grant plus
+ * `join` on a consumer group of the same name. The latter still keeps tenants apart, and suits Kafka Streams, whose transactional ids begin
+ * with its group's name.
  */
 export function mayUseTransactionalId(grants: readonly Grant[], id: string): boolean {
   const isProducer = grants.some((grant) => grant.startsWith('produce:'))
@@ -92,7 +93,8 @@ export function missingGrants(
   const rights: readonly Right[] = REQUIREMENTS[requirement][0]
   if (acceptsKeyGrants(requirement) && target.keys !== undefined) {
     const [right] = REQUIREMENTS[requirement][0]
-    // Name only one missing key, because the list goes into a header. No key grant can name an empty or a very long key.
+    // Suggest a grant for only the first forbidden record key, because the result goes into an HTTP header. If that key is empty or too
+    // long to appear in a grant, fall through and suggest a grant on the whole topic.
     const grant = `${grantOf(right, target)}/${firstBeyond(grantedKeys(grants, right, target.topic ?? ''), target) ?? ''}`
     if (GRANT.test(grant)) return [grant]
   }
@@ -145,7 +147,7 @@ function isNarrowedToken({ identity }: Principal): boolean {
   return identity.kind === 'token' && identity.grants !== undefined
 }
 
-/** A hint about the issuer's rules, for callers to whom the usual hint about keys does not apply. */
+/** The hint in a permission error, if the caller's grants come from a narrowed token or an issuer's rules. Otherwise undefined. */
 function rulesHint(principal: Principal): string | undefined {
   const { issuer, grants } = principal
   if (isNarrowedToken(principal))

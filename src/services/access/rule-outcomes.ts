@@ -25,12 +25,12 @@ export interface RuleOutcome {
 type Finding = readonly [RuleOutcome['outcome'], detail: string]
 
 const SHOWN = { values: 3, characters: 80 }
-/** Bounds the search for the claim that a rule probably means. */
+/** Limits the search for a "did you mean" suggestion when a rule names a claim that the caller does not have. */
 const SEARCHED = { claims: 100, depth: 3 }
 
 /**
- * Explains each rule of the caller's issuer. Anyone can get a JWT from Google or GitHub, so this repeats only the caller's own claims and
- * grants. For a rule that does not match, it reveals the claim, but no value and no grant.
+ * Explains why each rule of the caller's issuer did or did not match. Anyone can get a JWT from Google or GitHub, so the rules stay
+ * private: for a rule that does not match, this reveals the claim's name, but neither the required value nor the grants.
  */
 export function explainRules({ identity }: Principal, issuers: readonly Issuer[]): RuleOutcome[] | undefined {
   if (identity.kind !== 'jwt' && identity.kind !== 'certificate') return undefined

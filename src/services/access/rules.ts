@@ -8,8 +8,9 @@ import type { CertificateIdentity, JwtIdentity, Scalar, Statement } from './stat
 import type { Limits, Principal } from './principal.ts'
 
 /**
- * A grant of a rule. In a name, `{sub}` follows a dot, and precedes a dot or the end. Otherwise the grant of `ann` could cover
- * the topics of `anna`, and a subject could name any topic by itself. In a key, it may be anywhere but right before `*`.
+ * The syntax of a grant in an issuer's rule, where `{sub}` stands for the caller's subject. In a topic or group name, `{sub}` must follow a
+ * dot, and precede a dot or the end. Otherwise `ann` could get the topics of `anna`, and a caller named `orders` the topic `orders`. In a
+ * record key, it may be anywhere but right before `*`.
  */
 export const RULE_GRANT = new RegExp(
   `${GRANT.source}|^(?:read|produce|manage|join|transact):[\\w.-]{1,120}\\.\\{sub\\}(?:\\.[\\w.-]{0,60}\\*?)?$|` +
@@ -125,7 +126,8 @@ function whyUnfitFor(rule: Rule, template: Grant, subject: string): string | und
 function namedGrants(rule: Rule, values: readonly Scalar[], subject: string): Grant[] {
   if (rule.within === undefined) return []
   const within = filledIn(rule, rule.within, subject)
-  // Keep only the values that `within` covers fully. An intersection would give all of `within` to a provider's own `admin` scope.
+  // Accept a claim value as a grant only if the rule's `within` list covers it fully. If wider values were narrowed to fit instead, an
+  // unrelated OAuth scope that happens to be called `admin` would get every grant in `within`.
   return values.map(String).filter((value) => GRANT.test(value) && covers(within, value))
 }
 

@@ -8,7 +8,7 @@ const DIGEST_BYTES = { sha256: 32, sha512: 64 }
 
 export type ScramHash = keyof typeof DIGEST_BYTES
 
-/** The RFC's StoredKey and ServerKey, joined, in base64url. They let a thief pose as a broker, so only the copy for a backup shows them. */
+/** SCRAM's StoredKey and ServerKey, concatenated, in base64url. They allow posing as a broker, so they are exported only for backups. */
 export type ScramVerifiers = Readonly<Record<ScramHash, string>>
 
 export interface ScramProof {

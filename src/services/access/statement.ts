@@ -22,7 +22,7 @@ export interface CertificateIdentity extends Statement {
 export interface JwtIdentity extends Statement {
   readonly kind: 'jwt'
   readonly issuerName: string
-  /** How the JWT was verified, so that a broker can tell later whether that still counts. */
+  /** The signing key and settings with which the JWT was verified, to check later whether the issuer would still accept it. */
   readonly proof: {
     readonly algorithm: string
     /** Digests of the issuer's `KeySource` and of the key. */

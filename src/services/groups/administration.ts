@@ -77,7 +77,7 @@ function defineCalls(shards: ShardRouter) {
     act: shards.define('groups.act', 'idempotent', act),
     delete: shards.define('groups.delete', 'idempotent', async ({ leadership }, command: DeleteCommand) => {
       await leadership.submit(command).catch((error: unknown) => {
-        // A missing group counts as success: the caller has just seen it, so an earlier attempt has probably deleted it.
+        // Treat a missing group as success. It existed just before this call, so this is probably a retry of a delete that succeeded.
         if (!hasCode(error, 'group-not-found')) throw error
       })
     }),
@@ -133,7 +133,7 @@ export class Administration {
     requireRestoring(topic)
     const starts: GroupPosition[] = []
     for (const { partition, nextOffset } of copy.positions) {
-      // `#createNew` rejects a partition that does not exist.
+      // Look up the log end only for partitions that exist. `#createNew` rejects any other partition later.
       const end =
         partition < topic.partitions.length
           ? await this.#host.log.resolve(
@@ -242,7 +242,7 @@ export class Administration {
         ...more,
       })
     } catch (error) {
-      // Another client may have just created the same group, and so reached the limit.
+      // Return the group if it exists after all: another client may have just created it, bringing the topic to its group limit.
       const group = hasCode(error, 'too-many-groups') ? await this.find(ref) : undefined
       if (group === undefined) throw error
       return { group, created: false }

@@ -28,7 +28,7 @@ import { groupKey, type ShardRouter } from './shard-router.ts'
 const RETRY_SPREAD_MS = 250
 /** How long unreadable records are delayed. Meanwhile, the workers of a queue get the records of other partitions. */
 const UNREADABLE_DELAY_MS = 5_000
-/** How many times a fetch retries at once after a lease whose records have all vanished. */
+/** How many times a fetch retries without a pause when all the offsets that it leased turn out to be gaps, as after compaction. */
 const VANISHED_LEASES_MAX = 100
 
 /** One fetch of a client, across its attempts. */
@@ -195,7 +195,8 @@ export class Deliveries {
     const content = await readLease(log, origin, lease, options)
     const { records, read, error } = content
     const failure = error?.code === 'offset-trimmed' ? undefined : error
-    // Release undelivered records only if the fetch was not repeated. A repetition at another broker may have delivered them.
+    // With an idempotency key, the client may have retried this fetch at another broker and received the same lease in full. So if the read
+    // here was incomplete, the coordinator must release the remaining records only if it has seen no such retry.
     const isPartial = failure !== undefined || !content.hasRoom || content.gaps.length > 0
     const unlessRepeated = (isPartial && options.idempotencyKey !== undefined) || undefined
     const base = { kind: 'settle', group: group.id, delivery: lease.delivery, unlessRepeated } as const
@@ -220,7 +221,7 @@ export class Deliveries {
     }
   }
 
-  /** Releases leased records that the client will not get. If that fails, their lease expires: its token cannot acknowledge them. */
+  /** Releases leased records that the client will not get. If that fails, they just expire, since the client's token omits them. */
   async #releaseRest(ref: GroupRef, base: SettleCommand, { cut, unreadable, gaps }: LeaseContent) {
     const rest = { as: 'released', delayMs: UNREADABLE_DELAY_MS } as const
     const results = await Promise.all([
@@ -256,8 +257,8 @@ export class Deliveries {
 }
 
 /**
- * Resolves without records as soon as the fetch is aborted, provided that its acks have taken effect. A retry could wait for a leader for
- * longer than a broker drains. That retry still ends in the background, and releases what it has leased.
+ * Resolves without records as soon as the fetch is aborted, provided that the acks sent with it have taken effect. Awaiting `attempts`
+ * could hold up a shutdown while the shard has no leader. They finish in the background, and release any records that they lease.
  */
 function unlessAborted(fetch: Fetch, attempts: Promise<Fetched>): Promise<Fetched> {
   const { signal } = fetch.options

@@ -31,7 +31,7 @@ export function encodeToken(ref: GroupRef, { group, delivery, runs }: DeliveryTo
   return PREFIX + bytes.toString('base64url')
 }
 
-/** The checksum catches mistakes, not forgery: the shard checks what a delivery holds. Error: 'invalid-delivery'. */
+/** Parses a delivery token. It needs no signature, as the shard checks which records a delivery holds. Error: 'invalid-delivery'. */
 export function decodeToken(ref: GroupRef, token: string): DeliveryToken {
   const bytes = Buffer.from(token.slice(PREFIX.length), 'base64url')
   const runCount = (bytes.length - HEAD_BYTES) / RUN_BYTES
@@ -57,7 +57,7 @@ function invalid({ topic, name }: GroupRef, token: string): SynodError {
 
 /**
  * Builds the producer id under which workers write their results for one input partition. Output topics store it, so the format must never
- * change. The topic id is included because other clusters reuse the numbers, and an output topic may outlive this cluster.
+ * change. It includes the topic id because shard and group ids repeat in other clusters, where an output topic may end up.
  */
 export function outputSource(
   topicId: string,

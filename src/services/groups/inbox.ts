@@ -22,7 +22,7 @@ interface Expected {
 }
 
 const CANCELLATIONS_PER_CALL = 1_000
-/** Beyond this, cancellations are dropped. Their fetches time out, and their leases expire. */
+/** The most fetch cancellations that may wait to be sent. Further ones are dropped: those fetches time out, and their leases expire. */
 const CANCELLATIONS_MAX = 50_000
 
 /** Receives the outcomes of this broker's waiting fetches at one shard. One long call serves all of them. */

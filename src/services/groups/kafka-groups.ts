@@ -162,7 +162,7 @@ export class KafkaGroupCalls implements KafkaGroups {
     return shard === undefined ? none : this.#parts.shards.limited(shard, call, request, ref.holder)
   }
 
-  /** Runs a call at the coordinator of the group. It must not wait for events. */
+  /** Runs a call at the group's coordinator. The call must not be a long poll, because it counts against a limit on concurrent calls. */
   async call<Request, Reply>(ref: KafkaGroupRef, call: Call<Request, Reply>, request: Request) {
     return this.#parts.shards.limited(await this.shardOf(ref.name), call, request, ref.holder)
   }

@@ -19,11 +19,11 @@ export interface LeaseContent {
   /** Leased offsets that are not delivered: the records are gone, exceed the limits, or follow the last readable one of their range. */
   readonly cut: RecordRun[]
   readonly unreadable: RecordRun[]
-  /** The gaps that were met. They can reach beyond the lease. Their leased offsets are in `cut`. */
+  /** The offset ranges found to hold no record. They can extend beyond the lease; the parts inside it are also listed in `cut`. */
   readonly gaps: RecordRun[]
   /** Why a record could not be read. */
   error: SynodError | undefined
-  /** False if reading stopped because the client's share of the pool was used up. */
+  /** False if reading stopped because the client had used up its share of the broker's memory (`FetchRequest.reserve` refused). */
   hasRoom: boolean
 }
 
@@ -56,7 +56,7 @@ export async function readLease(
   let bytes = 0
   let runStart = 0
   let isFull = false
-  /** Notes a gap, and returns the offset after it. An ordered delivery ends here, as releasing an offset releases all later ones. */
+  /** Notes a gap and returns its end. In ordered mode reading stops, since releasing the gap's offsets releases the rest of the lease. */
   const passGap = (partition: number, from: number, to: number, runEnd: number): number => {
     const end = Math.min(to, runEnd)
     content.gaps.push([partition, from, to - from])

@@ -125,7 +125,7 @@ function groupRewinder(shards: ShardRouter): RewindGroups {
     async ({ leadership, topicSync }, topics: RecoverCommand['topics']) => {
       // Check for groups whose topic no longer exists, because the recovered metadata may have lost a topic.
       topicSync.wake()
-      // A shard without groups of these topics needs the command too, because it may have lost such groups.
+      // Submit even if the shard has no groups of these topics. It may have lost some in the recovery, and must not reuse their ids.
       await leadership.submit({ kind: 'recover', topics })
     },
   )

@@ -27,7 +27,7 @@ export class ChangeRecorder {
   readonly #parts: RecorderParts
   readonly #record: (key: string, change: ClusterChange) => void
   readonly #brokers = new Map<BrokerId, KnownBroker>()
-  /** Dead brokers without a new heartbeat. Their return is recorded only after one, as no other message shows whether they restarted. */
+  /** Brokers that died and have sent no heartbeat since. Only a heartbeat shows if one restarted, so its return is recorded only then. */
   readonly #unheard = new Set<BrokerId>()
   #runningOperations: readonly string[] = []
   #lagCount = 0
@@ -158,7 +158,7 @@ export interface LoggedChange extends KeyedChange {
   readonly isOwn: boolean
 }
 
-/** Whether a follower reported this election. Such a report is the fallback for the leader's, which is lost when it restarts. */
+/** Whether this is an election reported by a follower. Such reports are a fallback, as the leader loses its own when it restarts. */
 export function isSecondHand(change: ClusterChange): boolean {
   return 'leadership' in change && change.leadership.seenBy !== change.leadership.leader
 }

@@ -23,7 +23,7 @@ import { PeerReports, POLL_MS, type ReportPosition, type PeerReport } from './pe
 const FIRST_REPORTS_MS = 500
 /** The pause between two batches of a feed, so that a burst of changes becomes one batch. */
 const PAUSE_MS = 25
-/** Above this number, a snapshot only counts the partitions. */
+/** The most partitions that a cluster snapshot lists individually. With more, it contains only their counts. */
 const LISTED_PARTITIONS_MAX = 200
 /** The change types that are accepted from peers. A newer peer may send others, which are ignored. */
 const CHANGE_TYPES: readonly string[] = ['broker', 'leader', 'controller', 'replica', 'topic', 'operation']
@@ -114,8 +114,8 @@ export class ClusterEvents {
   }
 
   /**
-   * The visible changes after the sequence number, or the whole history if it is undefined. Only the history includes elections that a
-   * follower reported. `secondHand` remembers those, so that the leader's later report does not show them twice.
+   * The changes that the caller may see after `sequence`, or the whole history without one. Elections reported by a follower appear only in
+   * the history. Their keys go into `secondHand`, so that the same election is not sent again when the leader's own report arrives.
    */
   #changes(
     sequence: number | undefined,
@@ -182,7 +182,8 @@ export class ClusterEvents {
   #merge(changes: readonly KeyedChange[]): void {
     for (const keyed of changes) {
       const { change } = keyed
-      // Ignore peers' reports on broker states since this broker caught up. A peer with a broken link would contradict its own view.
+      // Accept a peer's reports of brokers going up or down only for the time before this broker could observe them itself. Otherwise a
+      // peer with a broken link would report a broker as dead that this one sees alive.
       const isOpinion = change.type === 'broker' && change.timeMs >= this.#recorder.caughtUpAtMs
       if (!isOpinion && CHANGE_TYPES.includes(change.type)) this.#add(keyed, false)
     }

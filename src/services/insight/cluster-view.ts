@@ -92,7 +92,7 @@ export class ClusterView {
     return this.#claims.get(group) ?? []
   }
 
-  /** If no replica claims to lead, this broker's leader hint is used, but only if it names a live broker that has not reported. */
+  /** The broker that claims to lead the group. Without one, the last known leader, provided that it is alive but has not responded. */
   leader(group: GroupId): BrokerId | undefined {
     const [claim] = this.claims(group)
     if (claim !== undefined || this.#silent.size === 0) return claim?.broker
@@ -135,7 +135,7 @@ function parseFigures(broker: BrokerId, row: FiguresRow) {
   return { broker, logStart, highWatermark, sizeBytes, hasGaps, ...waits, ...rates }
 }
 
-/** Which replicas to report: all, or those of some groups. Undefined means only leaders, including the metadata's, without statistics. */
+/** Which replicas a broker reports: all, or those in the listed Paxos groups. If omitted, only those that lead, without statistics. */
 const scopeSchema = z
   .union([z.literal('all'), z.array(z.number().transform(groupId)).max(PARTITIONS_PER_TOPIC_MAX)])
   .optional()
@@ -143,7 +143,7 @@ type Scope = z.output<typeof scopeSchema>
 
 /** Builds a `ClusterView` by asking each live broker about its replicas, and answers such calls. Nothing runs in the background. */
 export class Survey {
-  /** Throttles jobs whose result concurrent callers share. Do not add per-caller jobs, which would make its queue long. */
+  /** Throttles expensive jobs. Use it only for jobs that concurrent callers share, as one job per caller would make its queue long. */
   readonly throttle: Throttle
   /** Asks all brokers which groups they lead. The result is never older than the call. */
   readonly leaders = this.#shared(undefined)

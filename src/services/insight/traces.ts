@@ -12,7 +12,7 @@ import type { Node } from '../../replication/node.ts'
 import { jsonCodec, type Call } from '../../replication/routing/call.ts'
 import { LEADERSHIPS_MAX, type TermStart } from '../../consensus/trace/leadership.ts'
 
-/** The interval and timeout of polls for the replicas' traces. Every second poll also yields the trace of a sampled slot. */
+/** The interval and timeout of polls for the replicas' traces. The trace of a sampled log slot is emitted after every other poll. */
 const POLL_MS = 500
 
 /** Collects what the replicas of a group have traced (src/consensus/trace/DESIGN.md). */
@@ -64,7 +64,8 @@ export class Traces {
     const { clock, time } = this.#node
     const collector = new Collector(slot)
     const epochMs = time.nowMs() - clock.nowMs()
-    // Poll once in advance. That reply carries the history and is slow, so the next one measures clock offsets more precisely.
+    // Poll once before the loop. The first reply carries the whole history and is slow, so it gives a poor estimate of the offsets between
+    // the brokers' clocks. The second poll improves that estimate before any trace is emitted.
     await this.#throttle.run(() => this.#poll(group, collector))
     for (let round = 0; ; round++) {
       await this.#poll(group, collector)

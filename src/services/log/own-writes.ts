@@ -20,7 +20,7 @@ type InnerLog = Pick<PartitionLog, 'append' | 'trim' | 'read' | 'resolve'>
 interface Acknowledged {
   start: number
   end: number
-  /** No open transaction held back the records below this offset. */
+  /** The end of the acknowledged records that were readable at once, because no open transaction preceded them. */
   stableEnd: number
 }
 
@@ -29,9 +29,9 @@ const NOTHING: Readonly<Acknowledged> = { start: 0, end: 0, stableEnd: 0 }
 const PARTITIONS_MAX = 100_000
 
 /**
- * Adds read-your-writes: a read at this broker sees every append and trim that this broker has acknowledged. A follower
- * forwards the leader's receipt before it learns of the commit. In that gap, reads go to the leader. So do those behind an open
- * transaction, because only the leader knows whether it has ended.
+ * Adds read-your-writes: a read at this broker sees every append and trim that this broker has acknowledged. A follower can pass the
+ * leader's receipt to a client before applying the append itself, so reads go to the leader until it has. Reads of records that an open
+ * transaction hides go there too, because only the leader knows whether it has ended.
  */
 export class OwnWritesLog {
   readonly #log: InnerLog
@@ -73,8 +73,8 @@ export class OwnWritesLog {
   }
 
   /**
-   * A subscription (`isFollowing`) stays with the local replica, since it gets the records a moment later anyway.
-   * Errors: 'replica-behind' if the next record was acknowledged here and no reachable replica has applied it.
+   * Reads with read-your-writes. Subscriptions (`isFollowing`) are exempt, because their next read gets the new records anyway. Errors:
+   * 'replica-behind' if this broker acknowledged the next record, but no reachable replica has applied it.
    */
   async read(call: ReadRequest): Promise<ReadResult> {
     if (call.isFollowing === true) return this.#log.read(call)

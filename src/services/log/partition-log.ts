@@ -255,8 +255,8 @@ export class PartitionLog implements Log {
   }
 
   /**
-   * Uses the local replica if it has the offsets below `needed` and is current, and otherwise the leader. Without a
-   * leader, any replica serves the records that it has, but only a current one says where the log ends.
+   * Runs a read at the local replica if that is caught up and has all offsets below `needed`, and otherwise at the leader. If there is no
+   * leader, a lagging replica may serve the records that it has, but may not report where the log ends.
    */
   #nearest<Reply>(
     group: GroupId,

@@ -31,8 +31,8 @@ interface Append {
   readonly timeoutMs: number
   readonly isIdempotent: boolean
   /**
-   * The transport or an earlier attempt still uses these bytes. The leader must copy them, because it writes its time into the
-   * batch and keeps it.
+   * Whether the batch's buffer is still in use by the transport, or by an earlier attempt at this append. If so, the leader must copy it,
+   * because it writes the append time into the buffer and keeps it.
    */
   isShared: boolean
 }

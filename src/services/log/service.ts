@@ -111,7 +111,7 @@ function forgetting(...memories: readonly { forget(group: GroupId): void }[]) {
   }
 }
 
-/** Adds traffic counts to key reads, and read-your-writes to `get`. `scan` needs none: its end offsets were resolved with it. */
+/** Adds traffic statistics to key reads, and read-your-writes to `get`. For `scan`, the caller's end offset already ensures that. */
 function latestValues(keys: KeyLog, ownWrites: OwnWritesLog, traffic: Traffic): LatestValues {
   return {
     async get(request) {

@@ -7,7 +7,7 @@ import { isScan, type ReadBounds, type ReadRequest, type ReadResult } from './po
 
 /** How long one shared read waits at the leader. */
 const WAIT_MS = 20_000
-/** The time allowed for finding a leader. A shared read that fails later than this must have reached one, and is retried. */
+/** The time allowed for finding a leader. A long poll that reports no leader later than this has lost one midway, and is retried. */
 const SEARCH_MS = 5_000
 /** How often a reader polls while the link has no capacity for waiting reads. */
 const POLL_MS = 1_000
@@ -23,8 +23,8 @@ interface SharedRead {
 }
 
 /**
- * Lets all readers that wait at one offset of a partition share a single read at its leader. That read is cancelled
- * when the last of them leaves. A scan never waits here, so no reader gets what another has selected.
+ * Lets all readers that wait at one offset of a partition share a single long poll at its leader, which is cancelled when the last of them
+ * leaves. Filtered and backward reads are never shared, because their results differ between readers.
  */
 export class SharedWaits {
   readonly #clock: Clock
@@ -43,7 +43,8 @@ export class SharedWaits {
     if (waitMs === 0 || isScan(request)) return readNow()
     const endMs = this.#clock.nowMs() + waitMs
     const leftMs = () => (signal?.aborted === true ? 0 : endMs - this.#clock.nowMs())
-    // Do a read of our own first, as the shared one may be older and smaller. Only a subscriber without `freshness` skips that.
+    // Read once without waiting before joining the shared long poll, which may have begun before this request and have lower limits. Only a
+    // subscription without a `freshness` requirement skips this.
     let result: ReadResult =
       isFollowing === true && freshness === undefined
         ? { batches: [], nextOffset: fromOffset, logStart: 0, highWatermark: fromOffset }

@@ -126,7 +126,8 @@ export class Controller {
       brokers,
       seed: Math.floor(clock.random() * 2 ** 32),
     })
-    // Reject a partition if too many of its brokers have lost their stores. Its first voters would be those stores, leaving no majority.
+    // Fail if a new partition would have no majority. Its first voters are its brokers' registered stores, even if some of those stores are
+    // lost and have not been replaced yet.
     const doomed = placed.find((set) => set.filter((id) => !isStoreLost(id)).length < majority(set.length))
     if (doomed === undefined) return placed
     const detail = `New partitions would have no majority, because broker ${doomed.filter(isStoreLost).join(', ')} lost its store.`
@@ -136,7 +137,7 @@ export class Controller {
     })
   }
 
-  /** Throws until all initial brokers have registered. Otherwise extra processes on two machines could take the third's replicas. */
+  /** Throws until all initial brokers have registered. Placing replicas earlier could put two on one machine and leave another unused. */
   #requireFounders(): void {
     const { voters, metadata } = this.#options.group
     const missing = voters.filter((broker) => metadata.broker(broker) === undefined)

@@ -36,7 +36,7 @@ export type ChangeRule = (
 
 interface Decision extends ScheduleChange {
   readonly write?: StoredSchedule
-  /** A record of the request whose schedule is being replaced, so that its retries are recognised. It is stored in the same append. */
+  /** When a put replaces a schedule: an extra record with the old put's request id, so that a late retry of that put is recognised. */
   readonly receipt?: StoredSchedule | undefined
 }
 
@@ -178,7 +178,8 @@ export function putRule(
   holder: Holder,
 ): ChangeRule {
   const { topic, name, requestId, fingerprint, recurrence } = request
-  // Hash the caller to one byte. An issuer has any number of callers, so this bounds the quota accounts, and stores no address.
+  // Quotas are kept per caller, identified here by a one-byte hash. That bounds the number of quota accounts, although a JWT issuer can
+  // have any number of callers, and it keeps callers' network addresses out of the log.
   const owner = {
     group: request.owner.group,
     caller: hash('sha256', holder.caller, 'buffer')[0]!,
@@ -209,8 +210,8 @@ export function putRule(
 }
 
 /**
- * Whether a replaced recurring schedule keeps its next due time, now with the new record. Programs put their schedules again at each start,
- * which must neither drop a turn that is already due, nor undo the rescheduling of a turn.
+ * Whether a put that replaces a recurring schedule keeps the old next due time. Applications often put their schedules again at each start.
+ * That must neither drop an occurrence that is already due, nor undo a manual change of the next due time.
  */
 function keepsTurn(before: PendingSchedule, request: PutSchedule, askedMs: number, nowMs: number): boolean {
   const { recurrence, atMs, delayMs } = request
@@ -262,7 +263,8 @@ export function scheduleNotFound(name: string): SynodError {
 }
 
 function belongsTo(stored: StoredSchedule, keys: readonly KeyPattern[]): boolean {
-  // An ended schedule stores no record key (so erasures can skip it). Allow access only if its name is an unguessable generated one.
+  // A caller that is limited to certain record keys cannot be checked against an ended schedule, which stores no key (so that erasures can
+  // skip it). Allow access only if the schedule has a generated name, which other callers cannot guess.
   if (stored.state !== 'pending') return stored.name.startsWith(GENERATED_NAME_PREFIX)
   const { key } = recordIn(stored)
   return key !== undefined && keys.some((pattern) => includesKeys(pattern, patternOfKey(key)))

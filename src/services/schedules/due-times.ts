@@ -17,7 +17,8 @@ export function nextTurn({ cron, timeZone }: Recurrence, afterMs: number): numbe
   const pattern = isName ? cron : `0 ${cron} ${year - 1}-${year + SCHEDULE_YEARS_MAX - 1}`
   let turns: Cron
   try {
-    // Lowercase the zone, as the library keeps 30 KB per spelling. By default it treats lists of times like wildcards at DST changes.
+    // Lowercase the time zone, because the cron library caches 30 KB for each spelling. `fixedTimeRule` makes it treat a list of times as
+    // fixed times when daylight saving time changes; by default it would treat the list like a wildcard.
     turns = new Cron(pattern, { timezone: timeZone.toLowerCase(), fixedTimeRule: 'no-wildcard' })
   } catch (error) {
     const reason = (error as Error).message.replace(/^CronPattern: /, '').replace(/\.$/, '')

@@ -154,7 +154,7 @@ function planOf(
     plan.due.push(schedule)
     const { recurrence } = schedule
     const expression = recurrence && `${recurrence.timeZone} ${recurrence.cron}`
-    // Counting from now skips the turns that an outage has missed.
+    // Compute the next cron time from now, not from the old due time, so that occurrences missed during an outage are skipped.
     if (expression !== undefined && !turns.has(expression))
       turns.set(expression, nextTurn(recurrence!, nowMs))
     const dueMs = expression === undefined ? undefined : turns.get(expression)

@@ -24,7 +24,7 @@ interface Queue extends Hold {
 export class HeldSchedules {
   readonly #rows = new SortedRows<readonly [...SchedulePlace, queue: number]>(3)
   readonly #byName = new Map<string, Queue>()
-  /** The queues of held-back schedules by their number, least recently checked first. */
+  /** The queues of schedules that wait for a right or a rate limit, keyed by the queue's id, least recently checked first. */
   readonly #byNumber = new Map<number, Queue>()
   #queueCount = 0
 
@@ -71,7 +71,7 @@ export class HeldSchedules {
     return this.#byNumber.delete(queue.number)
   }
 
-  /** Releases held-back schedules, visiting their queues round-robin: up to `allowance` bytes each, and `stepsMax` steps in all. */
+  /** Removes and yields schedules that may fire again, up to `allowance` bytes per queue. `stepsMax` caps queues plus schedules visited. */
   *release(allowance: (hold: Hold) => number, stepsMax: number): Generator<SchedulePlace> {
     let [steps, queuesLeft] = [0, this.#byNumber.size]
     for (const queue of this.#byNumber.values()) {

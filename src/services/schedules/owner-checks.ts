@@ -31,7 +31,7 @@ export class OwnerChecks {
     return 'problem' in found ? found.problem : undefined
   }
 
-  /** If the owner's rights and rate limit allow a due schedule, charges it and returns true. Otherwise sets the schedule aside. */
+  /** Whether the owner's rights and rate limit let a due schedule fire. If so, it counts against that limit; if not, it is set aside. */
   admit(
     table: ScheduleTable,
     topic: Topic,

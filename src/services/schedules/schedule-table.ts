@@ -11,7 +11,7 @@ import type { PendingSchedule, ScheduleId, StoredSchedule, Versioned } from './s
 const COST = { bytesMin: 1_024, recurringFactor: 16 }
 /** Each index row packs two values as `accountNumber * COST_RANGE + cost`. A schedule's quota cost is always below this. */
 const COST_RANGE = 2 ** 28
-/** While a shard remembers more ended schedules than this, each topic keeps only its latest few. */
+/** While a shard remembers over `endedCount` fired or cancelled schedules, each topic keeps only the latest `endedPerTopic` of them. */
 const CROWDED = { endedCount: 300_000, endedPerTopic: 1_000 }
 const HAS_ENDED = -1
 
@@ -97,7 +97,7 @@ export class ScheduleTable {
     return this.#topics.get(topic)?.byName.get(...nameHash(name))?.[3]
   }
 
-  /** Whether the owner of the schedule may take this many more bytes. */
+  /** Whether this many more bytes fit into the storage quota of the schedule's owner. */
   hasRoom(schedule: PendingSchedule, bytes: number): boolean {
     return this.#room.fits(accountOf(schedule), bytes)
   }

@@ -11,7 +11,7 @@ const CHECK_MS = 1_000
 const RETRY_MS = { min: 50, max: 2_000 }
 /** How many topics fire at once. Failed topics have a separate limit of this size, so they cannot keep the others waiting. */
 const TOPICS_AT_ONCE = 16
-/** The batch size grows by this factor after a success. A failure resets it to 1, as aborted records stay in the topic's log. */
+/** Batches of due records grow by this factor per success. After a failure they restart at 1, as aborted records waste log space. */
 const GROWTH = 8
 
 export interface SchedulerParts extends FiringParts {
@@ -57,7 +57,7 @@ export class Scheduler {
     this.#planning.wake()
   }
 
-  /** Looks for late writes in the shard's log. Call it regularly. */
+  /** Checks the shard's log for records that this leader has not read, such as a former leader's delayed write. Call it regularly. */
   checkLog(): void {
     if (this.#isLoaded) this.#watching.wake()
   }
@@ -122,7 +122,7 @@ export class Scheduler {
         this.#firingOf(topic).chore.wake()
   }
 
-  /** Rechecks schedules held back by rights or rate limits, at most twice a second. Limits allow longer bursts, so no rate is lost. */
+  /** Rechecks schedules blocked by rights or rate limits, at most twice a second. Unused rate accrues meanwhile, so none is wasted. */
   #releaseHeld(): void {
     const { shard, node, owners } = this.#parts
     if (node.clock.nowMs() - this.#releasedAtMs < CHECK_MS / 2) return

@@ -91,7 +91,7 @@ export class ShardLeader {
     await shard.refresh()
     const offset = shard.table.offsetOf(request)
     const [stored] = offset === undefined ? [] : await shard.read([offset], Infinity, request.holder)
-    // The schedule was replaced during the read.
+    // Start over if the record is gone because the schedule was replaced during the read.
     if (stored === undefined && shard.table.offsetOf(request) !== offset) return this.get(request)
     return this.#scheduleOf(pendingOf(stored, { name: request.name, keys: undefined }))
   }

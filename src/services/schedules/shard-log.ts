@@ -71,12 +71,11 @@ export class ShardLog {
     })
   }
 
-  /** Brings the table up to date. */
   readonly refresh = sharedRun(() => this.inTurn(() => Promise.resolve()))
 
   /**
-   * Reads the records that the table lacks, and returns whether there were any. A write of a deposed leader, or one with an unknown
-   * outcome, can be stored at any later time, and no request may ever come that would make this leader read it.
+   * Reads log records that the in-memory index lacks, and returns whether there were any. A deposed leader's write, or one with an unknown
+   * outcome, can reach the log at any later time. Without this check, an idle leader would never notice it.
    */
   async followUnseen(): Promise<boolean> {
     const { log, topic, partition, signal } = this.#parts
@@ -188,7 +187,7 @@ function* schedulesIn({ batches }: ReadResult, from: number): Generator<Versione
   for (const batch of batches) yield* schedulesOf(batch, batch.indexAt(from), batch.recordCount)
 }
 
-/** The records at `offsets[at]` and the following offsets, while they are adjacent in the batch. `[undefined]` if it lacks the first. */
+/** Decodes `offsets[at]`, `offsets[at + 1]` and so on, while they are adjacent in the batch. `[undefined]` if the first is missing. */
 function runAt(batch: CommittedBatch | undefined, offsets: readonly number[], at: number) {
   if (batch === undefined) return [undefined]
   const first = batch.indexAt(offsets[at]!)

@@ -119,7 +119,7 @@ export function endedAs(
   return { topic, name, state, dueMs, requestId, fingerprint }
 }
 
-/** The name under which a replaced request is remembered, to recognise its retries. No caller can choose a name with `~`. */
+/** The id under which a put is remembered after its schedule is replaced, to recognise retries. Real names cannot contain `~`. */
 export function receiptId({
   topic,
   name,

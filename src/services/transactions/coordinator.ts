@@ -120,7 +120,8 @@ export class TransactionCoordinator {
     if (typeof verdict === 'string' && verdict !== 'busy') return verdict
     const isMarked = await this.#awaitMarkers(command.id)
     if (verdict === 'busy') return isMarked ? (await this.#submit(command))! : 'busy'
-    // Only `init` fails if markers are outstanding, as a new producer expects to read all earlier writes. A decision is final anyway.
+    // If the markers were not applied in time, only `init` fails, because a new producer expects to read all its predecessor's writes.
+    // Other commands succeed: a commit or abort is final once it is in the log, even before its markers arrive.
     return command.kind === 'init' && !isMarked ? 'busy' : verdict
   }
 
@@ -144,7 +145,7 @@ export class TransactionCoordinator {
       )
   }
 
-  /** Takes over a transactional id whose owner may no longer use it. So the replacement of a revoked key needs no extra grant. */
+  /** Takes over a transactional id whose owner has lost the right to it, so a key that replaces a revoked one needs no extra grant. */
   async #inherit(command: InitCommand): Promise<Verdict> {
     const { ownership } = this.#tools
     await ownership.catchUp()

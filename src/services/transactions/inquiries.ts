@@ -23,7 +23,7 @@ export class Inquiries {
   strayCount = 0
   readonly #node: Pick<Node, 'registry'>
   readonly #findStrays: FindStrays
-  /** For each transaction that was open at the last check, the number of the check that first saw it or last asked about it. */
+  /** For each open transaction, the `#sweepCount` when it was first seen, or when its coordinator was last asked about it. */
   #waitingSince = new Map<string, number>()
   #sweepCount = 0
 
@@ -40,7 +40,7 @@ export class Inquiries {
     const aborting = suspects
       .filter((_, index) => isStray[index])
       .map(async ({ participant, transaction }) => {
-        // If the transaction has committed meanwhile, its marker is in the log before this one, which then has no effect.
+        // Write an abort marker. If the transaction has committed meanwhile, its commit marker is earlier in the log and wins.
         await participant.applyMarker({ ...transaction, isCommit: false, takesOffset: false }, MARKER_MS)
         this.strayCount++
       })

@@ -41,7 +41,7 @@ export class Ownership {
   }
 }
 
-/** The key under which a transaction records a consumer group. It uses partition 0's Paxos group id, so a recreated topic differs. */
+/** Encodes a consumer group for a transaction's state. The topic is named by partition 0's Paxos group, which a recreation changes. */
 export function offsetsKey({ topic, group }: OffsetsTarget): string {
   return `${topic.partitions[0]!.group}/${group}`
 }

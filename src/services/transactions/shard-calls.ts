@@ -9,7 +9,7 @@ import { groupsAmong, partitionsAmong } from './ownership.ts'
 import type { ShardCut, TransactionSummary, UnfinishedTransaction } from './port/transactions.ts'
 
 const LISTED_PER_CALL = 2_000
-/** Limits a reply that lists unfinished transactions. Each weighs 20, plus its number of participants and groups. */
+/** Caps a reply that lists transactions at `perCall` size units. Each counts `own` units, plus one per participant and consumer group. */
 const UNFINISHED_WEIGHT = { perCall: 5_000, own: 20 }
 
 /** A list comes in parts, so that no reply is large. The first reply says how many there are. */
@@ -20,7 +20,10 @@ interface ListPart {
 
 export type ShardCalls = ReturnType<typeof defineShardCalls>
 
-/** The calls that run at a shard's coordinator. Refusals are returned, not thrown, as they are definite even after a lost reply. */
+/**
+ * Defines the calls that run at a shard's coordinator. They return refusals instead of throwing them. When the router retries after a lost
+ * reply, it turns most thrown errors into 'outcome-unknown', which would hide the coordinator's definite answer.
+ */
 export function defineShardCalls(shards: Shards<TransactionCoordinator>, { metadata }: Node) {
   const define: typeof shards.define = (name, effect, run) =>
     shards.define(`transactions.${name}`, effect, run)

@@ -126,7 +126,8 @@ export class TransactionRouter implements Transactions {
       async commit(text) {
         const verdict = await end(true, idempotency && text)
         if (typeof verdict !== 'string') return
-        // Without an idempotency key, a finished transaction is forgotten. An earlier try may have committed, so the outcome is unknown.
+        // The coordinator forgets a finished transaction that has no idempotency key. So if it does not know this one, an earlier attempt
+        // of this commit may have succeeded and lost its reply. Report the outcome as unknown.
         const isForgotten =
           idempotency === undefined && (verdict === 'unknown-producer' || verdict === 'stale')
         throw isForgotten ? unconfirmedTransaction() : refusalError('not-open')

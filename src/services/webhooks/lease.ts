@@ -10,7 +10,7 @@ type Settle = (settlement: Omit<Settlement, 'delivery'>) => Promise<Settled>
 export class RenewedLease {
   /** Aborts when the lease has run out. Requests must stop then, because the next record with the same key may be sent. */
   readonly signal = new LightAbort()
-  /** Resolves with undefined if the coordinator cannot be reached. The records are then sent again. */
+  /** Reports records' outcomes to the coordinator. Undefined if it is unreachable; the receiver then gets those records again later. */
   readonly settle: (...settlement: Parameters<Settle>) => Promise<Settled | undefined>
   readonly #renewal: Ticker
   #expiry: Timer

@@ -55,7 +55,7 @@ export class RequestRoom {
     }
   }
 
-  /** Like `take`, but waits for its turn. Undefined after an abort. */
+  /** Reserves the bytes, waiting until they fit. Resolves with the function that frees them, or undefined if the signal aborts. */
   async wait(user: RoomUser, bytes: number, signal: WaitSignal): Promise<(() => void) | undefined> {
     if (signal.aborted) return undefined
     if (bytes <= this.spareFor(user)) return this.take(user, bytes)

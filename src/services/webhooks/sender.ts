@@ -17,7 +17,7 @@ const INCOMING_BYTES_MAX = 24 * 1_024
 const BODY_WAIT_MS = 1_000
 const INTERIM_RESPONSES_MAX = 8
 const RETRY_AFTER_MS = { min: 1_000, max: 3_600_000 }
-/** The limit applies to HTTP and HTTPS separately. */
+/** The most idle keep-alive connections to all receivers together. The limit applies to HTTP and HTTPS separately. */
 const IDLE_SOCKETS_MAX = 32
 /** How long an idle connection is kept. It is below common servers' timeouts, so no request is sent on a closing connection. */
 const IDLE_MS = 1_500

@@ -66,7 +66,7 @@ export class WebhookWorker {
   #failureCount = 0
   #probeAtMs = 0
   #isHanging = false
-  /** The bytes to reserve before the next fetch, because a record did not fit the memory for requests and was released. Else 0. */
+  /** If a fetched record had to be released for lack of memory: the bytes to reserve for it before the next fetch. Otherwise 0. */
   #missingBytes = 0
   readonly #fetching: Chore
   readonly #onEnded: () => void
@@ -148,14 +148,15 @@ export class WebhookWorker {
     }
     this.#missingBytes = 0
     try {
-      // Divide by 3, as `spareFor` subtracts each request three times: as used in total, by its owner, and by its webhook.
+      // Fetch only a third of the spare memory. For fairness, each reserved byte lowers `spareFor` by three: it counts against the broker's
+      // total, against the owner, and against the webhook.
       const spareBytes = Math.max(0, room.spareFor(user) / 3)
       const fetched = await groups.fetch(this.#group(), {
         mode: 'queue',
         worker: workerName,
         limit: Math.max(1, Math.min(this.#freeCount(), Math.floor(spareBytes / REQUEST_BYTES))),
         bytesMax: spareBytes,
-        // After a failure, fetch without waiting, so that a recovery shows at once.
+        // Do not long-poll while memory is reserved, or after a failed fetch, so that a success clears the reported error at once.
         waitMs: reserved === undefined && this.#fetching.error === undefined ? FETCH_WAIT_MS : 0,
         signal,
       })

@@ -45,7 +45,7 @@ export function appendOptionsOf(
   return { acks, idempotency: idempotencyOf(request, headers), expectedOffset: headers['expected-offset'] }
 }
 
-/** Like `appendOptionsOf`, but rejects If-Match and If-None-Match: a produce cannot check them, and would overwrite protected data. */
+/** Like `appendOptionsOf`, but rejects If-Match and If-None-Match. Ignoring them would make a conditional write unconditional. */
 export function plainOptionsOf(
   request: ApiRequest,
   headers: IdempotencyHeaders,

@@ -15,7 +15,6 @@ import {
   topicNameSchema,
 } from './schemas.ts'
 
-/** The fields that describe an election. */
 export const leadershipShape = {
   ballot: z.string().openapi({ description: 'The ballot of the new leader.', example: '1.2.3' }),
   leader: brokerIdSchema('The new leader.'),

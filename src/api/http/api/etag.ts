@@ -4,7 +4,7 @@ import { SynodError } from '../../../base/errors.ts'
 
 type Resource = 'topic' | 'group' | 'key' | 'issuer'
 
-/** The schemas of a resource's `ETag` and `If-Match` headers. `remark` is one more sentence about the ETag. */
+/** The schemas of a resource's `ETag` and `If-Match` headers. `remark` is appended to the ETag's description in the API reference. */
 export function conditionalHeaders(resource: Resource, remark = '') {
   const etag = `Identifies this revision of the ${resource}, for If-Match. ${remark}`.trim()
   const condition = `Apply the request only if the ${resource} still has this ETag.`

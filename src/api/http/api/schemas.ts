@@ -103,7 +103,7 @@ export function configChange<Config>(config: ChangeOf<Config> | undefined): Part
   ) as Partial<Config>
 }
 
-/** One page of a list. */
+/** The schema of a paginated list response with items of the given schema. */
 export function listSchema<Item extends z.ZodType>(item: Item) {
   return z.object({
     items: z.array(item),

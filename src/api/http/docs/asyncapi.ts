@@ -6,7 +6,7 @@ import { CLIENT_FRAMES, frameSchemaName, SERVER_FRAMES } from '../ws/session/ses
 import { openapiDocument } from './document.ts'
 
 const REFERENCE = '#/components/schemas/'
-/** References to all event schemas, for `x-event-schemas`. A union in the frame's payload would break client generators. */
+/** `$ref`s to all feed event schemas. They go in the extension `x-event-schemas`, because a union type would break client generators. */
 const EVENT_REFERENCES = Object.keys(EVENT_SCHEMAS).map((name) => ({ $ref: REFERENCE + name }))
 
 const CLIENT_MESSAGES = [...Object.keys(CLIENT_FRAMES), 'binaryProduce']

@@ -6,7 +6,7 @@ import { brotliDecompressSync, gunzipSync } from 'node:zlib'
 interface StoredArchive {
   /** The static files by name. Each is gzipped separately, because that is how it is sent to browsers. */
   readonly files: Readonly<Record<string, string>>
-  /** The pages of the manual resemble each other, so many are joined and compressed together. */
+  /** The pages of the manual, in compressed blocks of many pages each. Similar pages compress better together. */
   readonly blocks: readonly {
     readonly brotli: string
     readonly pages: readonly (readonly [name: string, start: number, end: number])[]
@@ -29,7 +29,7 @@ const PLACES = ['console.json', '../../../../synod/console.json'].map(
   (path) => new URL(path, import.meta.url),
 )
 
-/** The archive is read as a whole, so that an upgrade on disk cannot mix two versions. */
+/** The console and manual files, once loaded. All are read at once, so that an upgrade on disk cannot mix two versions. */
 let archive: Archive | undefined
 /** Caches decompressed files and pages. Anyone may request them, so each is decompressed once and shared by all responses. */
 const contents = new WeakMap<Buffer | Page, Buffer>()

@@ -104,7 +104,7 @@ interface Operation {
   readonly responses: Record<string, { readonly headers?: Record<string, unknown> }>
 }
 
-/** A place where a parameter or a response header is defined, and its name as a component. */
+/** One definition of a parameter or response header in the OpenAPI document, and the name that it would get under `components`. */
 interface Use {
   readonly parent: Record<string, unknown>
   readonly key: string

@@ -9,7 +9,7 @@ export interface Served {
   readonly mode: 'on' | 'read-only' | 'off'
   /** All brokers, by ascending id. The page fails over to one of them if its own broker fails. Empty if the console is 'off'. */
   readonly brokers: readonly { readonly id: string; readonly url: string }[]
-  /** The issuers at which the console can log in. Empty in the mode 'off'. */
+  /** The identity providers through which console users can log in. Empty if the console is turned off. */
   readonly providers: readonly Provider[]
 }
 

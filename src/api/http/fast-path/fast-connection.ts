@@ -54,7 +54,7 @@ export class FastConnection implements WholeRequest {
     this.account = account
     this.#serveHttp = serveHttp
     this.#claim = account.claim('pipelines')
-    // If the memory pool evicts this connection, hand it to Node's server. That is unsafe while a request runs, so then disconnect.
+    // If a full memory pool takes this reservation back, hand the socket to Node's HTTP server, or disconnect if a request is running.
     this.#claim.unpin(() => (this.isBusy ? disconnect(socket) : this.handOver()))
     socket.on('error', ignore).on('end', this.#onEnd).once('close', this.#release)
   }

@@ -19,7 +19,7 @@ import type { FeedDefinition } from './feed.ts'
 
 /** The most events per batch. A long history is split, so that a client that does not read holds only one batch in memory. */
 const PIECE_EVENTS_MAX = 250
-/** How many partition readers one feed counts as in the `readers` pool, based on its memory use. */
+/** One feed counts as this many readers against the broker's limit on partition readers, because it uses about as much memory. */
 const READER_PLACES = 3
 
 function eventSchema<Type extends string, Shape extends z.ZodRawShape>(type: Type, shape: Shape) {

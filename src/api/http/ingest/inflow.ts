@@ -19,10 +19,10 @@ export class Inflow {
   readonly #timers: Timers
   /** A chunk that was read from the socket, and waits for capacity in the pool. */
   #chunk: Buffer | undefined
-  /** The memory reserved for unstored lines. It can be evicted only if the upload stalls, since storing the lines frees it anyway. */
+  /** The memory reserved for lines that were received but not yet stored. A full pool may reclaim it only from a stalled upload. */
   readonly #claim: Claim
   #evicted: SynodError | undefined
-  /** When the wait for the current line or chunk began. */
+  /** When the upload began to wait, either for the rest of a line or for memory to hold a received chunk. */
   #stuckSinceMs: number | undefined
   #isOver = false
   #pause: Promise<void> | undefined
@@ -84,7 +84,8 @@ export class Inflow {
 
   /** Resolves after any event that may let the ingest continue. */
   async change(): Promise<void> {
-    // While stuck, wake up periodically: to time out, to become evictable from the memory pool, or to evict another stalled upload.
+    // While waiting for memory or for the rest of a line, also wake up on a timer. The upload can then check its timeout, mark its own
+    // memory as reclaimable, or reclaim that of another stalled upload.
     const pauseMs = Math.min(STALLED_MS, this.#context.options.bodyTimeoutMs)
     const timer = this.#stuckSinceMs === undefined ? undefined : this.#timers.later(this.#wake, pauseMs)
     await new Promise<void>((resolve) => (this.#resolve = resolve))

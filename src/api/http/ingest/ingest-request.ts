@@ -54,7 +54,7 @@ class IngestRequest {
   readonly #inflow: Inflow
   readonly #response: IngestResponse
   readonly #lines: LineSplitter
-  /** The only request header that records inherit: the fixed-size `traceparent`. Larger ones would escape the upload's memory limit. */
+  /** The request's `traceparent`, copied into each record. Larger headers are not copied: the memory limit would not count the copies. */
   readonly #trace: ContextHeaders | undefined
 
   constructor(exchange: Exchange, topic: Topic, appendOptions: AppendOptions, wantsReceipts: boolean) {
@@ -121,8 +121,9 @@ class IngestRequest {
   }
 
   /**
-   * Retries a rejected line in two cases: its partition may just have been added, or the topic's settings reject it but an earlier
-   * idempotent attempt may have stored it. Later lines wait, because the ingest ends here if the retry fails.
+   * Gives a rejected line a second try. An unknown partition may just have been added, so the metadata is refreshed first. A line that
+   * breaks a topic setting may have been stored before the setting changed, if the client is resending an idempotent upload, so the log is
+   * asked for its receipt. Later lines wait, because a second failure ends the upload.
    */
   async #takeAgain(line: SourceLine, error: unknown): Promise<void> {
     if (hasCode(error, 'partition-not-found')) {

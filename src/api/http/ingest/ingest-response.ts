@@ -23,7 +23,7 @@ interface ResponseParts extends Pick<RequestContext, 'options' | 'account'> {
 export class IngestResponse {
   readonly #response: ServerResponse
   readonly #parts: ResponseParts
-  /** Set while receipts must wait for the end of the upload. */
+  /** Buffers the receipts until the upload ends. Used only behind a proxy that may drop request data once the response starts. */
   #held: HeldReceipts | undefined
   #earlyHeadTimer: Timer | undefined
 
@@ -61,14 +61,15 @@ export class IngestResponse {
   sendReceipts(lines: string): void {
     if (lines === '' || !this.#parts.wantsReceipts || this.#response.destroyed) return
     const { complete, headers } = this.#response.req
-    // Send buffered receipts once the upload ends, or if the buffer is full and Content-Length would expose a proxy that drops lines.
+    // Some proxies drop request data once the response starts, so behind them receipts are buffered until the upload ends. If the buffer is
+    // full, start early only if the request has a Content-Length, which makes such a loss detectable.
     const mayBegin = complete || (this.#held?.isFull === true && headers['content-length'] !== undefined)
     if (this.#held !== undefined && !mayBegin) return this.#held.add(lines)
     this.#sendHead()
     this.#response.write(lines)
   }
 
-  /** Throws 'batch-too-large' if the receipt buffer is full, and a half-duplex proxy makes it unsafe to start the response. */
+  /** Throws 'batch-too-large' if receipts can be neither buffered (no space) nor sent (a proxy would silently truncate the upload). */
   checkRoom(): void {
     const { complete, headers } = this.#response.req
     if (this.#held?.isFull === true && !complete && headers['content-length'] === undefined)

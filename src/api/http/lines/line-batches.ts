@@ -14,7 +14,7 @@ import { splitBody, type LinesFormat } from './split-body.ts'
 export const LINE_BATCH_BYTES = 1024 * 1024
 const PIECE_HEADER = 'synod-piece'
 const PIECE_HEADER_BYTES = `${PIECE_HEADER}99999/99999`.length
-/** The least space for a value that a record must have for an oversized line to be split across several records. */
+/** An oversized line is split across several records only if each record can hold at least this many bytes of it. */
 const PIECE_BYTES_MIN = 256
 
 /** How the lines of one request become records. */
@@ -93,7 +93,8 @@ function draftsOf(
       hint: `A record of this topic has at most ${recordBytesMax} bytes, and this topic takes no pieces of lines. Shorten the line, or raise recordBytesMax with PATCH.`,
       facts: { line: number, recordBytesMax },
     })
-  // Drop a long key. Every part of the split line repeats it, which would store far more bytes than the rate limit has counted.
+  // When a line is split into several records, omit its key if that is long. Each record would repeat the key, so far more bytes would be
+  // stored than the rate limit has counted.
   const fitsKey = room >= Math.max(PIECE_BYTES_MIN + PIECE_HEADER_BYTES, recordBytesMax / 2)
   const pieces = piecesOf(line, (fitsKey ? room : recordBytesMax) - PIECE_HEADER_BYTES)
   return pieces.map((piece, index) => ({

@@ -47,8 +47,8 @@ function* textLines(body: Buffer, from: number): Generator<Buffer> {
 }
 
 /**
- * Yields each top-level JSON value, or an array's elements. Returns the position of the first invalid value, or the end. Every step must
- * yield, so that the caller can let other work run; `[]` therefore counts as a value unless it is the whole body.
+ * Yields each top-level JSON value, or an array's elements. Returns the position of the first invalid value, or the end. `[]` is yielded as
+ * a value unless it is the whole body: the caller can pause only at a yield, so skipping many would block the event loop.
  */
 function* jsonValues(body: Buffer): Generator<Buffer, number> {
   let at = skipBlank(body, 0)

@@ -1,6 +1,6 @@
 import { z } from '@hono/zod-openapi'
 
-/** Limits error reports: all errors are reported for a list's first this many items, and at most this many unknown fields per object. */
+/** Bounds a validation report: only this many items of a list get all their errors listed, and this many unknown fields per object. */
 const REPORTED_MAX = 10
 
 type Entry = readonly [name: string, value: unknown]

@@ -19,7 +19,7 @@ import {
   startsWith,
 } from '../../../base/codec/json-syntax.ts'
 
-/** Invalid JSON up to this size is rerun through JSON.parse. Its error message is better, but it builds all that precedes the error. */
+/** Invalid JSON up to this size is passed to JSON.parse to get a better error message. Larger input would build too many objects. */
 const EXPLAINED_BYTES_MAX = 64 * 1024
 /** The first this many bytes of a JSON string are scanned with a loop, which is faster than `indexOf` for short strings. */
 const SHORT_STRING_BYTES = 24
@@ -31,7 +31,7 @@ export interface Envelope {
   readonly sliced: string
   /** The nesting depth of the objects that contain the unparsed fields. The outermost object has depth 1. */
   readonly depth: number
-  /** If set, only array values are kept as raw bytes, and their syntax is not checked yet. */
+  /** If set, a field named by `sliced` stays unparsed only if it is an array, and checking that array's syntax is left for later. */
   readonly isDeferred?: true
   /** The most object fields and array elements that the parsed part of the document may have. */
   readonly itemsMax: number

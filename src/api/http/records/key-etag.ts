@@ -1,4 +1,4 @@
-// The ETag of a key's value is "TERM-OFFSET". The key determines the partition, so the ETag never refers to a different record.
+// The ETag of a key's value is "TERM-OFFSET", from its latest record. It needs no partition number, because the key determines that.
 import { termAt, type History } from '../../../base/terms.ts'
 import type { KeyCondition } from '../../../services/log/port/log.ts'
 

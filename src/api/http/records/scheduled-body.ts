@@ -7,7 +7,7 @@ import { checkHeaders, checkKey } from '../../service/produce/record-limits.ts'
 import { fieldError, inFormOfType } from './batch-body.ts'
 import { parseTimestamp, timeText } from './timestamp.ts'
 
-/** Decodes a schedule's `encoded` field. Clients can forge it, so it is validated like any record. Errors: 'invalid-field'. */
+/** Decodes and validates a scheduled record in the `encoded` form that the list of schedules returns. Errors: 'invalid-field'. */
 export function parseEncoded(text: string): PlacedDraft {
   const invalid = (detail: string) =>
     fieldError('invalid-field', '/encoded', detail, 'Send `encoded` as the list of schedules gave it.')

@@ -20,7 +20,10 @@ const TYPE_OF_FORM: Readonly<Record<RecordForm, string>> = {
   tombstone: 'application/octet-stream',
 }
 
-/** The most record headers sent as HTTP headers: an HTTP producer's limit plus dead-letter headers. Clients reject much more. */
+/**
+ * Limits the record headers that are sent as HTTP response headers, because HTTP clients reject very large header sections. It allows for
+ * all that an HTTP producer may set, plus the headers that the broker adds to a dead letter.
+ */
 const SHOWN_MAX = { headers: RECORD_HEADERS_MAX + 3, bytes: RECORD_HEADERS_BYTES_MAX + 2_048 }
 
 /** The headers of a response whose body is the value of this record. */

@@ -9,7 +9,7 @@ import { clusterName, type Exchange, type RequestContext } from '../server/conte
 import { sendResponse } from '../server/response.ts'
 
 export const CONSOLE_PATH = '/console/'
-/** Tells static files from the console's own routes. Topic and group names may contain dots too, but are one path segment deeper. */
+/** Matches a static file's name, such as `app.js`. A console route with a dotted topic or group name has a slash, so it cannot match. */
 const FILE_NAME = /^[\w-]+\.\w+$/
 
 const TYPES: Readonly<Record<string, string>> = {
@@ -88,7 +88,7 @@ function rootFrom(path: string): string {
   return '../'.repeat(Math.min(DEPTH_MAX, path.split('/').length - 2)) || './'
 }
 
-/** Makes a page's root-relative `href` and `src` links relative to `path`. Page text cannot match, because its quotes are escaped. */
+/** Rewrites `href="/…"` and `src="/…"` in HTML to be relative to `path`. Visible text is unaffected, because its quotes are escaped. */
 export function withRelativeLinks(page: string, path: string): string {
   return page.replaceAll(/(?<=\s(?:href|src)=")\/(?!\/)/g, rootFrom(path))
 }

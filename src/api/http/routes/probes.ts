@@ -116,7 +116,8 @@ function probe(route: Probe): Endpoint {
       },
     },
     handle: (c) => {
-      // Reasons name other brokers, so show them only to authorized callers, and to local ones, as a starting broker cannot check keys yet.
+      // The reason for a failed probe may name other brokers, so only authorized callers see it. Callers on this machine see it too,
+      // because a starting broker cannot check credentials yet.
       const isShown =
         new RequestCredentials(c.env.incoming, c.env.address).isLocal || seesBrokerDetails(c.env)
       const { status, body } = probeResponse(route.path, c.env.direct.cluster.health(), {

@@ -271,7 +271,7 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
     },
     handle: async (c) => {
       const query = c.req.valid('query')
-      // The route does not declare Producer-Gaps, but the header must not be silently ignored.
+      // This route's schema omits the Producer-Gaps header, so read it from the raw request. It must not be silently ignored.
       const gaps = c.env.incoming.headers['producer-gaps']
       const headers = { ...c.req.valid('header'), 'producer-gaps': gaps !== undefined && gaps !== 'false' }
       const options = plainOptionsOf(c.env, headers, query.acks)
@@ -281,7 +281,7 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
   }),
 ]
 
-/** The 307 for a produce with `redirect=true`. If the broker chose the partition, it redirects only if one broker leads the whole topic. */
+/** The 307 to the leader, for `redirect=true`. Records that may go to any partition are redirected only if one broker leads the topic. */
 export function redirectionOf(
   request: ApiRequest,
   query: RedirectQuery,

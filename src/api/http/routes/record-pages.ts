@@ -320,7 +320,7 @@ function cachingOf(
   namesTerm: boolean,
 ): OutgoingHttpHeaders {
   const freshness = namesTerm ? `max-age=${CACHED_S}, immutable` : 'no-cache'
-  // If the range has gaps, add its record count to the ETag. Records can only be removed, so the count identifies the version.
+  // If the offset range has gaps, add its record count to the ETag, so that the ETag changes when compaction or erasure removes more.
   const gaps = count === nextOffset - fromOffset ? '' : `-${count}`
   return {
     // The ETag needs only the last record's term, because that also determines the history of all earlier records.

@@ -172,7 +172,7 @@ const NDJSON: StreamFormat = {
 /** One server-sent event per record. Its id is the cursor after the record. */
 const EVENTS: StreamFormat = {
   type: 'text/event-stream',
-  // Chunks are small, because each record gets an id of up to 8 KiB.
+  // Read little at a time, because encoding adds an event id (a cursor of up to 8 KiB) to each record.
   chunkBytesMax: 64 * 1024,
   heartbeat: ': hb\n\n',
   // The opening event carries an id, so that a client that loses the connection before the first record resumes here.

@@ -45,7 +45,7 @@ const settlementSchema = z
       'records of one partition.',
   })
 
-/** The consumer group acks of a transaction. They have the same limit as records, since each record may come from a separate delivery. */
+/** The consumer group acks in a transaction. As many are allowed as records, since each record may result from a different delivery. */
 const settleShape = { settle: bounded(z.array(settlementSchema).max(BATCH_RECORDS_MAX)).optional() }
 const settleSchema = z.object(settleShape)
 

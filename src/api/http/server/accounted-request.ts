@@ -16,7 +16,7 @@ export const FREE_BYTES = 16 * 1024
 export class AccountedRequest extends IncomingMessage {
   #account: ConnectionAccount | undefined
   #claim: Claim | undefined
-  /** The memory charged for the request's head. Unless the request is pipelined, it is negative, as an allowance for body bytes. */
+  /** The memory counted for a pipelined request's headers. For others it is negative, which exempts the first `FREE_BYTES` of the body. */
   #headBytes = -FREE_BYTES
   #unreadBytes = 0
 

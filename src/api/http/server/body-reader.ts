@@ -102,7 +102,8 @@ export class BodyReader {
       }
       const end = (): void => {
         settle()
-        // Admin and `lines` requests can wait long, so a full pool may disconnect them. Admission control bounds all other writes.
+        // Admin and `/lines` requests can hold their body for a long time, so a full memory pool may disconnect them to reclaim it. Other
+        // bodies are never reclaimed, because the write queue's limit already bounds them.
         if (kind === 'admin' || kind === 'lines') claim.unpin(() => response.destroy())
         else claim.pin()
         const { byteCount } = reading

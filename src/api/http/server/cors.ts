@@ -104,7 +104,7 @@ export class OriginGuard {
     this.#reject({ origin }, `The origin '${origin}' is not allowed.`, hint)
   }
 
-  /** Whether `anyOriginTopics` opens this URL to all origins. Never with `group`, which creates groups and takes records from workers. */
+  /** Whether `anyOriginTopics` lets any web page use this URL. `?group=` is excluded: a page could create groups or take their records. */
   #allowsAnyOrigin(url: string): boolean {
     const [, topic, search] = RECORDS_PATH.exec(url) ?? []
     if (topic === undefined || !this.#gateway.options.anyOriginTopics.includes(topic)) return false
@@ -168,7 +168,7 @@ function rejectEmbedding({ headers, url = '' }: RequestHead): void {
   })
 }
 
-/** Whether a browser might run the response as a script or style. Over non-local plain HTTP, there is no Sec-Fetch-Dest to check. */
+/** Whether a browser might run the response as a script or style: it has such a type, and no Sec-Fetch-Dest header rules that out. */
 export function mayRunAsCode(request: RequestHead, contentType = ''): boolean {
   return (
     request.headers['sec-fetch-dest'] === undefined && /script|css/i.test(contentType) && isBrowser(request)

@@ -250,7 +250,8 @@ function failConnection(error: ConnectionError, socket: Duplex, parts: Connectio
   const pending = parts.connections.pendingOn(socket)
   const lastValid = pending.findLast((response) => response.req.complete)
   const respond = (): void => reject(error, socket, parts)
-  // Do not wait for a streaming response, which may never end. Check only the oldest response, so that a running request gets its own.
+  // Normally the connection fails only after earlier requests have their responses. But if the oldest pending response is a stream in
+  // progress, fail now, because it may never end. A stream further back must not cut off the responses ahead of it.
   if (pending[0]?.headersSent === true && !pending[0].writableEnded) return respond()
   if (lastValid !== undefined) return void lastValid.once('close', respond)
   const turn = parts.pace(socket as Socket)

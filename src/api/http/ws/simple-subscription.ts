@@ -24,7 +24,7 @@ import { GroupSocket, Pings, type GroupOutput } from './socket/group-socket.ts'
 import type { ServedSocket } from './socket/subscribers.ts'
 
 const CHUNK_BYTES_MAX = 256 * 1024
-/** A ping follows this many group records, and its pong acks them. Many libraries reply only once the application has read that far. */
+/** A consumer group's subscriber is pinged after this many records. Its pong counts as the ack for all records sent before the ping. */
 const RECORDS_PER_PING = 10
 const ONLY_WITH_GROUP = ['mode', 'member'] as const
 const ONLY_WITHOUT_GROUP = ['partition', 'consistency', 'redirect'] as const

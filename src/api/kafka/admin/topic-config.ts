@@ -33,7 +33,7 @@ export function produceRulesOf(config: TopicConfig): ProduceRules {
   return rules
 }
 
-/** A topic's explicitly set Kafka configs. A value that a client stored is used only while the matching Synod setting agrees with it. */
+/** A topic's explicitly set Kafka configs. If the equivalent Synod setting was changed later, it overrides what a Kafka client set. */
 export function topicConfigValues(topic: TopicShape): ConfigValues {
   const { config, replicationFactor } = topic
   const values = storedValues(config)

@@ -373,7 +373,7 @@ export class KafkaConnection implements KafkaClient {
   #onClose(): void {
     this.close()
     this.#identity.close()
-    // While `#serve` is still waiting with a request, that request is in memory, so `#serve` releases the reservation later.
+    // Release the memory reserved for input, unless the `#serve` loop still holds a request. That loop then releases it when it exits.
     if (!this.#isServing) this.#inputClaim.release()
     this.#caller.account.close()
     for (const state of this.#states.values()) (state as { close?(): void }).close?.()

@@ -106,7 +106,8 @@ const joinGroup = kafkaApi('JoinGroup', {
     }
     const joined = unlessRejected(await joinKafkaGroup(caller, groupId, join, call.signal))
     const skipAssignment = joined.isAssigned && joined.leader === member
-    // A group leader too old for `skipAssignment` would compute an assignment that no member gets, so respond as if it were a follower.
+    // If the generation already has its assignment (a static member has rejoined), the group leader must not compute another. Older
+    // JoinGroup versions lack `skipAssignment`, so such a leader gets a follower's response.
     const isHidden = skipAssignment && version < SKIP_ASSIGNMENT_VERSION
     return {
       generationId: joined.generation,

@@ -36,7 +36,7 @@ function checkHeartbeat(request: Heartbeat): void {
     throw new KafkaError('UNSUPPORTED_ASSIGNOR', `group.remote.assignor must be ${ASSIGNORS.join(' or ')}.`)
 }
 
-/** The partitions that the member says it owns. An unknown topic id refreshes the metadata, as omitting it would release its partitions. */
+/** The partitions that the member says it owns. Refreshes the metadata for an unknown topic id, or its partitions would seem given up. */
 async function ownedBy({ topicPartitions }: Heartbeat, { caller }: KafkaCall) {
   if (topicPartitions?.some(({ topicId }) => !topicOfKafkaId(caller, topicId)))
     await caller.ports.topics.catchUp()

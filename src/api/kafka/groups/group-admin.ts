@@ -46,7 +46,10 @@ const findCoordinator = kafkaApi('FindCoordinator', {
   }),
 })
 
-/** Clients merge all brokers' lists, so each shard is listed only by its first live replica. Its leader could change between requests. */
+/**
+ * Clients send ListGroups to every broker and merge the results, so exactly one broker must list each shard's groups. That is the shard's
+ * first live replica, and not its leader, which could change between the client's requests.
+ */
 const listGroups = kafkaApi('ListGroups', {
   scope: 'group',
   async handle({ statesFilter, typesFilter }, call) {

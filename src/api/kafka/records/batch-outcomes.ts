@@ -27,8 +27,9 @@ const BEHIND_FAILURE = {
 }
 
 /**
- * Collects a connection's produce results. A batch sent after a failed one may reach a new leader, which sees a sequence gap. That error is
- * replaced by a retriable one, or librdkafka would bump its epoch and store batches with unknown outcomes twice.
+ * Awaits a connection's produce results in order. After a batch fails, those pipelined behind it may reach a new leader and get an
+ * out-of-order sequence error. This class reports a retriable error instead. Otherwise librdkafka would bump its producer epoch, which
+ * defeats deduplication, and resend batches that may already have been stored.
  */
 export class BatchOutcomes {
   readonly #requests = new OneAtATime()

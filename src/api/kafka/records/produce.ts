@@ -81,7 +81,7 @@ async function start(
   const { batchBytesMax, usesAppendTime } = produceRulesOf(topic.config)
   const byteCount = sent.bytes.length
   const refusal = byteCount > batchBytesMax ? batchTooLarge(topic, byteCount, batchBytesMax) : undefined
-  // Reject an oversized batch now, unless an earlier attempt may have stored it: it is idempotent and within the log's hard limit.
+  // Reject a batch over the topic's size limit, unless it could be an idempotent retry of one stored before that limit was lowered.
   if (refusal !== undefined && (producer === undefined || byteCount > BATCH_BYTES_MAX)) throw refusal
   if (sent.isTransactional && transactions === undefined)
     throw new KafkaError(

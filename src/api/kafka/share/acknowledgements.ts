@@ -68,7 +68,7 @@ function byTopic(topics: Topics): Map<string, Map<number, Partition>> {
   return all
 }
 
-/** Expands acknowledged ranges to one action per record. A range can span billions, but the first offset that is not held throws. */
+/** Expands acknowledged offset ranges to one action per record. Throws at the first record not leased to this consumer. */
 function verdictsOf(
   worker: ShareWorker,
   topic: Topic,

@@ -93,7 +93,8 @@ export const endTxn = kafkaApi('EndTxn', {
     } catch (error) {
       if (!hasCode(error, 'transaction-ended') || error.facts['isStale'] !== true)
         return coordinatorFailure(call, error)
-      // The EndTxn may be a delayed one for an earlier transaction, so disconnect. A client that is still waiting resends it.
+      // This EndTxn may be a delayed request for an earlier transaction, and must not end the current one. Disconnect without a response:
+      // if the client really is waiting for it, it sends the request again on a new connection.
       connection.close()
       return undefined
     }

@@ -12,7 +12,7 @@ import type { ConnectedWorker } from './worker.ts'
 
 /** The most bytes read at once. It is small, because a member that is not ready for more records keeps one chunk in memory. */
 const CHUNK_BYTES_MAX = 64 * 1024
-/** The lowest limit on records per read, when partitions take turns. With fewer, the same stored batch would be read too often. */
+/** When reads alternate between partitions, each may take at least this many records. Smaller reads would reload a batch too often. */
 const TURN_RECORDS_MIN = 50
 
 export interface AssignedPosition {
@@ -22,11 +22,11 @@ export interface AssignedPosition {
 }
 
 interface ReaderListener<Position> {
-  /** The reader has skipped the records between `fromOffset` and the position. */
+  /** Called when the records from `fromOffset` up to the new position were skipped, because they have been trimmed from the log. */
   onTrimmed(position: Position, fromOffset: number): void
   /** Called when the offsets from `fromOffset` up to the new position hold no records for this member. */
   onGap(position: Position, fromOffset: number): void
-  /** The most records that may be sent now. The worker must be woken when it rises from 0. */
+  /** The most records that may be sent now. When this rises from 0, call `ConnectedWorker.wake` so that sending resumes. */
   recordsMax(): number
 }
 

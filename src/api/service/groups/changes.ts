@@ -17,7 +17,7 @@ export async function createGroup(caller: Caller, ref: GroupRef, spec: FirstUse 
   const { groups } = caller.ports
   const { mode, from, selection, config } = spec
   authorizeSelection(caller, ref, spec)
-  // An existing group ignores `from`, whose records may have been trimmed by now.
+  // If the group already exists, do not resolve the start position `from`: it may point to records that have since been trimmed.
   const existing = await groups.find(ref)
   if (existing !== undefined) caller.changes?.delete('from')
   else await authorizeOutflow(caller, ref)
@@ -27,7 +27,7 @@ export async function createGroup(caller: Caller, ref: GroupRef, spec: FirstUse 
   return groups.create(ref, { mode, selection, starts, config, deadLetterOwner })
 }
 
-/** Restores a group from a backup. Its dead-letter topic may be missing or compacted, since that can happen to a live group too. */
+/** Restores a group from a backup. It accepts a missing or compacted dead-letter topic, because a running group can end up with one too. */
 export async function restoreGroup(
   caller: Caller,
   ref: GroupRef,

@@ -21,11 +21,11 @@ export const DELAY_MS_MAX = 43_200_000
 export const RELEASE_DELAY_MS = 1_000
 
 export interface DeliveryRequest extends Omit<FetchRequest, 'reserve'> {
-  /** The protocol aborts it when the client has gone, and the service when the caller loses its right or the broker shuts down. */
+  /** Cancels the fetch. It is aborted when the client disconnects, the caller loses its right, or the broker shuts down. */
   readonly signal: LightAbort
   /** Where the group starts if this fetch creates it. Default: earliest. */
   readonly from: string | undefined
-  /** A missing group is created, unless the worker has used it before. */
+  /** Whether this fetch may create the group if it does not exist. */
   readonly mayCreate: boolean
 }
 
@@ -58,7 +58,8 @@ export async function fetchDelivery(
     send(fetched, ref.topic)
   } catch (error) {
     const { delivery } = fetched
-    // Release the unsent records, unless a retry with the same idempotency key may have them. If this fails, their lease expires.
+    // Release the records that were leased but not sent; if that fails, their lease expires. Skip this if the fetch has an idempotency key,
+    // because a retry of the fetch may have received the same delivery.
     if (delivery !== undefined && request.idempotencyKey === undefined)
       await caller.ports.groups.settle(ref, { delivery, rest: { as: 'released' } }).catch(() => undefined)
     throw request.settle === undefined ? error : withSideEffects('The earlier deliveries are settled', error)
@@ -84,7 +85,8 @@ async function fetchOrCreate(caller: Caller, ref: GroupRef, request: DeliveryReq
   try {
     return await fetchCharged(caller, ref, request)
   } catch (error) {
-    // Do not recreate the group if the worker was waiting in it or has a delivery: it was deleted, and a new one would repeat all work.
+    // Create a missing group only if it is new. If it vanished during this fetch, or the fetch acks an earlier delivery, it was deleted,
+    // and recreating it would process all records again.
     const isNew =
       hasCode(error, 'group-not-found') && error.facts['deleted'] !== true && request.settle === undefined
     if (!isNew || !request.mayCreate) throw error

@@ -42,7 +42,7 @@ export async function removeKafkaGroup(caller: Caller, name: string): ReturnType
   return result
 }
 
-/** Requires `manage` on each topic that has the group, or `join` if none has. The error names no topic hidden from the caller. */
+/** Authorizes changing a Kafka group: `manage` on each topic it consumes, or `join` if there is none. Errors name no hidden topic. */
 export function authorizeGroupChange(
   caller: Caller,
   name: string,

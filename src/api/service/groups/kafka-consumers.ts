@@ -28,7 +28,7 @@ import { consumeNeed, createOnFirstUse } from './lookup.ts'
 import { topicsMatching } from './topic-regex.ts'
 
 export interface ConsumerHeartbeat extends Omit<ConsumerBeat, 'profile' | 'mayCreate'> {
-  /** The changed fields of the member's profile. An empty `regex` removes the expression. */
+  /** The member's properties that this heartbeat changes. An empty `regex` ends its subscription by topic pattern. */
   readonly changes: Pick<ConsumerProfile, 'clientId' | 'clientHost'> & {
     readonly [Field in keyof ConsumerProfile]?: ConsumerProfile[Field] | undefined
   }

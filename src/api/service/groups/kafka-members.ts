@@ -45,11 +45,11 @@ export async function joinKafkaGroup(
   left: AbortSignal,
 ) {
   const ref = memberRef(caller, name, { ...profile, topics: [...topics] }, KAFKA_GROUP_LIMITS.memberBytes)
-  // Count only the topics that the caller may consume, because joining takes a topic away from the group's other workers.
+  // Ignore subscribed topics that the caller may not consume. Otherwise its join could take them away from the group's other workers.
   const mayConsume = (topic: string) => permits(caller.principal.grants, 'consume', { topic, group: name })
   const found = await findTopics(caller, new Set([...topics].filter(mayConsume).sort()))
   const existing = [...found.values()].flatMap((topic) => (topic instanceof Error ? [] : [topic]))
-  // Reject the join if a topic is still being restored. Classic members assign partitions themselves, so it cannot be withheld.
+  // Reject the join if a subscribed topic is being restored. The broker cannot leave it unassigned, because here the clients assign.
   existing.forEach(requireWhole)
   const topicIds = existing.map(({ id }) => id)
   const join = { ...profile, topicIds, mayCreate: caller.options.autoCreateGroups }

@@ -14,7 +14,7 @@ import { kafkaGroupRef, payForGroupData } from './kafka-members.ts'
 import { groupSegment } from './lookup.ts'
 import { authorizeOutflow } from './outflow.ts'
 
-/** The rule for each action. Consumers and operators may both commit: a commit with manual assignment looks like an offset reset. */
+/** The right needed for each action on offsets. Consumers' commits and operators' offset resets can look alike, so one rule allows both. */
 const NEEDS = { commit: 'create-group', read: 'see-group', delete: 'manage' } satisfies Record<
   string,
   Requirement

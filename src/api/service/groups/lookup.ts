@@ -74,9 +74,8 @@ export function fullGroupId({ topic }: GroupRef, id: number): string {
 }
 
 /**
- * Finds or creates the group to join. It is not recreated for a reconnecting worker, which would repeat all its work. Errors:
- * 'group-config-differs' if the group has another mode or selection, and any from `Caller.authorize`, `findGroupRef` and
- * `createOnFirstUse`.
+ * Finds or creates the group to join. A deleted group is not recreated for a reconnecting worker, which would process all records again.
+ * Throws 'group-config-differs' if the group has another mode or selection.
  */
 export async function findGroupTarget(caller: Caller, request: JoinRequest): Promise<GroupTarget> {
   const { mode, from, member, id } = request

@@ -26,19 +26,19 @@ import type {
 } from './worker.ts'
 
 const GENERATED_PREFIX = '_'
-/** The most records per partition that are suspected of crashing a silent client. The culprit is close after its last ack. */
+/** If a client stops responding, its first unacked records in each partition, up to this many, are suspected of having crashed it. */
 const SUSPECTS_MAX = 50
 /** The most offset gaps (ranges without records) that are tracked for one member, divided among its partitions. */
 const GAPS_MAX = 4_000
 
 interface OwnedPartition extends AssignedPosition {
-  /** Whether the partition is being read, is being taken away, or was given up. `released` is final, even before it is confirmed. */
+  /** Whether the member reads the partition, is asked to give it up, or has done so (even if the coordinator has not confirmed that). */
   state: 'reading' | 'revoking' | 'released'
-  /** The highest durable position. */
+  /** The group's committed offset in this partition, as far as it is known to be durable. */
   ackedOffset: number
-  /** Trimmed records that were skipped. The position passes them once all earlier records are acknowledged. */
+  /** A range that was trimmed before it could be sent. The committed offset moves past it once all earlier records are acked. */
   trimmed: { readonly fromOffset: number; readonly logStart: number } | undefined
-  /** The offset gaps among the unacknowledged records. Commits skip them, so that a member's crash is blamed on a real record. */
+  /** Unacked offset ranges that hold no records. Commits skip them, as the record at the committed offset is blamed for a crash. */
   readonly gaps: UnackedGaps
   /** A commit that only moves the position past a gap is in flight. */
   isPassing: boolean
@@ -268,7 +268,7 @@ export class OrderedConsumer implements ModeConsumer, MemberListener {
     return this.#suspects.size === 0 ? Infinity : Number(this.leasedCount() === 0)
   }
 
-  /** Reports which records a silent client holds. Skipped with automatic acks, where unacked records have not even reached it. */
+  /** Tells the coordinator which unacked records may have crashed an unresponsive client. With automatic acks, it received none of them. */
   #reportSilence(): void {
     if (this.#worker.isAutoAck) return
     const isAlone = this.leasedCount() === 1
@@ -282,7 +282,7 @@ export class OrderedConsumer implements ModeConsumer, MemberListener {
       endOffset: Math.min(sentOffset, gaps.after(ackedOffset, SUSPECTS_MAX)),
       isAlone,
     }))
-    // Ignore errors: if the report is lost, the only effect is that this delivery attempt is not counted against the records.
+    // Ignore errors: if the coordinator misses this report of an unresponsive client, its records merely get one more delivery attempt.
     void this.#membership?.commit({ positions, silent }).catch(() => undefined)
   }
 
@@ -326,7 +326,7 @@ export class OrderedConsumer implements ModeConsumer, MemberListener {
     this.#advance([owned.assignment])
   }
 
-  /** Does what was waiting for earlier acks: commits past trimmed records and gaps, or releases a partition that is being revoked. */
+  /** Where all earlier records are acked, commits past trimmed ranges and offset gaps, or gives up a partition that is being revoked. */
   #advance(claims: readonly PartitionClaim[]): void {
     const { isAutoAck, fail } = this.#worker
     const release: PartitionClaim[] = []

@@ -16,8 +16,7 @@ export function deadLetterOwnerOf(
 
 /**
  * Checks that the caller may influence which records a group sends to a webhook or dead-letter topic; `manage` is not enough. Call it
- * before creating, seeking, configuring or resuming a group, and before parking records. Errors: 'forbidden', 'unauthenticated', and those
- * of `ConsumerGroups.find`.
+ * before creating, seeking, configuring or resuming a group, and before parking records. Errors: 'forbidden', 'unauthenticated'.
  */
 export async function authorizeOutflow(caller: Caller, ref: GroupRef): Promise<void> {
   const topic = ref.topic.name

@@ -100,7 +100,8 @@ export class QueueConsumer implements ModeConsumer {
   }
 
   async end(how: WorkerEnding): Promise<void> {
-    // A disconnected client keeps its leases, as it may still be working. Not with automatic acks: only this socket could confirm those.
+    // Give back the leased records, unless the client merely disconnected and may still be working on them. With automatic acks, always
+    // give them back, because those acks could only have come through the closed socket.
     const held = how === 'detach' && !this.#worker.isAutoAck ? [] : this.#held.all()
     const isBlameless = how === 'release' || (how === 'detach' && this.#worker.caller.service.closing.aborted)
     const rest = { as: isBlameless ? 'released' : 'abandoned' } as const
@@ -171,7 +172,7 @@ export class QueueConsumer implements ModeConsumer {
     this.#held.add(delivery, records.map(idOf), expiresAtMs)
     if (isIsolated) this.#isolated = delivery
     const leftMs = Math.max(0, Math.floor(expiresAtMs - this.#timers.nowMs()))
-    // Send the records of each partition separately, because a message carries one `source`, which differs by partition.
+    // Send one message per partition. A message has a single `source`: the per-partition producer id for the worker's results.
     for (const [source, ofPartition] of groupBy(records, (record) => record.source))
       this.#worker.send(ofPartition, { source, delivery, leaseMs: leftMs })
   }

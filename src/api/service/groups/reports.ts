@@ -42,7 +42,7 @@ export async function unfinishedRecords(caller: Caller, ref: GroupRef, query: Re
   return { ...page, read: mayRead ? recordReader(caller.log, ref.topic) : undefined }
 }
 
-/** Reads a page of group states for a backup, covering the first `count` of `groups`. The protocol handler charges for `byteCount`. */
+/** Reads one page of a topic's consumer groups for a backup. In the result, only the first `count` of `groups` belong to the page. */
 export async function readGroupCopies({ ports, principal, meter }: Caller, topic: Topic, afterName?: string) {
   const after = afterName === undefined ? undefined : { topic: topic.name, name: afterName }
   const query = { grants: principal.grants, topic, prefix: '', after, limit: PAGE.groups + 1 }

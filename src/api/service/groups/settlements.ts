@@ -16,7 +16,7 @@ export class Settlements {
     this.#send = send
   }
 
-  /** Resolves with the result of the combined settlement. */
+  /** Queues an ack, merged with any unsent ack for the same delivery. Resolves with the result of the merged request. */
   add(settlement: Settlement): Promise<Settled> {
     const { delivery } = settlement
     const known = this.#waiting.get(delivery)
@@ -35,7 +35,7 @@ export class Settlements {
     return waiting.result
   }
 
-  /** Sends a settlement without merging it. For those that use `rest`, have their own release delay, or name any number of records. */
+  /** Sends an ack unmerged, after earlier ones for its delivery. For acks that release records, cover a whole delivery, or may be huge. */
   addAlone(settlement: Settlement): Promise<Settled> {
     const earlier = this.#latest.get(settlement.delivery)
     return Promise.resolve(earlier).then(() => this.#send(settlement))

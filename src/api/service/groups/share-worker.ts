@@ -11,13 +11,13 @@ import { HeldDeliveries } from './held-deliveries.ts'
 import { createShareQueue } from './kafka-consumers.ts'
 import { consumeNeed } from './lookup.ts'
 
-/** This many leased records are charged as one unit of the reader pool: they take about the memory of one partition reader. */
+/** This many leased records count as one reader against the broker's limit on partition readers: they use about as much memory. */
 const RECORDS_PER_PLACE = 50
 const WAIT_MS_MAX = 30_000
 const BYTES_MAX = 16 * 1024 * 1024
 /**
- * The failures that Kafka's release and reject map to. Share consumers expect a record to be gone after its last failure, so `mayDismiss`
- * keeps parked records from filling the queue.
+ * How Kafka's acknowledge types "release" and "reject" are reported to the queue. Kafka consumers expect a record to be gone after its last
+ * failure, so `mayDismiss` lets the queue drop it instead of parking it, once many records are parked.
  */
 const FAILURES = {
   release: { delayMs: 0, mayDismiss: true, reason: 'A Kafka consumer released the record.' },
@@ -127,7 +127,7 @@ export class ShareWorker {
     return (await Promise.all(settling)).flat()
   }
 
-  /** Gives back all records. `abandoned` counts as an attempt, because a record may have killed the client. It never rejects. */
+  /** Gives back all leased records, and never rejects. `abandoned` uses up a delivery attempt, as a record may have crashed the client. */
   async end(as: 'released' | 'abandoned'): Promise<void> {
     const { ports, meter } = this.#caller
     const rest = { as, reason: 'The connection of a Kafka consumer ended.' }

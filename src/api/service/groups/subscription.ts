@@ -44,10 +44,7 @@ export class GroupSubscription {
     return this.#mode
   }
 
-  /**
-   * Joins the group. `onJoined` runs before the first event or record.
-   * Errors: 'overloaded', and any from `Caller.authorizeAgain` and `ConsumerGroups.join`.
-   */
+  /** Joins the group. `onJoined` runs before the first event or record. Errors include 'overloaded'. */
   async join(target: GroupTarget, onJoined?: (member: string | undefined) => void): Promise<void> {
     const worker = this.#worker
     if (worker.isEnding) return

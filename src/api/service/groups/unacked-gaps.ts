@@ -8,7 +8,7 @@ export class UnackedGaps {
     return this.#offsetCount
   }
 
-  /** Adds a gap. Beyond `countMax` gaps, the oldest is forgotten and counts as records; acking a later record still moves past it. */
+  /** Adds an offset range without records. Beyond `countMax` ranges the oldest is forgotten, which is safe: a later ack still passes it. */
   add(from: number, to: number, countMax: number): void {
     const last = this.#gaps.at(-1)
     if (last?.to === from) last.to = to

@@ -83,7 +83,7 @@ export async function rotateWebhookSecret(
   return secret
 }
 
-/** The group is deleted first, so that a request that fails halfway can be repeated. Error: 'not-found'. */
+/** Deletes a webhook's consumer group and then the webhook, so that a request that fails halfway can be repeated. Error: 'not-found'. */
 export async function deleteWebhook(caller: Caller, ref: WebhookRef): Promise<void> {
   const { webhooks, groups, topics } = caller.ports
   webhooks.get(ref)

@@ -106,7 +106,7 @@ export interface ModeConsumer {
   start(): void
   /** Called when the client announces that it is stopping. Sending of records has already stopped by then. */
   drain?(): void
-  /** Sends no records of these partitions, until the next call. */
+  /** Sets the partitions whose records are not sent for now. Each call replaces the previous list. */
   pause?(partitions: readonly number[]): void
   /** Runs periodic checks, such as for a silent client. Called at least six times per lease period. */
   tick(): void

@@ -47,7 +47,7 @@ export async function planValue(
     topic = await findIndexedTopic(caller, name)
   } catch (refusal) {
     if (options.idempotency === undefined || !hasCode(refusal, 'key-index-required')) throw refusal
-    // Plan a write that only looks for a duplicate: an earlier attempt may have been stored before the key index was turned off.
+    // This may be a retry of a write stored before the key index was turned off. With `refusal`, the log only looks up that receipt.
     return {
       ...planAppend(caller, await findTopic(caller, name), { draft, partition: undefined }, options),
       refusal,

@@ -35,8 +35,8 @@ interface TablePosition {
 }
 
 /**
- * Reads a page of the latest values. All pages show the topic as it was at the first one, so following from the cursor misses no
- * change. Errors: 'invalid-cursor', and any from `requireHistory`, `allowedSelection`, `findIndexedTopic` and `LatestValues.scan`.
+ * Reads a page of the latest value of each key. All pages show the topic as it was when the first page was read, so a subscription from the
+ * returned cursor misses no change. Errors include 'invalid-cursor'.
  */
 export async function readTablePage<Item extends string | Uint8Array>(
   caller: Caller,

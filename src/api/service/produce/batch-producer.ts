@@ -35,7 +35,7 @@ export interface PackedBatch {
   /** A compressed batch may expand to as much as `BATCH_BYTES_MAX` when it is unpacked. */
   readonly isCompressed: boolean
   readonly isIdempotent: boolean
-  /** As in `AppendRequest`, if a topic setting of the protocol refuses the batch. */
+  /** Set if the batch breaks a Kafka topic config. It then fails with this error, unless it is a retry of a batch already stored. */
   readonly refusal: SynodError | undefined
   unpack(): RecordSpans
 }
@@ -88,7 +88,7 @@ export class BatchProducer {
     const attempt = async (): Promise<AdmittedBatch> => {
       const records = await unpackInTurn(request, batch, byteCount)
       const refusal = batch.refusal ?? refusalOf(topic, records)
-      // A refused idempotent batch still goes to the log, which may have a receipt from an earlier attempt.
+      // The batch breaks a topic setting. If it is idempotent, let the log decide: it may have been stored before the setting changed.
       if (refusal !== undefined && !batch.isIdempotent) throw refusal
       byteCount = memoryOf(records)
       const leave = caller.service.admission.enter(caller.meter.writer, byteCount)
@@ -120,8 +120,8 @@ export class BatchProducer {
 }
 
 /**
- * Estimates the memory of an unpacked batch. A header of two bytes needs four numbers in `fields`. That overhead is capped at the maximum
- * batch size, because more would leave other callers no capacity in the write queue.
+ * Estimates the memory of a decoded batch, including the four numbers that locate each record header. Tiny headers can multiply the size,
+ * so their effect is capped at the maximum batch size; otherwise one batch could fill the write queue for all callers.
  */
 function memoryOf({ bytes, timestamps, fields }: RecordSpans): number {
   const headerNumbers = fields.length - SPAN.headers * timestamps.length
@@ -130,8 +130,8 @@ function memoryOf({ bytes, timestamps, fields }: RecordSpans): number {
 }
 
 /**
- * Unpacks a batch when the scheduler allows, and charges for the bytes that decompression adds (the maximum if it is invalid).
- * `queuedBytes` is the batch's known size in the write queue, so a retry unpacks it again only if it fits.
+ * Decodes a batch when the scheduler allows. The bytes that decompression adds (the maximum if it fails) count against the caller's rate
+ * limit. To avoid wasted work, it first checks that `queuedBytes`, the batch's size as far as known, fits in the write queue.
  */
 async function unpackInTurn(
   request: BatchRequest,

@@ -18,7 +18,7 @@ export interface IngestLine {
   /** The size of the line in the request body. */
   readonly byteCount: number
   readonly draft: RecordDraft
-  /** Set if a topic setting rejects the line. The log then stores nothing, and returns an earlier attempt's receipt or this error. */
+  /** Set if the line breaks a topic setting. It then fails with this error, unless an earlier attempt of the upload already stored it. */
   readonly refusal: SynodError | undefined
   receipt?: RecordReceipt | undefined
   /** Set if the append failed or its outcome is unknown. */
@@ -28,7 +28,7 @@ export interface IngestLine {
 /** What an `IngestLane`, the writer for one partition, needs from its streaming produce request. */
 export interface LaneOwner {
   readonly caller: Caller
-  /** The ingest has an idempotency key, so duplicate lines are compared with the stored records. */
+  /** Whether the upload has an Idempotency-Key. If so, lines that a retry sends again are checked to equal the records stored before. */
   readonly isKeyed: boolean
   /** The current topic. It may have been closed or have grown since the ingest began. */
   readonly topic: Topic
@@ -48,7 +48,7 @@ export class IngestLane {
   readonly #waiting: IngestLine[] = []
   /** Records of this ingest that the partition has stored. */
   #storedCount = 0
-  /** The value of `#storedCount` when the log last evicted the producer and its sequence restarted at 0. */
+  /** How many lines had been stored when sequence numbers last restarted at 0. They restart if the log forgets the upload's producer id. */
   #unnumberedCount = 0
   #storedLines: StoredLines | undefined
   #isSending = false
@@ -131,8 +131,8 @@ export class IngestLane {
         if (!(error instanceof SynodError)) throw error
         const isUnknown = error.code === 'outcome-unknown'
         if (isUnknown) unknownOutcome = error
-        // Only 'sequence-gap' reveals the outcome of an earlier attempt, and only if the log still knows the producer.
-        // Otherwise, restarting the sequence could store the lines twice.
+        // Pass on 'sequence-gap': its expected sequence number shows which lines are already stored. But if the log has forgotten the
+        // producer after a try with an unknown outcome, report that outcome, because resending from sequence 0 could store lines twice.
         if (error.code === 'sequence-gap')
           throw (this.#isForgotten(error) ? unknownOutcome : undefined) ?? error
         const mayRetry = isUnknown ? this.#options.idempotency !== undefined : isTransient(error, 'append')
@@ -157,8 +157,8 @@ export class IngestLane {
   }
 
   /**
-   * How many records of a group are already stored. A resumed ingest groups its lines differently, so the log does not
-   * recognise a whole group as a duplicate. It reports the next expected sequence number; all below that are stored.
+   * How many of the `count` lines just sent were already stored by an earlier attempt of this upload. A retry may batch its lines
+   * differently, so the log reports 'sequence-gap' instead of a duplicate. All lines below the sequence number that it expects exist.
    */
   #knownCount(error: unknown, count: number): number {
     const { idempotency } = this.#nextOptions()
@@ -167,13 +167,16 @@ export class IngestLane {
     return Math.min(count, Math.max(0, expectedSeq - idempotency.seq))
   }
 
-  /** Whether the log has evicted the producer id derived from the Idempotency-Key, so that the broker must restart its sequence. */
+  /** Whether the error shows that the log has forgotten this upload's generated producer id, so sequence numbers must restart at 0. */
   #isForgotten(error: unknown): boolean {
     if (!this.#owner.isKeyed || !hasCode(error, 'sequence-gap')) return false
     return error.facts['expectedSeq'] === 0 && this.#storedCount > this.#unnumberedCount
   }
 
-  /** Acknowledges duplicate lines for which the log returned no offsets. Without an offset, their time is an upper bound. */
+  /**
+   * Issues receipts for lines that an earlier attempt of this upload stored. With an Idempotency-Key, the original records are looked up
+   * and must match. Without the original, a receipt has no offset, and its timestamp defaults to the current time.
+   */
   async #acknowledgeDuplicates(topic: Topic, lines: readonly IngestLine[]): Promise<void> {
     for (const [index, line] of lines.entries()) {
       const record = this.#owner.isKeyed ? await this.#find(topic, line, lines.length - index) : undefined
@@ -188,7 +191,10 @@ export class IngestLane {
     }
   }
 
-  /** The stored record for the next line, or undefined if it is gone. From this line on, `knownCount` lines are stored. */
+  /**
+   * Finds the record that an earlier attempt of this upload stored for the line, or undefined if it was trimmed or compacted. `knownCount`
+   * is how many consecutive lines, starting with this one, that attempt is known to have stored.
+   */
   #find(topic: Topic, { number }: IngestLine, knownCount: number): Promise<StoredRecord | undefined> {
     const { idempotency } = this.#nextOptions()
     invariant(idempotency?.kind === 'producer', 'Lines of a key are numbered.')

@@ -59,17 +59,14 @@ export class Ingest implements LaneOwner {
   #topic: Topic
   /** The partition chosen for all lines whose partition is not determined by a key or by the request. */
   #free: number | undefined
-  /** From `#head` on, the lines that wait for their own receipt or for an earlier one. */
+  /** The queue of lines whose receipts have not been handed out yet, in upload order. It starts at index `#head`. */
   #lines: IngestLine[] = []
   #head = 0
   #waitingBytes = 0
   #acceptedCount = 0
   #stopError: unknown
 
-  /**
-   * `onChange` is called when lines have been stored or have failed, and when the ingest stops.
-   * Errors: 'draining', and any from `Caller.authorizeAgain` and `keyProducerOptions`.
-   */
+  /** `onChange` is called when lines have been stored or have failed, and when the upload stops. Throws 'draining' during shutdown. */
   constructor(caller: Caller, topic: Topic, options: AppendOptions, onChange: () => void) {
     if (caller.service.closing.aborted) throw draining()
     this.caller = caller
@@ -117,7 +114,10 @@ export class Ingest implements LaneOwner {
     return this.#lines.slice(this.#head)
   }
 
-  /** Queues a line until `flush`. With `refusal`, it is only checked for being a duplicate, and must be the only queued line. */
+  /**
+   * Queues a line until `flush`. `refusal` is the error of a line that breaks a topic setting. Such a line must be queued alone, and
+   * succeeds only if an earlier attempt of the upload stored it before the setting changed.
+   */
   add(
     placed: PlacedDraft,
     { number, byteCount }: Pick<IngestLine, 'number' | 'byteCount'>,

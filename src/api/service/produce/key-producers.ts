@@ -46,7 +46,7 @@ export function keyProducerOptions<
       'Expected-Offset is a condition on the records of all keys. Leave it out.',
     )
   if (idempotency === undefined) return options
-  // Clients cannot choose such a name, because it contains a space.
+  // Derives a per-caller idempotency key or producer id. It contains a space, which clients may not use, so none can forge it.
   const own = (name: string) =>
     `caller ${hash('sha256', JSON.stringify([...idempotencyScope(caller.principal), name]), 'base64url')}`
   return {
@@ -62,7 +62,10 @@ export function wholeTopicNeeded({ principal }: Caller, topic: Topic, hint: stri
   return new Refusal(principal, [`produce:${topic.name}`], hint)
 }
 
-/** The caller's namespace for idempotency keys. Tokens share their API key's id, so they add subject and grants, which survive renewal. */
+/**
+ * The values that identify a caller's namespace for idempotency keys. All tokens issued by one API key have that key's id, so they are
+ * distinguished by their subject and produce grants, which stay the same when a token is renewed.
+ */
 export function idempotencyScope({ id, identity }: Principal): unknown[] {
   if (identity.kind !== 'token') return [id]
   return [id, identity.subject, identity.grants?.filter((grant) => grant.startsWith('produce:')).toSorted()]

@@ -50,14 +50,13 @@ export interface AppendPlan {
   readonly parts: readonly PlanPart[]
   /** The request alone decides the partitions, so every broker would choose the same ones. */
   readonly isPinned: boolean
-  /** The topic's settings refuse the records. The plan only serves to find the receipts of an earlier attempt. */
+  /** Set if the records break a topic setting. The append then fails with this error, unless it retries one that was already stored. */
   readonly refusal?: SynodError | undefined
 }
 
 /**
- * Checks the records against their topic, and groups them by partition. A single record comes without a list, and its errors name
- * no index. Errors: 'record-too-large', 'partition-not-found'; 'invalid-parameter' if Producer-Seq or Expected-Offset spans
- * several partitions; any from `checkKeyProducer` and `keyProducerOptions`.
+ * Checks one record or a list of records against their topic, and groups them by partition. Errors include 'record-too-large',
+ * 'partition-not-found', and 'invalid-parameter' if Producer-Seq or Expected-Offset spans several partitions.
  */
 export function planAppend(
   caller: Caller,

@@ -28,7 +28,7 @@ import { planAppend, type AppendOptions, type PlacedDraft } from './plan.ts'
 /** Finding the due times of a cron expression costs about as much as this many requests. */
 const CRON_COST = 10
 
-/** Topic settings that accept any record. Restored schedules use them, since the originals would also fire despite changed settings. */
+/** Topic settings that accept any record. Schedules from a backup are checked against these, as they were valid when first created. */
 const ANY_RECORD = { recordBytesMax: Infinity, cleanup: 'delete', keyIndex: false } as const
 
 export interface ScheduleRequest extends ScheduleTiming {
@@ -36,16 +36,13 @@ export interface ScheduleRequest extends ScheduleTiming {
   readonly name: string | undefined
   readonly placed: PlacedDraft
   readonly options: AppendOptions
-  /** The schedule is a restored copy, which may wait for a topic that is being restored. */
+  /** Whether the schedule comes from a backup. If so, it is accepted even while its topic is still being restored. */
   readonly isRestored?: boolean
   /** For a restored schedule: the API key that owned the original. It becomes the owner again only if the caller is an administrator. */
   readonly ownerKeyId?: string | undefined
 }
 
-/**
- * Checks the record as a produce does, and stores its schedule. Call it within a `ProduceRequest`.
- * Errors: 'invalid-parameter', and any from `Caller.authorize`, `planAppend`, `requireWritableTopic` and `Schedules.put`.
- */
+/** Checks the record as a produce does, and stores its schedule. Call it within a `ProduceRequest`. Errors include 'invalid-parameter'. */
 export async function scheduleRecord(
   caller: Caller,
   topic: Topic,
@@ -74,7 +71,7 @@ export async function scheduleRecord(
     refusal = error
   }
   if (timing.recurrence !== undefined) caller.meter.pay('requestsPerSecond', CRON_COST)
-  // A generated name derives from the request id, so a request without an idempotency key gets a random key.
+  // An unnamed schedule is named after a hash of the idempotency key. If the request has no such key, use a random one.
   const key = idempotency?.key ?? (given === undefined ? randomUUID() : undefined)
   const requestId = key === undefined ? '' : digestOf([...idempotencyScope(caller.principal), key])
   const name = given ?? GENERATED_NAME_PREFIX + requestId
@@ -109,7 +106,8 @@ export async function changeSchedule(
     : undefined
   const { ports, meter } = caller
   if (change === 'cancel') return ports.schedules.cancel(topic, { name, keys }, meter.holder)
-  // Charge the caller for moving a schedule earlier. Firing is charged to the owner, so the caller could otherwise evade its own limit.
+  // Moving a schedule earlier counts against the caller's produce rate limit. The append itself counts against the schedule's owner, so the
+  // caller could otherwise cause writes without using up its own limit.
   meter.check('produceBytesPerSecond')
   const moved = await ports.schedules.move(topic, { name, keys, ...change }, meter.holder)
   meter.pay('produceBytesPerSecond', moved.hastenedBytes ?? 0)
@@ -132,7 +130,8 @@ export async function listSchedules(
   if (needsRecords) caller.authorize({ rule: 'read', topic: topicName })
   const topic = await findTopic(caller, topicName)
   const page = await caller.ports.schedules.list(topic, query, caller.meter.holder)
-  // A page of recently changed schedules is charged in full: it costs a read of the log, however few belong to this topic.
+  // Count the listed schedules against the caller's rate limit. A listing ends with the schedules that changed during paging. Such a page
+  // always counts as full, because it reads the shard's log, however few of the changes concern this topic.
   caller.meter.payScan(query.from[0] === CHANGES_DUE_MS ? CHANGES_PER_PAGE : page.items.length)
   return { ...page, items: page.items.map((schedule) => shown(caller, topic, schedule)) }
 }

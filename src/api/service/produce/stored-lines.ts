@@ -27,7 +27,7 @@ export interface StoredLinesParts {
   readonly producerId: string
 }
 
-/** A batch of this producer. */
+/** A stored batch of the producer whose records are being looked up, with the sequence number of its first record. */
 interface OwnBatch {
   readonly batch: CommittedBatch
   readonly firstSeq: number
@@ -43,7 +43,7 @@ export class StoredLines {
   #batches: OwnBatch[] = []
   /** Where reading goes on. Undefined before the first lookup. */
   #nextOffset: number | undefined
-  /** The log has been read to its end, and has no further record of this producer below this sequence number. */
+  /** Records below this sequence number that were not found yet no longer exist: a search has already reached the end of the log. */
   #goneBelow = 0
 
   constructor(parts: StoredLinesParts) {
@@ -51,9 +51,9 @@ export class StoredLines {
   }
 
   /**
-   * Returns the record, or undefined if it has been trimmed, or if compaction has taken it out of its batch. All numbers below
-   * `storedBelow` must be stored. `seq` is one of them, and must not decrease between calls.
-   * Errors: any from `Log.read`, after retrying for `retryForMs`.
+   * Returns the producer's record with sequence number `seq`, or undefined if its batch was trimmed or compacted. The log must already have
+   * accepted all numbers below `storedBelow`, including `seq`. `seq` must not decrease between calls. Failed reads are retried for
+   * `retryForMs`.
    */
   async find(seq: number, storedBelow: number): Promise<StoredRecord | undefined> {
     this.#nextOffset ??= await this.#locate(seq)

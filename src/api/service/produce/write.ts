@@ -163,7 +163,8 @@ export function lateAppend(partition: number, timeoutMs: number): SynodError {
 
 function failed(part: PlanPart, error: unknown): PartOutcome {
   if (!hasCode(error, 'idempotency-key-reused')) return { part, receipt: undefined, error }
-  // Add the partition to the error. A worker whose output is already stored under this idempotency key needs it to build a receipt.
+  // Add the partition to 'idempotency-key-reused'. A worker that repeats a job may get this error because its first run already stored a
+  // different result. It then needs the partition to build the receipt of that result.
   const more = { hint: error.hint, facts: { ...error.facts, partition: part.partition } }
   return { part, receipt: undefined, error: new SynodError(error.code, error.message, more) }
 }

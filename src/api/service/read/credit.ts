@@ -33,7 +33,7 @@ export function recordsAllowed(credit: Credit, sizesBytes: readonly number[], is
   let count = 0
   let sumBytes = 0
   for (const sizeBytes of sizesBytes) {
-    // Empty records also need byte credit, so that the count does not depend on how records are split into frames.
+    // Stop when either credit is used up, even before a zero-byte record, so the total sent does not depend on how records are batched.
     if (count === credit.records || sumBytes === credit.bytes) break
     sumBytes += sizeBytes
     if (sumBytes > credit.bytes) break

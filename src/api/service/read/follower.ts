@@ -29,7 +29,7 @@ const SCAN_BYTES_MAX = 4 * 1024 * 1024
 const FREE_CHUNK_BYTES = 2_048
 
 export interface FollowOptions {
-  /** This account is charged for each partition, and for each chunk until the next one is requested. */
+  /** Accounts for the reader's memory: a fixed amount per partition, plus each chunk of records until the next one is requested. */
   readonly account: Pick<ConnectionAccount, 'turn' | 'take' | 'hold' | 'drop'>
   /** The high watermark at which each partition stops. If undefined, the reader follows forever. */
   readonly ends: ReadonlyMap<number, number> | undefined
@@ -130,7 +130,7 @@ export class TopicFollower {
   /** The next records of any partition, or undefined at the end or after `stop`. Calls must not overlap. */
   async next(): Promise<Chunk | undefined> {
     invariant(this.#wake === undefined, 'A follower has one consumer.')
-    // No reads were started between calls, so that time does not count as unreadable.
+    // Restart the timeout for unreadable partitions. No reads start between calls of `next`, so that time must not count.
     this.#unreadableSinceMs = undefined
     this.#drop(this.#taken)
     this.#taken = undefined
@@ -208,8 +208,8 @@ export class TopicFollower {
   }
 
   /**
-   * Starts a long poll for each caught-up partition. Partitions that are behind share a few read slots and do not wait, so an idle one
-   * cannot block the others. A reader's only partition always waits, unless it is filtered: the scan's progress is reported first.
+   * Starts a long poll for each caught-up partition. The others are read a few at a time without long polling, so that an idle one cannot
+   * block the rest. A reader of a single partition always long-polls, unless it has a selection and must first report how far it scanned.
    */
   #startReads(): void {
     for (const cursor of this.#atTail.splice(0)) void this.#read(cursor, true)
@@ -328,7 +328,7 @@ export class TopicFollower {
     this.#wakeUp()
   }
 
-  /** Drops buffered chunks and checks for lost records when a term begins. No record of the new term can have been read yet. */
+  /** Handles a new topic term (a recovery or restore): drops read-ahead records, and checks whether any already returned were lost. */
   #enterTerm(topic: Topic): void {
     for (const { cursor, chunk } of this.#ready.splice(0)) {
       this.#drop(chunk)

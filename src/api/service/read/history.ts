@@ -1,4 +1,4 @@
-// Ties cursors to the terms of their topic, so that no reader mistakes a new record for a lost one that it has read.
+// Checks cursors against their topic's terms. A recovery or restore can lose records and reuse their offsets, which readers must notice.
 import { SynodError } from '../../../base/errors.ts'
 import { latestTerm, survivingEnd, termBefore, type History } from '../../../base/terms.ts'
 import type { Topic } from '../../../base/topic.ts'
@@ -7,7 +7,7 @@ import { encodeCursor, type Cursor } from './cursor.ts'
 
 type Place = Omit<Cursor, 'term'>
 
-/** Encodes a cursor. It names the oldest possible term, so it is valid in every copy of the topic that has the preceding records. */
+/** Encodes a cursor with the oldest term that covers the records before it, so it also works in a restored copy that lacks later terms. */
 export function cursorAt(topic: History, { isWholeTopic, positions, firstPartition }: Place): string {
   return encodeCursor({ term: termBefore(topic, positions), isWholeTopic, positions, firstPartition })
 }
@@ -32,8 +32,8 @@ export function confirmRead(caller: Caller, need: Need, topic: Topic): void {
 }
 
 /**
- * Checks that the topic still has the history that was read up to the cursor. Errors: 'history-lost' {cursor}, 'topic-deleted' for
- * a cursor of another topic, and 'replica-behind' while a restore may still bring the cursor's term.
+ * Checks that no recovery or restore has lost records before the cursor. Errors: 'history-lost' (with a cursor to continue from),
+ * 'topic-deleted' for a cursor of another topic, and 'replica-behind' if a running restore may not have reached the cursor's term yet.
  */
 export function requireHistory(topic: Pick<Topic, 'id' | 'terms' | 'name' | 'config'>, cursor: Cursor): void {
   if (survivingEnd(topic, cursor.term, 0) !== undefined) {

@@ -57,9 +57,9 @@ class Lane {
 }
 
 /**
- * Reads the records before the target's start, newest first, merging partitions by append time. Once the scan budget is spent, it uses only
- * buffered records. `until`, and the offsets in the result, apply only to a read of a single partition. Errors: 'invalid-parameter',
- * 'upgrade-unfinished', and any from `readTopicPage`.
+ * Reads the records before the target's start, newest first, merging partitions by append time. Once the page's limit on scanning is
+ * reached, it uses only records already read. `until`, and the offsets in the result, apply only to a read of a single partition. Errors
+ * include 'invalid-parameter' and 'upgrade-unfinished'.
  */
 export async function readNewestPage<Item extends Encoded>(
   caller: Caller,

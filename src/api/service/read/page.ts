@@ -243,8 +243,8 @@ export async function readRecord(
 }
 
 /**
- * Reads a page of one partition with a single call to the log. `until` is an exclusive end, in any form of `from`.
- * Errors: 'overloaded', ClientGone, and any from `Caller.authorize`, `parseFrom` and `Log.read`.
+ * Reads a page of one partition with a single call to the log. `until` is the exclusive end, in the same syntax as the start position
+ * `from`. Errors include 'overloaded' and ClientGone.
  */
 export async function readPartitionPage<Item extends Encoded>(
   caller: Caller,
@@ -298,7 +298,6 @@ export async function readPartitionPage<Item extends Encoded>(
   }
 }
 
-/** Resolves the parameter `until`. */
 export async function untilOffsetOf(
   search: PositionSearch,
   topic: Topic,

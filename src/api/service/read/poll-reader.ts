@@ -50,7 +50,7 @@ export interface PollResult {
   readonly wanted: PolledPartition
   readonly parts: Uint8Array[]
   byteCount: number
-  /** The offset after the last record in `parts`, or else `fromOffset`. A gap follows up to `nextOffset`. */
+  /** The offset after the last returned record, or the requested offset if none. From here to `nextOffset` there are no records. */
   recordsEnd: number
   nextOffset: number
   /** Undefined if the partition has failed with `error`. */
@@ -72,7 +72,6 @@ interface Position {
   pollNumber: number
 }
 
-/** The state of one poll. */
 interface Poll extends PollRequest {
   readonly caller: Caller
   readonly claim: Claim
@@ -87,8 +86,8 @@ interface Poll extends PollRequest {
 }
 
 /**
- * Serves the polls of one connection, one at a time. Each names all its partitions and offsets, and most of them are usually idle.
- * So the read that waits in an idle partition outlives its poll, and the next poll costs that partition only a lookup.
+ * Serves one connection's polls (Kafka Fetch requests), one at a time. Each poll lists all its partitions, and most have no new records. A
+ * background read keeps watching each such partition between polls, so the next poll can skip it without reading the log.
  */
 export class PollReader {
   readonly #positions = new Map<string, Position>()
@@ -218,7 +217,8 @@ export class PollReader {
       waitMs: 0,
       signal: undefined,
       isUncommitted: poll.isUncommitted,
-      // On the leader, which has every acknowledged record, this saves a leadership check for each poll behind an open transaction.
+      // `isFollowing` skips the check that a read includes all records that this broker has acknowledged. The leader has them anyway, and
+      // while an open transaction holds records back, the check would have to confirm its leadership on every poll.
       isFollowing: mayWait(poll) && log.leaderOf(topic, partition) === ports.cluster.broker,
     })
     for (const batch of read.batches) poll.unusedBytes += batch.byteLength
@@ -305,7 +305,7 @@ export class PollReader {
   }
 }
 
-/** Whether the poll may wait. If not, it must read even idle partitions, since their background reads may lag behind a produce's ack. */
+/** Whether this is a long poll. Other polls must reread even partitions believed idle, or they could miss a just-acknowledged record. */
 function mayWait({ waitMs, bytesMin }: Poll): boolean {
   return waitMs > 0 && bytesMin > 0
 }

@@ -56,7 +56,7 @@ export class PositionSearch {
       if (selection === undefined && fromOffset - left <= read.logStart) return read.logStart
       if (this.#bytes >= SEARCH_BYTES_MAX) {
         if (selection !== undefined) throw searchTooLong(count)
-        // Estimate the remaining distance by assuming that it has no gaps.
+        // The backward search for the last N records has hit its byte limit. Estimate the start by assuming one record per earlier offset.
         return fromOffset - left
       }
       await meter.payOff('readBytesPerSecond', () => !account.isEnded)

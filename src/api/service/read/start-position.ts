@@ -24,10 +24,7 @@ const CURSOR_PREFIX = 'cursor:'
 const OFFSET = /^(?:0|[1-9][0-9]{0,15})$/
 const TIME = /^(\d{4}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2})(?:\.(\d{1,9}))?(Z|[+ -]\d{2}:\d{2})$/
 
-/**
- * Parses the `from` parameter strictly, because a guessed position would silently skip or repeat records.
- * Errors: 'invalid-offset', 'invalid-cursor', and any from `requireHistory`.
- */
+/** Parses `from` strictly, because a guessed position would silently skip or repeat records. Errors: 'invalid-offset', 'invalid-cursor'. */
 export function parseFrom(text: string | undefined, context: FromContext): StartPlan {
   invariant(context.partitions.length > 0, 'A topic has at least one partition.')
   const word = text ?? context.fallback

@@ -77,9 +77,9 @@ export async function findTarget(caller: Caller, request: TargetRequest): Promis
 }
 
 /**
- * Resolves each start position to an offset. Call it before the response begins, so that 'latest' is fixed before the client sees
- * that it is subscribed. Errors: 'offset-trimmed', 'offset-out-of-range', 'topic-deleted', 'no-leader', 'replica-behind',
- * 'overloaded', 'search-too-long', and any from `Caller.authorize`.
+ * Resolves each start position to an offset. Call it before the response begins, so that 'latest' is fixed before the client sees that it
+ * is subscribed. Errors: 'offset-trimmed', 'offset-out-of-range', 'topic-deleted', 'no-leader', 'replica-behind', 'overloaded',
+ * 'search-too-long'.
  */
 export async function resolveStart(
   caller: Caller,
@@ -129,8 +129,8 @@ export async function resumeStart(
 }
 
 /**
- * Like `resumeStart`, for a client that cannot choose another cursor, such as an EventSource. If its cursor belongs to a different
- * log, it starts again at the earliest record, or where the surviving records end.
+ * Resolves the start for a client that cannot replace a bad cursor, such as an EventSource. A cursor that is out of range or from a deleted
+ * topic restarts at the earliest record. If a recovery lost records before the cursor, reading resumes where the loss began.
  */
 export async function resumeOrRestart(
   caller: Caller,

@@ -3,7 +3,7 @@ import { SynodError } from '../../../base/errors.ts'
 import type { Holder } from '../../../base/pools/holder.ts'
 
 const RETRY_AFTER_MS = 1_000
-/** After a caller has reached the limit, only this share of it is available to that caller for `STRICT_MS`. */
+/** A caller that has filled the write queue may use only this fraction of the queue's byte limit for the next `STRICT_MS`. */
 const STRICT_SHARE = 1 / 4
 const STRICT_MS = 5_000
 /**
@@ -11,7 +11,7 @@ const STRICT_MS = 5_000
  * limit, a flooding caller is stopped before a modest one, and all of them together stay below 1.5 times the limit.
  */
 const SAME_GROUP_WEIGHT = 2 / 3
-/** The weight of bytes queued by other keys and issuers. It is low enough that any one of them leaves others a tenth of the limit. */
+/** How much the queued bytes of other API keys and issuers count against a caller's limit. No single one can take over 90% of it. */
 const OTHER_GROUPS_WEIGHT = 3 / 5
 
 type Writer = Pick<Holder, 'group' | 'caller'>
@@ -49,7 +49,8 @@ export class Admission {
       (groupBytes - ownBytes) * SAME_GROUP_WEIGHT + (this.#bytes - groupBytes) * OTHER_GROUPS_WEIGHT
     const weighted = ownBytes + byteCount + othersBytes
     if (weighted <= (isStrict ? strictBytesMax : this.#bytesMax)) return
-    // Further rejections do not prolong the reduced limit, so a producer that fits the full limit gets it back.
+    // Temporarily lower the limit of a caller that has filled the queue with many small writes. Rejections during that time do not extend
+    // it, so a producer whose load fits the normal limit gets that back.
     const isOneOfMany = ownBytes > 0 && byteCount <= strictBytesMax
     if (!isStrict && isOneOfMany) this.#strictUntilMs.set(caller, this.#nowMs() + STRICT_MS)
     throw new SynodError('overloaded', `The write queue is full (${this.#bytes} bytes).`, {
@@ -68,7 +69,7 @@ export class Admission {
     }
   }
 
-  /** Raises the size of a write that has entered. Returns a further function to call when it has finished. Errors: 'overloaded'. */
+  /** Grows an admitted write's reservation to `totalBytes`. Returns a function that releases the added bytes. Errors: 'overloaded'. */
   raise(caller: Writer, enteredBytes: number, totalBytes: number): () => void {
     const more = Math.max(0, totalBytes - enteredBytes)
     if (more > 0 && this.#bytes > enteredBytes) this.check(caller, more)

@@ -45,7 +45,7 @@ export async function abortTransaction(caller: Caller, ref: TransactionRef): Pro
   })
 }
 
-/** Whether the caller may see or abort the transaction. Managing one of its topics is enough, as that even allows closing the topic. */
+/** Whether the caller may see or abort the transaction. `manage` on one of its topics suffices: that right can already stop its writes. */
 function isResponsible(
   { principal, ports }: Caller,
   { id, owner, partitions, groups }: UnfinishedTransaction,

@@ -25,8 +25,9 @@ interface Enlisted {
 /** What one connection knows about the transactions of its producers. Its calls must not overlap. */
 export class ProducerSession {
   /**
-   * The serial number of the latest transaction on this connection, by transactional id. Before KIP-890, EndTxn names no transaction, so a
-   * late one could end the next. A client that gives up on a request reconnects, so the late one finds the old serial.
+   * The serial number of the latest transaction seen on this connection, by transactional id. Before KIP-890, EndTxn does not say which
+   * transaction it ends, so a delayed one could end the producer's next transaction. A client reconnects after a timeout, so the delayed
+   * request arrives on the old connection, where the outdated serial number exposes it.
    */
   readonly #serials = new Map<string, number>()
   #enlisted: Enlisted | undefined
@@ -80,7 +81,7 @@ export class ProducerSession {
   ): Promise<ProducerEpoch> {
     if (protocol === 2) return port.end(producer, { isCommit, serial: undefined })
     const { id, holder } = producer
-    // If the connection has seen no transaction of this id, the request refers to the current one.
+    // End the transaction last seen on this connection. If there was none, ask the coordinator for the producer's current one.
     const serial = this.#serials.get(id) ?? (await port.describe(id, holder))?.serial ?? 0
     this.#note(id, serial)
     return port.end(producer, { isCommit, serial })

@@ -72,7 +72,8 @@ export async function restoreBackup(target: string, options: RestoreOptions, out
   const keepsOwners = caller.grants.includes('admin') && (await knowsOwners(job, backup, wanted))
   const restoring = { ...job, reporter: run, keepsOwners }
   const outcome = await run.withProgress(restoreTopics(restoring, plan))
-  // Skip the keys if a topic should be retried. With its first key the cluster requires credentials, so the same command would fail.
+  // Do not restore API keys if a topic failed temporarily, so that the user can rerun the same command. Once the cluster has a key, it
+  // requires credentials, and would reject the rerun.
   if (outcome.failed.some(({ error }) => isWorthRetrying(error))) return print(outcome, NO_ACCESS)
   const access = await restoreAccess(restoring, wanted).catch((error: unknown) => {
     const again = sh`synod backup restore ${target} --backup ${backup.id} --only-keys`
@@ -98,7 +99,10 @@ function checkOmitted({ omitted = [] }: Manifest, { topics, onlyKeys }: RestoreO
     )
 }
 
-/** Whether a key missing from the cluster can be assumed revoked or deliberately skipped, so that its schedules must not fire. */
+/**
+ * Whether restored schedules can keep the API keys that own them: true if the backup is of this cluster, or if some of its keys are being
+ * restored or already present. A missing key was then revoked or skipped on purpose, so its schedules must not fire.
+ */
 async function knowsOwners({ cluster }: BackupJob, backup: Manifest, wanted: SavedAccess): Promise<boolean> {
   if (wanted.keys.length > 0 || (await dataOf(cluster.api.GET('/v1/cluster'))).id === backup.cluster.id)
     return true
@@ -191,7 +195,7 @@ function checkAdministrator({ grants }: { readonly grants: readonly string[] }):
     })
 }
 
-/** Warns of records deleted since the previous backup. `--until` picks a later backup, which may lack just what the user wants back. */
+/** `--until` restores from the first backup after that time. This warns if it lacks records that the backup before that time still has. */
 async function warnOfLaterLosses(
   run: BackupRun,
   backups: readonly BackupSummary[],
@@ -211,7 +215,7 @@ async function warnOfLaterLosses(
     )
 }
 
-/** Whether a topic lost records between two backups. With retention, trims are routine, and count only if no earlier record is left. */
+/** Whether a topic lost records between two backups. With retention, that counts only if a partition lost all that the first one saved. */
 function hasLost({ partitions }: SavedTopic, later: SavedTopic | undefined): boolean {
   if (later === undefined) return true
   const expires = (later.config.retentionMs ?? later.config.retentionBytes) !== null

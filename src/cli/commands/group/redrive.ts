@@ -13,7 +13,7 @@ import { CommandError, EXIT } from '../../process/errors.ts'
 import { batchRecordJson, postRecords } from '../../transfer/record-line.ts'
 import { GROUP_ROUTE, print, title, type GroupRun } from './subcommands.ts'
 
-/** After an interruption, the next run waits this long for the records that were leased. */
+/** The lease on fetched dead letters. If a redrive is killed, the next one must wait this long before it can fetch them again. */
 const LEASE_MS = 10_000
 const FETCH_QUERY = { limit: 50, wait: '1s', mode: 'ordered' } as const
 const RETRY_SECONDS = 30
@@ -95,7 +95,7 @@ async function copyAll(run: Redrive, progress: NamedGroup): Promise<void> {
     const settle = ({ api }: ClusterClient) =>
       api.POST(`${GROUP_ROUTE}/settle`, { params, body: { delivery, done, rest: 'released', delayMs: 0 } })
     try {
-      // Copy one record at a time, because deduplication relies on ascending offsets.
+      // Copy the dead letters one at a time: the target topic detects repeated copies by their source offsets, which must ascend.
       for (const letter of letters.filter(isDue)) {
         redriven += await copyBack({ ...run, cluster }, letter, target).catch((error: unknown) => {
           if (run.outdated !== 'skip' || !isProblemWith(error, 'key-changed'))

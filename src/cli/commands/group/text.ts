@@ -12,7 +12,7 @@ type GroupStatus = Schemas['GroupStatus']
 
 const COLORS = { ok: (text: string) => text, warning: outColors.yellow, problem: outColors.red }
 
-/** Formats a table of groups, sorted by state. If the broker sorted them, a group that changes state could move between pages. */
+/** Formats a table of groups, sorted by state. The broker does not sort them so, since a change of state would break pagination. */
 export function groupListText(groups: readonly Schemas['GroupSummary'][]): string {
   const rank = ({ verdict }: Schemas['GroupSummary']) => GROUP_STATE_NAMES.indexOf(verdict.state)
   const rows = groups

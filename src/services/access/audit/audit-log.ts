@@ -9,7 +9,7 @@ import { TopicWriter, type AuditDestination } from './topic-writer.ts'
 
 /** How long a stopping broker waits for the audit topic. */
 const FLUSH_MS = 1_500
-/** Texts of requests that had no effect are cut to this length, because no client can trim the audit topic. No valid path is longer. */
+/** The longest string in the event of a refused request, as clients cannot trim the audit topic. Every valid URL path fits. */
 const TEXT_LENGTH_MAX = 600
 /** Control and format characters, which could manipulate a reader's terminal or reorder what it shows. */
 const INVISIBLE = /[\p{Cc}\p{Cf}]/gu
@@ -55,12 +55,12 @@ export class AuditLog implements Audit {
     this.#writer = new TopicWriter({ clock, newId, onLoss, onStuck, onRoom: () => this.#recordLosses() })
   }
 
-  /** Events that are missing from the topic. */
+  /** The number of events that were dropped instead of being written to the audit topic. */
   get lostCount(): number {
     return this.#writer.lostCount
   }
 
-  /** Events that wait for the topic. */
+  /** The number of buffered events that have yet to be written to the audit topic. */
   get bufferedCount(): number {
     return this.#writer.bufferedCount
   }
@@ -132,7 +132,10 @@ function mayHaveEffect({ outcome, code }: AuditEvent): boolean {
   return outcome === 'done' || code === 'outcome-unknown' || code === 'internal'
 }
 
-/** Redacts secrets. The fields of a change are never cut, and caller-chosen names inside them, such as claims, trigger no redaction. */
+/**
+ * Redacts secrets and shortens long strings. If the request may have taken effect, the strings in `changes` keep their full length. Only
+ * top-level fields of `changes` are hidden by name, because nested names, such as those of JWT claims, are chosen by callers.
+ */
 function withoutSecrets(event: AuditEvent): AuditEvent {
   const isWhole = mayHaveEffect(event)
   function clean(this: unknown, name: string, value: unknown): unknown {

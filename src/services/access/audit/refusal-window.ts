@@ -4,8 +4,8 @@ import type { AuditEvent } from './events.ts'
 
 export const WINDOW_MS = 60_000
 /**
- * How many distinct refusals are reported per minute. A source is an unauthenticated address, or one operation of a principal.
- * Unauthenticated callers (`strangers`) have a total of their own, because anyone can exhaust it.
+ * The most distinct refusals reported per minute. `perSource` applies to one unauthenticated address, or one operation of one principal.
+ * The totals for unauthenticated (`strangers`) and authenticated `callers` are separate, because anyone can exhaust the first.
  */
 export const KINDS_MAX = { perSource: 20, strangers: 500, callers: 5_000 }
 

@@ -69,7 +69,10 @@ export class IssuerKeys {
     return this.#isUsable && this.#fingerprints.has(fingerprint)
   }
 
-  /** Whether the issuer has withdrawn a key. A fetch from before `publishedAtMs` proves nothing: another broker may be ahead. */
+  /**
+   * Whether the issuer has withdrawn a signing key that some broker saw published at `publishedAtMs`. If this broker last fetched the keys
+   * before that time, a missing key may simply be new, so it does not count as withdrawn.
+   */
   isWithdrawn(fingerprint: string, publishedAtMs: number): boolean {
     if (this.#fingerprints.has(fingerprint)) return false
     return this.#issuer.jwks !== undefined || (this.#fetchedAtMs ?? -Infinity) >= publishedAtMs

@@ -25,7 +25,7 @@ export interface KeySet {
   readonly keys: readonly PublicJwk[]
   /** For each published key that was skipped, why it cannot verify JWTs. */
   readonly skipped: readonly string[]
-  /** The skipped keys that are secret or private, weak or malformed, and not just meant for something else. */
+  /** The messages in `skipped` about secret, private, weak or malformed keys. Omits keys that just have another use or type. */
   readonly faulty: readonly string[]
 }
 
@@ -60,7 +60,7 @@ function readKey(jwk: Readonly<Record<string, unknown>>): PublicJwk | string {
   try {
     const details = createPublicKey({ key, format: 'jwk' }).asymmetricKeyDetails
     const { modulusLength: bits = RSA_BITS.min, publicExponent = 3n } = details ?? {}
-    // With the exponent 1, every message is its own signature.
+    // Reject an RSA exponent below 3. With the exponent 1, anyone could forge a signature.
     if (publicExponent < 3n) return 'is malformed'
     return bits >= RSA_BITS.min && bits <= RSA_BITS.max ? key : `has ${bits} bits instead of 2048 to 8192`
   } catch {

@@ -137,7 +137,7 @@ export class JwtVerifier implements Jwts {
       publishedAtMs,
       ...readingOf(claims, issuer),
     }
-    // The key may have been withdrawn while the JWT waited for its turn.
+    // Check the signing key again: the issuer may have withdrawn it while the JWT was queued for verification.
     if (!keys.has(proof.key)) throw unverified(signed, keys)
     return { kind: 'jwt', issuerName: issuer.name, ...statementOf(claims, issuer, nowMs), proof }
   }

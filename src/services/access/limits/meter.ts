@@ -10,7 +10,7 @@ const PAUSE_MS_MAX = 500
 /** The retry delay suggested at the limit of streams. It is a guess, because the broker cannot know when a stream will close. */
 const STREAM_RETRY_MS = 1_000
 
-/** The fraction of a request that small work costs: a WebSocket frame, an extra partition, or an ack that completes no record. */
+/** The rate limit cost, in requests, of minor work: a WebSocket frame, an extra partition, or an ack that completes no record. */
 export const SMALL_COST = 0.1
 /** A request may read or write this many partitions at no extra cost. */
 const FREE_PARTITIONS = 10
@@ -25,8 +25,8 @@ const UNITS: Readonly<Record<LocalLimit, string>> = {
 }
 
 /**
- * Applies a caller's limits to one request or connection. Work may start while its bucket is above zero, and pays
- * afterwards, so a record of any size passes eventually. Without a limit, each method returns after one comparison.
+ * Applies a caller's rate limits to one request or connection. Work may start while the token bucket is above zero, and its cost is
+ * deducted afterwards, so even a record larger than the bucket gets through. Without a limit, each method returns at once.
  */
 export class Meter {
   #principal: Principal
@@ -95,8 +95,8 @@ export class Meter {
   }
 
   /**
-   * Undefined if the bucket is above zero. Otherwise waits until the current debt is paid off, ignoring later charges, so a connection that
-   * floods cannot starve the caller's other ones.
+   * Waits until the caller's overdrawn token bucket has refilled to zero, or returns undefined if it has tokens. The wait is fixed at the
+   * call, so a connection that keeps overdrawing the bucket cannot starve the caller's other connections.
    */
   payOff(rate: Rate, isWanted: () => boolean): Promise<void> | undefined {
     const waitMs = this.waitMs(rate)

@@ -94,8 +94,8 @@ export class UsageTable {
   }
 
   /**
-   * A forgotten caller gets full buckets. Rejecting new callers instead would let a flood from many addresses lock all others out. A tenth
-   * of the callers is evicted at once, because a Map is slow to iterate after many single deletions at its start.
+   * Evicts the oldest tenth of the callers, which resets their rate limits. Rejecting new callers instead would let a flood from many
+   * addresses lock all others out. It evicts in bulk because a Map is slow to iterate after many single deletions at its start.
    */
   #forgetOldest(): void {
     for (const caller of this.#buckets.keys()) {

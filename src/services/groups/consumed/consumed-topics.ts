@@ -15,7 +15,7 @@ interface Metadata {
   topics(): Iterable<Topic>
 }
 
-/** Looks up the topics that groups consume. This broker's metadata may be older than a group, or than a caller's. */
+/** Looks up the topics that groups consume, allowing for this broker's metadata not yet having a recently added topic or partition. */
 export class ConsumedTopics {
   readonly #metadata: Metadata
   readonly #catchUp: () => Promise<void>
@@ -57,7 +57,7 @@ export class ConsumedTopics {
     return this.#metadata.topic(name)
   }
 
-  /** The topic with at least the partitions of `key`. Error: 'topic-deleted'. */
+  /** Returns the topic, first updating the metadata if it lacks the topic or partitions that the caller knows. Error: 'topic-deleted'. */
   async current(key: TopicKey): Promise<Topic> {
     const known = this.#metadata.topic(key.topic)
     if (known?.id === key.topicId && known.partitions.length >= key.partitions) return known

@@ -15,9 +15,9 @@ export interface ReplicaRange {
   readonly start: number
   readonly end: number
   readonly leader?: BrokerId | undefined
-  /** The replica is not current, so the log may go on far beyond `end`. */
+  /** True if the reporting replica is not up to date, so the partition's real end may be far beyond the reported `end`. */
   readonly isPartial?: boolean | undefined
-  /** A slot that changes whenever a round of compaction may have removed records from the replica. 0 if there was none. */
+  /** A slot number that changes whenever compaction may have removed records from the replica. 0 if it was never compacted. */
   readonly compactionSlot?: number | undefined
   /** All gaps that transactions or a restore have left in the log are below this offset. */
   readonly gapsBelow?: number | undefined
@@ -147,7 +147,7 @@ export class RangeSources {
     try {
       await Promise.race(known.map(([log, fromOffset]) => this.local(log)!.read({ ...bounds, fromOffset })))
     } catch (error) {
-      // The replica was stopped or trimmed, which the reply shows.
+      // Ignore expected errors, as from a stopped or trimmed replica. The read only served to wait; the reply reports the new state.
       if (!(error instanceof SynodError)) throw error
     } finally {
       endWaits()

@@ -17,7 +17,7 @@ type Placements = readonly PartitionPlacement[]
 
 /** The latest removal of records from a log that this broker has noticed. Each removal gets a new object, so compare by identity. */
 export interface Compaction {
-  /** The local replica's `compactionSlot` plus the reported one. Reads go to either replica, so a change of either matters. */
+  /** The sum of the local and the remote replica's `compactionSlot`. It changes when either compacts, as reads may go to either. */
   readonly slots: number
   /** The end of the log when the removal was noticed. All removed records are below this offset. */
   readonly gapsBelow: number
@@ -33,7 +33,7 @@ export class TopicRanges {
   /** By partition. Undefined if no replica has replied. */
   readonly #reported: (ReplicaRange | undefined)[] = []
   readonly #compactions = new Map<number, Compaction>()
-  /** By partition, the end of the gaps left by transactions. Unlike compaction, these never remove a record that a group has seen. */
+  /** By partition, the offset below which transactions left gaps. Unlike compaction, they never remove a record that a group has seen. */
   readonly #appendedGaps: number[] = []
   readonly #listeners = new Set<() => void>()
   readonly #watches = new Map<AbortController, Placements>()
@@ -60,7 +60,7 @@ export class TopicRanges {
     return isWhole || this.#sources.local(placement.group)?.isCurrent ? this.#rangeOf(placement) : undefined
   }
 
-  /** What an open transaction hides at the known end of the log. */
+  /** Describes the records at the end of the partition that readers cannot see yet because a transaction is open, if there are any. */
   heldBack(partition: number): HeldBack | undefined {
     const placement = this.#placements[partition]
     const local = placement && this.#sources.local(placement.group)

@@ -10,7 +10,7 @@ const READ_MAX = { records: 10_000, bytes: 4 * 1024 * 1024 }
 const CONCURRENT_MAX = 8
 const RETRY_MS = { min: 1_000, max: 2_000 }
 
-/** A queue tracks only the next few records of a busy key. This starts the task that looks up further ones before those run out. */
+/** Starts the background task that finds a key's next records in the log. With `order: key`, a queue tracks only a few records per key. */
 export function refillBacklogs(leadership: ShardLeadership): void {
   const step = async (group: ConsumerGroup): Promise<void> => {
     const outcomes: PromiseSettledResult<void>[] = []
@@ -74,7 +74,7 @@ async function findOffsets({ host, machine }: ShardLeadership, backlog: Backlog)
       if (hashes[index] === key && isSelected(group, batch, index)) offsets.push(batch.offsetOf(index))
     to = index < batch.recordCount ? batch.offsetOf(index) : batch.endOffset
     bytes += batch.byteLength
-    // A filter can take long, and batches from memory would never let the event loop turn.
+    // Yield to the event loop, because a filter can be slow, and reading cached batches never waits for I/O.
     if (group.selection?.filter !== undefined) await yieldTurn(host.clock)
   }
   return { to: Math.min(to, end), offsets }

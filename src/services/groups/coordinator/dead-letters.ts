@@ -20,8 +20,8 @@ const BATCH_RECORDS = 16
 const OWN_HEADER = /^synod-(from|attempts|reason)$/i
 
 /**
- * Copies parked records to the dead-letter topic of their group, and then dismisses them. A successor may repeat a copy,
- * so each has an idempotency key. A record that cannot be copied stays parked.
+ * Copies parked records to their group's dead-letter topic, then removes them from the group. Each copy has an idempotency key, because a
+ * new coordinator may repeat it after a failover. A record that cannot be copied stays parked.
  */
 export class DeadLetters {
   readonly #leadership: ShardLeadership
@@ -48,7 +48,8 @@ export class DeadLetters {
     if (target === undefined) throw new SynodError('topic-not-found', `There is no topic '${name}'.`)
     if (isCompacted(target.config)) throw new SynodError('invalid-config', `Topic '${name}' is compacted.`)
     const source = topics.withPartitions(group.topicId, group.partitions.length)
-    // Copy nothing while the topic is being restored: a resumed restore brings the parked records back, to be copied twice.
+    // Copy nothing while the topic is being restored. If the restore is interrupted and resumed, it loads the group's parked records from
+    // the backup again, and they would reach the dead-letter topic twice.
     requireWhole(source)
     const problem = whyCopyingStopped(owners, group.deadLetterOwner, source.name, name)
     if (problem !== undefined)
@@ -108,7 +109,7 @@ export class DeadLetters {
 
 export type DeadLetterObstacle = 'gone' | 'compacted' | { readonly whyForbidden: string }
 
-/** Why the group's dead letters are not copied. In a compacted target, dead letters with the same key would replace each other. */
+/** Why parked records cannot be copied to the dead-letter topic: it is missing, forbidden, or compacted (which could drop some). */
 export function deadLetterObstacle(
   { topics, owners }: CoordinatorHost,
   group: ConsumerGroup,

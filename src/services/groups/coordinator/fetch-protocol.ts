@@ -31,7 +31,7 @@ export interface FetchCall extends LeaseRequest, Sender {
 
 export interface Granted extends Lease {
   readonly kind: 'granted'
-  /** When the lease ends, on the local monotonic clock. In a reply, it is relative to the arrival of the call. */
+  /** When the lease ends, on the local monotonic clock. Between brokers, it is sent as the time after the request's arrival instead. */
   readonly endsMs: number
   readonly terms: LeaseTerms
 }
@@ -39,7 +39,7 @@ export interface Granted extends Lease {
 export type FetchOutcome =
   | Granted
   | { readonly kind: 'empty'; readonly why: WhyEmpty }
-  /** The caller must send the fetch again. If something is wrong, that attempt reports it. */
+  /** The calling broker must send the fetch again. This outcome carries no error: if one persists, the new fetch fails with it. */
   | { readonly kind: 'retry' }
 
 export const RETRY: FetchOutcome = { kind: 'retry' }

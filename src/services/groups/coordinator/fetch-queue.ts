@@ -13,14 +13,14 @@ import { CALL_SCAN_BYTES, type Lookahead } from './lookahead.ts'
 import type { Alarm } from '../../../replication/shards/shard-time.ts'
 import { recordTrims, type Removals } from './removals.ts'
 
-/** The pause before the next lease, if the keys of new records cannot be read. */
+/** With `order: key`, how long to wait before trying to lease again after reading the new records' keys from the log has failed. */
 const UNREADABLE_PAUSE_MS = 250
 /** With `order: key`, how often a fetch searches further records for a key that is not busy, before it yields to other fetches. */
 const KEY_SEARCHES_MAX = 8
-/** The fewest records per fetch when a large backlog is divided among workers. Smaller deliveries would only cost more entries. */
+/** The fewest records per fetch when a large backlog is split among workers. Smaller deliveries would only mean more log writes. */
 const BACKLOG_SHARE_MIN = 100
 
-/** The parts of a coordinator that detect gaps: `lookahead` among new records, and `removals` among waiting and parked ones. */
+/** The helpers that find offsets without a record: `lookahead` checks undelivered offsets, `removals` waiting and parked records. */
 export interface LogReaders {
   readonly lookahead: Lookahead
   readonly removals: Removals
@@ -31,7 +31,7 @@ interface Waiter {
   resolve(outcome: FetchOutcome): void
 }
 
-/** An entry in the queue. Repetitions of a request share it. */
+/** A fetch request waiting in the queue. Retries with the same request id join this entry instead of queuing again. */
 interface Place extends LeaseRequest {
   readonly waiters: Set<Waiter>
 }
@@ -89,7 +89,7 @@ export class FetchQueue {
     return machine.availability(this.#group, this.#logs(), time.atMs(), this.#partitions)
   }
 
-  /** Reads ahead until a record can be leased, within the bounds of one call. Undefined if the logs have no gaps. */
+  /** Scans past gaps for a record to lease, within a byte and time limit. Undefined if the group is paused or its logs have no gaps. */
   lookAhead(): Promise<void> | undefined {
     return this.#lookahead === undefined || this.#group.paused ? undefined : this.#catchUp()
   }
@@ -110,7 +110,7 @@ export class FetchQueue {
     return this.#lookahead?.leasable(this.#group, known) ?? known
   }
 
-  /** Undefined if the logs have no gaps for the group. */
+  /** The helper that scans past gaps. Undefined if it is not needed, because the group has no selection and its logs have no gaps. */
   get #lookahead(): Lookahead | undefined {
     return this.#group.selection !== undefined || this.ranges.hasGaps ? this.#readers.lookahead : undefined
   }
@@ -223,7 +223,7 @@ export class FetchQueue {
     const leadership = this.#leadership
     const group = this.#group
     const isKeyed = group.config.order === 'key'
-    // Keep reading ahead. Otherwise records that keep failing would occupy the workers, and no fetch would ever look for new ones.
+    // Keep scanning for new records. Otherwise retries of failing records could satisfy every fetch, and new ones would never be found.
     this.#lookahead?.readOn(group, this.wake)
     for (let search = 1, keyCount = this.#reserved + 2 * limit; ; search++, keyCount *= 8) {
       const before = isKeyed ? this.#positionSum() : 0
@@ -252,7 +252,7 @@ export class FetchQueue {
         this.#resolve(request, granted)
         return granted
       }
-      // If the lease has skipped records of busy keys, later records may have other keys.
+      // Try again if the lease only found records that must wait for an earlier one with their key. Later records may have other keys.
       const hasSkipped = isKeyed && this.#positionSum() > before
       if (hasSkipped) await this.lookAhead()
       if (!hasSkipped || search === KEY_SEARCHES_MAX || this.availability().records === 0) return undefined

@@ -18,7 +18,10 @@ import { lostAmong } from './lost-records.ts'
 import { Mailbox } from './mailbox.ts'
 
 export const WAITING_PER_GROUP_MAX = 10_000
-/** The most partition sets that a group's fetches may wait on, as each can cost a lease per record. Share consumers use one per broker. */
+/**
+ * A fetch can ask for a subset of the partitions; Kafka's share consumers use one subset per broker. This limits the distinct subsets that
+ * a group's fetches wait on, because each subset has its own queue, which may propose a lease for every new record.
+ */
 const PARTITION_SETS_MAX = 100
 
 /** Serves the fetches, acks and nacks of one shard. If a fetch must wait, its broker collects the outcome later from a `Mailbox`. */

@@ -42,7 +42,7 @@ export class GroupChores {
         this.#chores.delete(group)
         return undefined
       },
-      // Wake later: a listener runs inside the replica's turn, and reads from memory would never yield to the event loop.
+      // Defer each step, so that it never runs while the replica applies entries, and cached reads cannot block the event loop.
       onFree: () => clock.soon(() => chore.wake()),
       ...(pauseMs && { pauseMs }),
     })

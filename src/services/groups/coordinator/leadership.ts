@@ -57,7 +57,7 @@ export class ShardLeadership {
   readonly shardId: GroupId
   readonly machine: ShardMachine
   readonly time: ShardTime
-  /** Listeners run inside the replica's turn. `changed` also reports deleted groups. */
+  /** Emits synchronously while the replica applies log entries. `changed` also fires for a group that was deleted. */
   readonly events = new EventEmitter<{ applied: [entry: AppliedEntry]; changed: [group: ConsumerGroup] }>()
   readonly #shard: Shard
   /** Aborted with a 'no-leader' error when the leadership ends. */
@@ -108,7 +108,7 @@ export class ShardLeadership {
     if (this.appliedSlot < lastSlot) throw notLeader(undefined)
   })
 
-  /** Lets a read wait for a change that is on its way, but no longer than `waitMs`. Error: 'no-leader'. */
+  /** Polls until `isOver` returns true or `waitMs` has passed. Queries use it to await a background change. Error: 'no-leader'. */
   async waitUntil(isOver: () => boolean, waitMs: number): Promise<void> {
     const endMs = this.clock.nowMs() + waitMs
     for (
@@ -138,7 +138,7 @@ export class ShardLeadership {
     return found
   }
 
-  /** Finds a group and its topic without writing. It waits briefly for `TopicSync` to add new partitions, which may still be missing. */
+  /** Finds a group and its topic without writing. If the topic has grown, it waits briefly for the group to get the new partitions. */
   async view(key: GroupKey): Promise<{ readonly group: ConsumerGroup; readonly topic: Topic }> {
     const { group, topic } = await this.#withTopic(key)
     await this.waitUntil(

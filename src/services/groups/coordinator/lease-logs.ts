@@ -14,7 +14,7 @@ const HASHED_BYTES_MAX = 4 * 1024 * 1024
 
 const hashesByBatch = new WeakMap<CommittedBatch, readonly (number | null)[]>()
 
-/** The number of pending leases ahead of a new one, and the total number of records that all of them, with the new one, request. */
+/** `leases`: how many lease commands are already in flight. `records`: how many records those and the new command request in total. */
 interface Demand {
   readonly leases: number
   readonly records: number
@@ -31,7 +31,8 @@ export function usableLogs(
   let logs: readonly LogRange[] = known.filter(
     (log) => unreadCount(group, log) > 0 && group.partitions[log.partition]?.seekTo === undefined,
   )
-  // Drop leased partitions only if the list is too long, because an ack in the same entry may free one of them.
+  // Omit partitions that cannot be leased right now, but only if the list is too long. An ack that is applied just before this lease
+  // command, in the same log entry, may still free one of them.
   if (group.mode === 'ordered' && logs.length > countMax) {
     const at = time.atMs()
     logs = logs.filter((log) => machine.availability(group, [log], at).records > 0)
@@ -83,7 +84,7 @@ export async function withKeys(
   return keyed
 }
 
-/** Truncates the offset list of a log with gaps to what the pending leases can take. Each lease holds only a few offset ranges. */
+/** Shortens a log's list of leasable offsets to what the pending leases can take, given their limits on records and offset ranges. */
 export function withinReach(log: LogRange, demand: Demand): LogRange {
   const offsets = log.sparse?.offsets
   if (offsets === undefined) return log

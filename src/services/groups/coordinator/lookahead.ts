@@ -25,7 +25,7 @@ const RETRY_MS = 250
 
 /** The read-ahead result for one partition of a group: the offsets of its records, from the group's position up to `to`. */
 interface Window extends RecordsAhead {
-  /** The latest seek and compaction when reading began. The read-ahead offsets are discarded if either changes. */
+  /** With `compaction`, identifies the last seek and compaction before this read-ahead began. A later one invalidates its offsets. */
   readonly seekFence: number
   readonly compaction: Compaction | undefined
   from: number
@@ -60,7 +60,7 @@ export class Lookahead {
     return group.selection !== undefined || this.#rangesOf(group).hasGaps
   }
 
-  /** The bytes that were scanned for fetches since the last call. */
+  /** Returns and resets the count of bytes scanned for the group's fetches, so that each byte is reported in only one fetch reply. */
   takeUnpaid(group: ConsumerGroup): number | undefined {
     const byteCount = this.#unpaid.get(group)
     this.#unpaid.delete(group)
@@ -72,7 +72,7 @@ export class Lookahead {
     return log && this.#windowOf(group, log)
   }
 
-  /** Cuts each log with gaps down to the records that were found. */
+  /** Returns the log ranges to lease from. For a log with gaps, the range lists only the offsets at which reading ahead found a record. */
   leasable(group: ConsumerGroup, known: readonly LogRange[]): readonly LogRange[] {
     // Leave out partitions that were not added to the group yet, because nothing has been read ahead for them.
     return known
@@ -82,7 +82,8 @@ export class Lookahead {
         if (window === undefined) return log
         const { from, to, offsets, hashes } = window
         const { attempts, retryAt } = group.partitions[log.partition]!
-        // The failed record at the position is gone. Lease nothing until a `skip` command, which can count it as lost, passes it.
+        // The record that awaited a retry has been removed from the log. Lease nothing from this partition until a `skip` command moves the
+        // position past it, because that command decides whether the record counts as lost.
         if ((attempts > 0 || retryAt !== undefined) && offsets[0] !== from) return { ...log, end: from }
         const keys = group.config.order === 'key' ? { from, hashes } : undefined
         return { ...log, end: to, sparse: { from, offsets }, keys }
@@ -105,14 +106,14 @@ export class Lookahead {
   /** Reads ahead, then advances each partition's position to the first record found. Returns the number of bytes scanned. */
   async catchUp(group: ConsumerGroup, bytesMax: number, isEnough?: () => boolean): Promise<number> {
     const bytes = await this.look(group, bytesMax, isEnough)
-    // Skip twice, because the first call may only have awaited a `skip` command that was sent before the last read.
+    // Advance the positions twice: the first call may only have awaited an older `skip` command, which lacks the latest scan results.
     if ((await this.#skipAll(group)).length > 0) await this.#skipAll(group)
     return bytes
   }
 
   /**
    * Reads ahead until each partition has enough records or a limit is reached, and returns the bytes scanned. It submits no command. Only
-   * fetches pass `isEnough`, which stops the reading early and charges them for the scan.
+   * fetches pass `isEnough`: reading stops once it returns true, and the scanned bytes count against a client's quota.
    */
   async look(group: ConsumerGroup, bytesMax: number, isEnough?: () => boolean): Promise<number> {
     const { clock, signal } = this.#leadership
@@ -171,7 +172,7 @@ export class Lookahead {
       scanBytesMax: SCAN_BYTES_MAX,
     }
     const read = await host.log.readCommitted(topic, partition, to, limits).catch(ignoreExpected)
-    // Reads from memory would otherwise never let the event loop turn.
+    // Yield to the event loop, because a series of cached reads never waits for I/O and would block it.
     await yieldTurn(clock)
     window.readAtMs = clock.nowMs()
     window.hasFailed = read === undefined

@@ -6,7 +6,7 @@ import type { ConsumerGroup } from '../machine/state.ts'
 import type { RecordId } from '../port/status.ts'
 import type { ShardLeadership } from './leadership.ts'
 
-/** Tells the group that it has no records at these offsets. */
+/** Submits a `skip` command, which moves the group past offsets that hold no record for it, and counts any records lost there. */
 export async function skipGaps(
   leadership: ShardLeadership,
   group: ConsumerGroup,
@@ -16,7 +16,7 @@ export async function skipGaps(
   await leadership.submit({ kind: 'skip', group: group.id, gaps, lost })
 }
 
-/** The tried records in the gaps that were removed without a later record of their key replacing them. Error: 'topic-not-found'. */
+/** The lost records in `gaps`: those that a worker tried, and no newer record of their key replaced. Error: 'topic-not-found'. */
 export async function lostAmong(
   { host }: ShardLeadership,
   group: ConsumerGroup,
@@ -46,7 +46,7 @@ function triedIn(group: ConsumerGroup, [partition, first, count]: RecordRun): Re
   return offsets.map((offset) => ({ partition, offset }))
 }
 
-/** Whether a worker has tried the record. A current lease is not counted, because it is the one that found the record missing. */
+/** Whether a worker ever received this now missing record. Its current lease does not count, as that found nothing to deliver. */
 function wasTried({ state, attempts, delivery }: OpenRecord): boolean {
   return state === 'leased' ? attempts > 1 : state === 'parked' || attempts > 0 || delivery !== 0
 }

@@ -6,10 +6,13 @@ import type { ShardLeadership } from './leadership.ts'
 import { digestOf, TRUST_SHARE, type MemberBeat, type MemberId, type MemberState } from './member-messages.ts'
 import type { Alarm } from '../../../replication/shards/shard-time.ts'
 
-/** The shortest interval between checks for expired members. One command removes all that are found; the next check retries it. */
+/** The shortest interval between checks for expired members. If removing them fails, the next check tries again. */
 const SWEEP_MS_MIN = 100
 const SWEEPS_PER_LEASE = 4
-/** A release deadline unknown to the member is extended below this fraction of a lease, so that `TRUST_SHARE` always remains. */
+/**
+ * If a member has not yet learnt of its deadline to release a partition, the deadline is extended once less than this fraction of a lease
+ * is left. It exceeds `TRUST_SHARE`, the fraction for which a client keeps working without news from its broker.
+ */
 const POSTPONE_SHARE = 0.8
 
 interface Lease {
@@ -18,7 +21,7 @@ interface Lease {
   heardAtMs: number
   /** When the client will stop working on its partitions, on the `ranMs` clock. Infinity until its broker reports that time. */
   trustEndMs: number
-  /** The member's count of leased records. Like `seen`, it comes from the last heartbeat. */
+  /** How many unacknowledged records the member held, according to its last heartbeat. */
   leased: number
   seen: number
   isProven: boolean
@@ -168,7 +171,7 @@ export class MemberLeases {
   }
 }
 
-/** When to remove a silent member. This can be after its lease, as a client that misses `revoked` works on for half a lease. */
+/** When to remove a silent member: up to half a lease after its lease ends, as a client unaware of the expiry may work that long. */
 function removalMs({ heardAtMs, trustEndMs }: Lease, leaseMs: number): number {
   const leaseEndMs = heardAtMs + leaseMs
   return Math.max(leaseEndMs, Math.min(trustEndMs, leaseEndMs + TRUST_SHARE * leaseMs))

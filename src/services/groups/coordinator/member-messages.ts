@@ -24,7 +24,7 @@ export type MemberState = MemberView | 'expiring' | 'gone' | 'replaced' | 'fence
 export interface MemberBeat extends MemberId {
   /** A hash (`digestOf`) of the last state that the member received. The coordinator replies early if the state differs. */
   readonly seen: number
-  /** A `silent` client's lease is not renewed. A `proven` client was active well after joining, and a `new` one not yet. */
+  /** `silent`: unresponsive, so its lease is not renewed. `proven`: showed a sign of life well after joining. `new`: has not yet. */
   readonly client: 'silent' | 'new' | 'proven'
   /** How many records the client has received and not acknowledged yet. It is only displayed. */
   readonly leased: number
@@ -34,7 +34,7 @@ export interface MemberBeat extends MemberId {
 
 export interface MemberHeartbeat {
   readonly broker: number
-  /** The id of the coordinator that last replied. A different one replies at once, as the failover has used up lease time. */
+  /** The id of the coordinator that last replied. After a failover, the new one sees the mismatch and replies at once to renew leases. */
   readonly coordinator: string | undefined
   readonly waitMs: number
   readonly members: readonly MemberBeat[]

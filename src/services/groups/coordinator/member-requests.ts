@@ -18,7 +18,6 @@ import {
 /** A removed member that is still connected has this long to stop before its partitions move. */
 const REMOVAL_GRACE_MS = 2_000
 
-/** Serves the requests about members at the coordinator. */
 export class MemberRequests {
   readonly leases: MemberLeases
   readonly #leadership: ShardLeadership
@@ -45,7 +44,8 @@ export class MemberRequests {
     try {
       await this.#leadership.submit({ kind: 'join', ...id, isResumed })
     } catch (error) {
-      // Another process joined under this name between two attempts of this join. The reply tells the member if it is fenced.
+      // Ignore 'member-fenced', which a retried join gets if another process has since joined under the same name. The reply below carries
+      // the member's state, and so reports whether it is fenced.
       if (!hasCode(error, 'member-fenced')) throw error
     }
     this.leases.hear([{ ...id, client: 'new', leased: 0, seen: 0 }])
@@ -87,7 +87,8 @@ export class MemberRequests {
     ])
     const command = { kind: 'commit', group: group.id, member } as const
     const { fenced } = await leadership.submit({ ...commit, ...command })
-    // Release each failed partition whose fencing token has not changed, because the client has stopped and awaits a new token.
+    // After reporting a failed record, the client stops reading that partition until it gets a new fencing token. If the commit did not
+    // issue one, release the partition, so that it is assigned again with a new token.
     const release = failed.filter(({ partition, fence }) => group.partitions[partition]?.fence === fence)
     if (release.length > 0) await leadership.submit({ ...command, release })
     return fenced
@@ -127,7 +128,7 @@ export class MemberRequests {
     return beats.some((beat) => digestOf(this.leases.stateOf(beat)) !== beat.seen)
   }
 
-  /** Builds a reply after all proposed entries are applied. An unapplied one could contain a deadline that is already running. */
+  /** Builds a reply with the members' states. It first awaits all proposed entries, as one may set a deadline that a member must know. */
   async #reply(members: readonly MemberId[], heldMs: number): Promise<MemberReply> {
     const leadership = this.#leadership
     await leadership.flush()

@@ -45,12 +45,12 @@ export class Removals {
     })
   }
 
-  /** Starts the work in the background, if there is any. */
+  /** Starts a background task, if one is needed, that drops the group's unfinished records that are no longer in the log. */
   check(group: ConsumerGroup): void {
     this.#chores.check(group)
   }
 
-  /** Records the removals now, for a caller that changes the group anyway. */
+  /** Drops the group's records that are no longer in the log, right now. This writes, so it is only for requests that write anyway. */
   async record(group: ConsumerGroup): Promise<void> {
     await recordTrims(this.#leadership, group, this.#rangesOf(group).known())
     if (this.#hasUnchecked(group)) await this.#sweepsOf(group).run()
@@ -61,7 +61,7 @@ export class Removals {
     return this.#restMs(group) === 0 ? this.#sweepsOf(group).run().catch(ignoreExpected) : undefined
   }
 
-  /** Waits briefly for the background work without starting any, so that a read-only caller sees the effect of its own trim. */
+  /** Waits briefly for the background task to drop deleted records from the group, so that a query right after a trim reflects it. */
   awaited(group: ConsumerGroup): Promise<void> {
     const isOver = () =>
       this.#chores.hasFailed(group) || !(this.#hasTrims(group) || this.#hasUnchecked(group))

@@ -55,7 +55,7 @@ export interface CreateCommand extends DeadLetterOwnership {
   readonly partitions: number
   /** The initial positions. Partitions that are not listed start at offset 0. */
   readonly starts: readonly GroupPosition[]
-  /** For a group from a backup. */
+  /** Set if the group is restored from a backup: whether it was paused, and its encoded unfinished records. */
   readonly restored?: { readonly paused: boolean; readonly progress?: string | undefined } | undefined
 }
 
@@ -75,9 +75,9 @@ export interface LeaseCommand extends ToGroup<'lease'> {
   readonly request: string
   readonly worker?: string | undefined
   readonly limit: number
-  /** Retries come only from these partitions. Default: all. */
+  /** Records that are due for a retry are leased only from these partitions. Default: all. */
   readonly partitions?: readonly number[] | undefined
-  /** New records come only from these partitions. */
+  /** The partitions from which records may be leased for the first time, each with the offset range of its log. */
   readonly logs: readonly LogRange[]
 }
 
@@ -89,7 +89,7 @@ export interface SettleCommand extends ToGroup<'settle'>, Pick<Settlement, 'rest
   readonly ack?: readonly RecordRun[] | undefined
   readonly nack?: readonly (RecordId & Failure)[] | undefined
   readonly release?: readonly RecordRun[] | undefined
-  /** The command has no effect if the lease was requested twice, because the other call may have delivered the records. */
+  /** Ignore this command if the client retried the fetch that created the delivery, as the retry may have delivered these records. */
   readonly unlessRepeated?: boolean | undefined
   /** Offsets that turned out to have no record. They are skipped as by a `SkipCommand`, after the rest of this command. */
   readonly gaps?: readonly RecordRun[] | undefined
@@ -137,7 +137,7 @@ export interface LeaveCommand extends ToGroup<'leave'> {
    * until its lease ends or a `left` follows. `draining`: it stays until `left`, and is asked to release all partitions.
    */
   readonly why: 'left' | 'expired' | 'removed' | 'draining'
-  /** For `removed`: the time since the last heartbeat, which shortens the wait. */
+  /** If `why` is `removed`: the time since the member's last heartbeat. Its partitions stay blocked only for the rest of its lease. */
   readonly silentMs?: number | undefined
 }
 
@@ -168,9 +168,9 @@ export interface RecoverCommand {
   readonly kind: 'recover'
   readonly topics: readonly {
     readonly topicId: string
-    /** The new log ends of the recovered partitions. If omitted, no position moves, but all get a new producer id for outputs. */
+    /** The partitions' new log ends. If omitted, positions stay, but workers still get new producer ids for writing their results. */
     readonly ends?: readonly GroupPosition[] | undefined
-    /** A group ignores a repetition with the same term. */
+    /** The id of the topic's new term. A group that has already applied a `recover` command for this term ignores another. */
     readonly term?: string | undefined
   }[]
 }
@@ -219,7 +219,7 @@ export interface Lease {
   readonly attempts: readonly number[]
   /** The delivery has a single record, which is suspected of crashing its workers. */
   readonly isIsolated: boolean
-  /** An earlier command created the delivery, so another call may have handed it to the client. */
+  /** The fetch is a retry and got its existing delivery back, so the client may already have received these records. */
   readonly isRepeat: boolean
 }
 

@@ -65,7 +65,7 @@ export class KeyBacklogs {
     const partition = group.partitions[index]
     const backlog = partition?.backlogs?.get(key)
     if (partition === undefined || backlog?.from !== from) return
-    // Skip offsets that are already tracked. After a restore from a backup that can happen, even under another key.
+    // Skip offsets that the group already tracks as unfinished records. A group restored from a backup can have some, under any key.
     const found = [...new Set(offsets)].filter(
       (offset) => offset >= from && offset < partition.next && partition.records?.get(offset) === undefined,
     )
@@ -73,12 +73,13 @@ export class KeyBacklogs {
     for (const offset of opened) state.setRecord(partition, offset, { ...UNTRIED, time: state.now, key })
     backlog.count -= opened.length
     const next = found[opened.length] ?? to
-    // Keep the backlog until its last offset. A replica that has not compacted yet can return records that were never counted.
+    // Keep the count above 0 until the backlog's last offset is reached. It can run out early if the records were counted on a compacted
+    // replica, but are now read from one that has not compacted yet and so has more.
     if (next <= backlog.last) backlog.count = Math.max(1, backlog.count)
     this.#moveTo(backlog, next)
   }
 
-  /** Moves each key's backlog up to the log start. Its trimmed records are counted later, when it ends with records missing. */
+  /** After a trim, advances each key's backlog to the new log start. Trimmed records count as lost only once the backlog is drained. */
   trim({ backlogs, start }: GroupPartition): void {
     for (const backlog of backlogs?.values() ?? []) {
       if (backlog.from >= start) continue

@@ -85,7 +85,7 @@ export class GroupMembership {
       if (partition === undefined) fenced.add(claim.partition)
       return partition
     }
-    // Validate the releases first, because a failure below raises the fencing token, which would make them look stale.
+    // Check the releases' fencing tokens first. Applying a failed record below issues a new token, which would make them look stale.
     const released = release.map(claimed)
     for (const position of positions) {
       const partition = claimed(position)
@@ -100,7 +100,8 @@ export class GroupMembership {
       // Count the failure only if the record is unfinished. A transaction whose response was lost may have acknowledged it.
       if (failure.offset === partition.next)
         partitions.fail(partition, { ...failure, as: failure.isReleased === true ? 'released' : 'failed' })
-      // Always issue a new fencing token, which the member waits for. It also makes a repeat stale, so the failure counts once.
+      // Always issue a new fencing token, because a member that reports a failed record pauses the partition until it gets one. A retry of
+      // this commit then carries a stale token, so the failure is not counted twice.
       partitions.raiseFence(partition, 'failed')
     }
     for (const partition of released) if (partition !== undefined) partitions.free(partition)
@@ -137,7 +138,7 @@ export class GroupMembership {
     }
   }
 
-  /** Rebalances groups with KIP-848 members. Call it once per entry: it spans all their topics, too much for each of 500 commands. */
+  /** Rebalances groups with KIP-848 members. That visits all their topics, so call it once per log entry, not after each command. */
   rebalanceKafkaGroups(): void {
     if (this.#kafkaNames.size === 0) return
     for (const name of [...this.#kafkaNames].sort())
@@ -189,7 +190,6 @@ export class GroupMembership {
   }
 }
 
-/** Whether the group has a member that uses Kafka's KIP-848 protocol. */
 export function includesKafkaConsumer({ members }: ConsumerGroup): boolean {
   for (const { kafka } of members.values()) if (kafka !== undefined) return true
   return false

@@ -39,7 +39,7 @@ interface Lane {
 
 const ascending = (a: number, b: number): number => a - b
 
-/** The leased, waiting and parked records of one partition. Its indexes do not depend on the order in which the records changed. */
+/** The leased, waiting and parked records of one partition. The same records give the same lookup results, in whatever order added. */
 export class OpenRecords {
   readonly counts = { leased: 0, waiting: 0, parked: 0 }
   /** The offsets of the waiting records that no record of their key holds up, by due time. */

@@ -29,7 +29,7 @@ export class OrderedDeliveries {
     )
   }
 
-  /** Whether records wait for the end of a transaction, and not for a worker that has their partition. */
+  /** Whether the partition has unread records and no worker, but cannot be leased because an open transaction may move its position. */
   #isHeldBack(group: ConsumerGroup, log: LogRange): boolean {
     const partition = group.partitions[log.partition]
     if (partition === undefined || partition.stagedCount === 0) return false
@@ -167,7 +167,7 @@ export class OrderedDeliveries {
   #endOrExtend(delivery: Delivery, { extend = false }: SettleCommand): number | undefined {
     const partition = partitionOf(delivery)
     if (partition.next >= partition.leaseEnd) this.#partitions.free(partition)
-    // Do not extend a delivery while the group has members. They have priority, and so wait for one lease at most.
+    // Do not extend a fetching worker's lease once members have joined. Members have priority, and get the partition when it expires.
     else if (extend && !this.#hasMembers(delivery.group)) return this.#state.extend(delivery)
     return undefined
   }

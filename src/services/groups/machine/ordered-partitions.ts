@@ -119,8 +119,8 @@ export class OrderedPartitions {
   }
 
   /**
-   * Charges an attempt to the record at the position, if the owner died while holding records. That may be the wrong record: acks can get
-   * lost in a crash, or the cause can be in another partition. So it is parked only if the owner held no other record.
+   * Counts a failed attempt for the partition's next record if its owner died while holding records. That record may not be the cause: its
+   * ack may have been lost, or another partition's record crashed the owner. So it is parked only if the owner held no other record.
    */
   countSilence(partition: GroupPartition): void {
     const { silence, group, next, attempts } = partition
@@ -162,7 +162,7 @@ export class OrderedPartitions {
     this.skipTo(partition, partition.start)
   }
 
-  /** Handles the loss of the records from `end` on. A position up to `end` stays, along with Kafka's committed offset and metadata. */
+  /** Moves the position back to `end` after the log has lost its tail. A position not beyond `end` stays, as does its Kafka commit. */
   truncate(partition: GroupPartition, end: number): void {
     const { next, isUnset } = partition
     if (next > end) this.#restartAt(partition, end)
@@ -174,10 +174,11 @@ export class OrderedPartitions {
     this.skipTo(partition, partition.start)
   }
 
-  /** Applies a Kafka offset commit. Unless it is from the owner, it acts as a seek if it moves back or a worker has the partition. */
+  /** Applies a Kafka offset commit. A non-owner's commit acts as a seek if it moves backwards or another worker holds the partition. */
   store(partition: GroupPartition, offset: number, isByOwner: boolean): void {
     const { next, isUnset, storedOffset = Infinity } = partition
-    // A trim or gap has already moved the position past this offset, and counted the records. Only remember the commit.
+    // The position is already past this offset, because it skipped trimmed records or a gap that the consumer has not reached yet. Store
+    // the commit without moving the position back, or those offsets would be counted as lost or skipped again.
     if (offset >= storedOffset && offset < next && !isUnset) {
       partition.storedOffset = offset
       return this.#state.save(partition)

@@ -94,7 +94,7 @@ export function inTurn({ turn, partitions }: ConsumerGroup, logs: readonly LogRa
   return logs.toSorted((a, b) => distance(a) - distance(b))
 }
 
-/** Where the group's next new record is looked for. The group need not have the partition yet. */
+/** The offset from which the group reads new records: its position or the log start, whichever is higher. Works for new partitions too. */
 export function positionIn(group: ConsumerGroup, { partition, start }: LogRange): number {
   return Math.max(start, group.partitions[partition]?.next ?? 0)
 }

@@ -8,7 +8,7 @@ import type { ShardState } from './shard-state.ts'
 import type { Delivery, ConsumerGroup, GroupPartition } from './state.ts'
 import type { Availability } from './views.ts'
 
-/** How often a group that a full shard blocks checks again. It gets no event when other groups free capacity. */
+/** How often a group rechecks while its shard is at the limit of unfinished records. No event reports that other groups freed some. */
 const FULL_SHARD_POLL_MS = 1_000
 /** The rate limiter lets a group catch up on this much unused time, because workers do not fetch at exact moments. */
 const RATE_SLACK_MS = 100
@@ -54,7 +54,8 @@ export class QueueLeases {
       const count = partition?.seekTo === undefined ? unreadCount(group, log) : 0
       unread += count
       if (count === 0) continue
-      // Count one record as available even in a full partition if the lease will drop trimmed records, which may free capacity.
+      // A partition at its limit of unfinished records normally offers no new ones. If its log was trimmed, report one anyway: that
+      // triggers a lease command, which drops the trimmed records and so may free capacity.
       const mayGetRoom = partition?.records !== undefined && log.start > partition.start
       fresh += Math.min(count, this.#state.roomForNew(group, partition) || Number(mayGetRoom))
     }
@@ -118,7 +119,7 @@ export class QueueLeases {
     const keyless = leased(UNTRIED, draft)
     let index = sparse === undefined ? first - (keys?.from ?? 0) : lowerBound(sparse.offsets, first)
     let offset = sparse === undefined ? first : (sparse.offsets[index] ?? end)
-    // Each record uses at most one unit of capacity, so capacity is measured again only when it may have run out.
+    // `room` is how many more unfinished records are allowed. Each iteration adds at most one, so it is recomputed only at 0.
     for (let room = 0; offset < end && draft.remaining > 0; room--) {
       if (room <= 0) room = state.roomForNew(group, partition)
       if (room <= 0) break
@@ -160,7 +161,10 @@ function intervalMs({ config }: ConsumerGroup): number {
   return 1_000 / config.ratePerSecond!
 }
 
-/** When the rate limit allows the next attempt. The catch-up time is rounded down to whole intervals, so a low rate stays exact. */
+/**
+ * When the rate limit allows the next attempt. That may be up to `RATE_SLACK_MS` in the past, so that a group can make up for unused time.
+ * This allowance is rounded down to whole intervals between attempts, so a low rate gets none and stays exact.
+ */
 function rateStartAt(group: ConsumerGroup, at: number): number {
   return Math.max(group.rateAt, at - RATE_SLACK_MS + (RATE_SLACK_MS % intervalMs(group)))
 }

@@ -63,7 +63,7 @@ export class QueueRecords {
     return { settled, lost, expiresAt }
   }
 
-  /** Applies one record's ack, nack or release. Returns false if the delivery has lost the record; a repeat returns true again. */
+  /** Applies one record's ack, nack or release. Returns false if the delivery has lost the record. Retrying a success returns true. */
   settleRecord(
     group: ConsumerGroup,
     delivery: number,
@@ -127,7 +127,7 @@ export class QueueRecords {
       count++
       const partition = group.partitions[id.partition]!
       const isTrimmed = id.offset < partition.start
-      // Reset the expiries, so that an extension cannot revive the record.
+      // Reset `expiries`. Otherwise the record would look merely expired, and its worker could regain it by extending the lease.
       state.setRecord(
         partition,
         id.offset,
@@ -195,14 +195,14 @@ export class QueueRecords {
     else this.#state.save(partition)
   }
 
-  /** Forgets the records from `end` on, and waits for no lease, because those records are lost. A waiting seek takes effect first. */
+  /** Drops the records from `end` on, which the log has lost, without waiting for their leases. Any pending seek is completed first. */
   truncate(partition: GroupPartition, end: number): void {
     this.finishSeek(partition)
     partition.seekTo = Math.min(partition.next, end)
     this.finishSeek(partition)
   }
 
-  /** Drops untried records that wait for their key. They lie below the position, but a seek to that position must skip them too. */
+  /** For a seek to the current position: drops earlier records that were never tried because they wait behind one with the same key. */
   skipUntried(partition: GroupPartition): void {
     this.#backlogs.seek(partition, Infinity)
     this.#state.closeRecords(
@@ -211,7 +211,7 @@ export class QueueRecords {
     )
   }
 
-  /** Completes a pending seek. It takes the affected records from any delivery still holding them, as that may keep being extended. */
+  /** Completes a pending seek. Affected records that are still leased are taken away, since a worker could extend its lease forever. */
   finishSeek(partition: GroupPartition): void {
     const state = this.#state
     const { group, index, seekTo } = partition
@@ -240,7 +240,7 @@ export class QueueRecords {
     return mode === 'queue' ? Math.max(0, ...partitions.map(({ releaseBy = now }) => releaseBy - now)) : 0
   }
 
-  /** Moves the position to the end of a gap, unless a seek is pending, which compares its target with the unchanged position. */
+  /** Moves the position past a gap. Does nothing while a seek is pending, as the position decides whether that goes forward or back. */
   skipGap(partition: GroupPartition, end: number): void {
     if (partition.seekTo !== undefined) return
     partition.group.counters.skipped += end - partition.next

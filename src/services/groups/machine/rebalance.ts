@@ -1,10 +1,13 @@
-// Decides which member of an ordered group should own which partition. A member must release the others by a deadline, and only
-// free partitions are assigned.
+// Decides which member of an ordered group should own which partition. A partition that must move is assigned to its new owner only once it
+// is free. Its current owner gets a deadline to release it.
 import type { Assignor } from '../port/kafka-consumers.ts'
 import type { OrderedPartitions } from './ordered-partitions.ts'
 import type { ConsumerGroup, GroupPartition, StoredMember } from './state.ts'
 
-/** The cost limit of each pass that moves extra partitions between members. 0: free, 1: a release has begun, 2: needs a new release. */
+/**
+ * `evenOutTopics` makes one pass per element, and reassigns only partitions whose move costs at most that much. A move costs 0 if the
+ * member does not own the partition yet, 1 if it is already releasing it, and 2 if it would have to be asked to.
+ */
 const MOVE_COSTS = [0, 1, 2, 2]
 
 interface Share {
@@ -80,7 +83,10 @@ function planOf(group: ConsumerGroup): Plan {
   return { group, base, shares }
 }
 
-/** Shifts each topic's leftover partitions to less loaded members, cheapest move first. Otherwise one would get all 1-partition topics. */
+/**
+ * Balances the members' total loads across topics. Where a topic's partitions do not divide evenly, the extra ones go to less loaded
+ * members, least disruptive move first. Otherwise the same member would get every single-partition topic.
+ */
 function evenOutTopics(plans: readonly Plan[]): void {
   const loads = new Map<string, number>()
   const loadOf = ({ member }: Share) => loads.get(member.name) ?? 0

@@ -5,7 +5,7 @@ import type { Delivery, ConsumerGroup, GroupPartition } from './state.ts'
 
 export interface ShardMoment {
   readonly at: number
-  /** The same moment in epoch milliseconds. */
+  /** The wall-clock time, in epoch milliseconds, that corresponds to the shard time `at`. */
   readonly wallMs: number
   /** The high watermark of a partition, if it is known. */
   readonly endOf: (partition: number) => number | undefined
@@ -63,7 +63,7 @@ function viewOf(
   }
 }
 
-/** Describes an ordered partition's next record, or undefined if untried. Members commit only positions, so they have no start time. */
+/** Describes an ordered partition's next record; undefined if untried. `leasedAtMs` is unknown for members, which report only positions. */
 function atPosition(
   { group, index: partition, next: offset, fence, owner, attempts, reason, retryAt }: GroupPartition,
   moment: ShardMoment,

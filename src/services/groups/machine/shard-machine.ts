@@ -43,7 +43,7 @@ export interface AppliedEntry {
   readonly results: readonly ResultOf[]
   /** The groups that a command or a deadline changed, including deleted ones. */
   readonly changed: ReadonlySet<ConsumerGroup>
-  /** The changed groups whose members may see something new, apart from positions. */
+  /** The groups in which something changed that members must learn of, such as their assignments. Progress alone does not count. */
   readonly reassigned: ReadonlySet<ConsumerGroup>
   /** The Kafka groups and members that changed, including deleted and replaced ones. */
   readonly kafkaChanged?: ReadonlySet<KafkaEntity> | undefined
@@ -191,7 +191,7 @@ export class ShardMachine extends RowMachine<AppliedEntry> {
     if (kind !== ENTRY_KIND.DATA) return NO_COMMANDS
     const { at, wallMs, commands } = decodeEntry(body)
     const { state } = this.#parts
-    // Always flag the group rows as changed. They track which of them are dirty themselves, and nearly every entry changes some.
+    // Always mark the groups' stored state as changed, as nearly every entry changes it. It tracks by itself which rows need writing.
     this.stored.noteChange(this.#parts.rows)
     state.changed = new Set()
     state.reassigned = new Set()
@@ -310,7 +310,7 @@ export class ShardMachine extends RowMachine<AppliedEntry> {
   #settle(group: ConsumerGroup, command: SettleCommand): ResultOf<'settle'> {
     const { state, deliveries } = this.#parts
     if (command.unlessRepeated === true) {
-      // Ignore the command for an expired delivery too, because it is no longer known whether its fetch was repeated.
+      // This command must be ignored if the delivery's fetch was retried. For an expired delivery that is unknown, so ignore it too.
       const delivery = state.deliveryOf(group, command.delivery)
       if (delivery === undefined || delivery.wasRepeated)
         return { settled: 0, lost: [], expiresAt: undefined }

@@ -15,7 +15,7 @@ import {
   type GroupPartition,
 } from './state.ts'
 
-/** Derives an unused id from the clock. A shard issues fewer than `perMs` ids per millisecond, and `max` fits a token's 48 bits. */
+/** After data loss, ids restart at the epoch time times `perMs`, a rate that no shard reaches. `max` keeps ids within 48 bits. */
 const SERIALS_BY_TIME = { perMs: 32, max: 2 ** 47 }
 
 /** Unfinished records are stored in one row per this many consecutive offsets. The number is part of the stored format. */
@@ -85,7 +85,7 @@ export class ShardState {
     return [...(this.named.get(name) ?? [])].sort((a, b) => a.id - b.id)
   }
 
-  /** Advances the id counter to a value derived from the clock, past any ids that a backup or an empty shard does not know of. */
+  /** Raises the id counter to a value derived from the clock, so that ids issued before a data loss or a restore are not reused. */
   passLostSerials(): void {
     const { perMs, max } = SERIALS_BY_TIME
     this.serial = Math.max(this.serial, Math.min(max, Math.floor(this.wallMs) * perMs))
@@ -254,8 +254,9 @@ export class ShardState {
   }
 
   /**
-   * How many new records of this partition the group may start. Each key's backlog reserves one, or new records would starve it. The last
-   * tenth of `openMax` is for partitions below their even share, so that one whose records all fail cannot stop the rest.
+   * How many new records of this partition the group may start within its limit on unfinished records (`openMax`). One place is reserved
+   * for each key with a `Backlog`, so that new records cannot starve it. The last tenth of the limit is reserved for partitions that use
+   * less than an even share, so that a partition whose records all fail cannot stop the rest.
    */
   roomForNew(group: ConsumerGroup, partition: GroupPartition | undefined): number {
     const { config, partitions, backlogCount } = group

@@ -32,7 +32,7 @@ export interface ConsumerGroup {
   /** The partition that the next lease tries first. */
   turn: number
   usedAtMs: number
-  /** Until then, a member may rely on the lease that it got before `leaseMs` was lowered. */
+  /** After `leaseMs` was lowered: the shard time until which a member may still rely on a lease of the former, longer duration. */
   longLeaseEndsAt: number
   /** Retries filled the last lease, so the next one begins with new records. */
   isNewFirst: boolean
@@ -82,7 +82,7 @@ export interface GroupPartition {
   cause: FenceCause
   /** The name of the member that owns the partition. If a delivery holds it instead, `fence` is that delivery's id. */
   owner: string | undefined
-  /** The instance or delivery that has lost the partition, but may work on it until `releaseBy`. */
+  /** The id of the member instance or delivery from which the partition was taken. Its worker may keep running until `releaseBy`. */
   formerHolder: string | number | undefined
   /** The end of the leased offsets. The delivery whose id equals `fence` may acknowledge those below it, even after it expired. */
   leaseEnd: number
@@ -162,7 +162,7 @@ export interface Delivery {
   /** The worker's name, which is shown to operators. */
   readonly worker: string | undefined
   expiresAt: number
-  /** Its lease command came again, so more than one call may have handed it to the client. */
+  /** The fetch that created this delivery was retried, so either attempt may have returned the records to the client. */
   wasRepeated?: true | undefined
   /** The records that an operator has parked during this lease. The worker still believes that it holds them. */
   taken?: readonly RecordRun[] | undefined

@@ -7,7 +7,7 @@ import type { WhyEmpty } from './commands.ts'
 export interface Availability {
   /** At most this many records can be leased, capped at `recordsPerDelivery`. */
   readonly records: number
-  /** At most this many lease commands get records. In ordered mode, it is the number of free partitions with records. */
+  /** The most fetches that could get records now. In ordered mode, this is the number of free partitions with records. */
   readonly deliveries: number
   /** Set if `records` is 0. */
   readonly why: WhyEmpty | undefined

@@ -69,8 +69,9 @@ function claimsOf({ positions = [], failed = [], release = [], extend = [], sile
 }
 
 /**
- * How many of the queued commits can share a request. Merging stops after a failure or release, as the machine applies positions first. It
- * also stops before a second fencing token for a partition, as stale tokens are reported only by partition.
+ * How many of the queued commits can share a request. A commit with a failure or release must come last, because the state machine applies
+ * all positions of a request first, which would reorder them. A request also carries only one fencing token per partition, because the
+ * reply names only the partition of a stale token.
  */
 function mergeableCount(queued: readonly Queued[]): number {
   const fences = new Map<number, number>()
@@ -85,7 +86,10 @@ function mergeableCount(queued: readonly Queued[]): number {
   return queued.length
 }
 
-/** Merges commits, keeping each partition's highest position. One before a trim (`logStart`) stays too: lost records start there. */
+/**
+ * Merges commits, keeping each partition's highest position. If a commit skips trimmed records (`logStart`), the position before it is kept
+ * too. Otherwise records that were finished before the trim would be counted as lost.
+ */
 function merge(batch: readonly Queued[]): MemberCommit {
   const positions = []
   const latest = new Map<number, { fence: number; nextOffset: number }>()

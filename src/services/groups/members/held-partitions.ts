@@ -18,7 +18,7 @@ interface Parts {
   /** Undefined after the member has ended, which can happen inside any event. */
   listener(): MemberListener | undefined
   sourceOf(owned: OwnedPartition): string
-  /** The coordinator's replies are overdue, so a deadline that passes here may not have passed there. */
+  /** Whether the coordinator's replies are overdue. If so, it may have extended a deadline without this broker knowing. */
   isCutOff(): boolean
   /** How long the client would still rely on its partitions if it received nothing more. */
   trustMs(): number
@@ -41,7 +41,7 @@ export class HeldPartitions {
   /** The last fencing token announced to the client, by partition. The same token is never announced again after `revoked`. */
   readonly #lastFences = new Map<number, number>()
   #leaseEndMs = 0
-  /** Until then, a client that has missed `revoked` may still work on the partitions. */
+  /** The time until which the client may still work on revoked partitions, if the `revoked` event did not reach it. */
   #trustEndMs = 0
   #timer: Timer | undefined
 
@@ -49,7 +49,7 @@ export class HeldPartitions {
     this.#parts = parts
   }
 
-  /** Applies the coordinator's list of owned partitions, made no earlier than `viewedAtMs`. Both times are on this broker's clock. */
+  /** Applies the coordinator's list of the member's partitions, built at or after `viewedAtMs`. All times are on this broker's clock. */
   update(owned: readonly OwnedPartition[], viewedAtMs: number, leaseEndMs: number): void {
     this.#revokeMissing(owned)
     // Check the old deadlines first: after a pause of this process, a reply can be handled before an overdue timer.
@@ -98,7 +98,8 @@ export class HeldPartitions {
       const known = this.#held.get(partition)
       if (known?.givenUp !== undefined) continue
       if (known === undefined && !this.#isUsable(own, releaseByMs - nowMs)) {
-        // Release it for the client: a revoked partition needs a new fencing token, and one in retry backoff can move at once.
+        // Release the partition on the client's behalf in two cases. If it must move and only waits for a retry, it can move at once. If it
+        // stays with this member but this broker has revoked it, releasing gets it the new fencing token that the client needs.
         if (own.isBackingOff ? !isKept : isKept) unused.push({ partition, fence })
         continue
       }

@@ -20,13 +20,12 @@ import {
 } from './shard-heartbeats.ts'
 
 const INTERVAL_MS_MAX = 10_000
-/** A renewal is due while this much of the lease is left, so that even the shortest lease outlasts an election. */
+/** Leases are renewed while at least this much time is left, so that even the shortest one survives a coordinator election. */
 const FAILOVER_MS = 3_000
 /** A sign of life this long after the join shows that the join was not the delayed request of a dead process. */
 const PROOF_MS = 2_000
 const COMMIT_RETRIES_MS_MAX = 30_000
 
-/** A successful join. */
 export interface AcceptedJoin {
   readonly id: MemberId
   readonly sentAtMs: number
@@ -122,7 +121,8 @@ export class LocalMember implements GroupMember, Beating {
   beat(): MemberBeat {
     const leased = this.#listener?.leasedCount() ?? 0
     const client = this.#client()
-    // A client silent past its lease has stopped: it is receiving nothing, and would get `revoked` before any later frame.
+    // A client that is still silent when its lease ends counts as stopped. It is evidently receiving nothing, which makes it stop by
+    // itself. If its connection recovers, it reads the `revoked` event before any later frame.
     const hasStopped = client === 'silent' && this.#link.clock.nowMs() >= this.#leaseEndMs
     return {
       ...this.#id,
@@ -133,7 +133,10 @@ export class LocalMember implements GroupMember, Beating {
     }
   }
 
-  /** How long the coordinator may hold a heartbeat. A lease counts from a request, and must last two such waits until the next reply. */
+  /**
+   * How long the coordinator may delay its reply to a heartbeat (a long poll). A lease runs from when a heartbeat is sent, and is renewed
+   * here only by the reply to the next one, so it must outlast two such delays.
+   */
   waitMs(): number {
     const { leaseMs } = this.#config
     const intervalMs = Math.min(INTERVAL_MS_MAX, leaseMs / 3, (SAFE_SHARE * leaseMs - FAILOVER_MS) / 2)
@@ -228,7 +231,7 @@ export class LocalMember implements GroupMember, Beating {
     await this.#rejoining
     // If the leave fails, the partitions are freed when the lease expires.
     if (how === 'leave' && this.#failure === undefined) await this.#link.leave(this.#id).catch(ignoreExpected)
-    // Report that the client may work on for half a lease, because it may not know that its connection has ended.
+    // Report that the client may keep working for half a lease, because it may not know that its connection has ended.
     else this.#link.heartbeats.sendLast({ ...this.beat(), trustMs: TRUST_SHARE * this.#config.leaseMs })
     this.#link.onEnded()
   }

@@ -72,7 +72,7 @@ export class Members {
     const shard = await shards.shardOf(ref)
     const admission = await this.#joinInstance(ref, member, isResumed)
     if (this.#stopError !== undefined) throw this.#stopError
-    // From now on, a new group with the same name counts as a different one.
+    // Pin the group's id, so that this member's later calls cannot reach a group that was deleted and recreated under the same name.
     const joined = { ...ref, id: admission.id.group }
     const local: LocalMember = new LocalMember(
       {

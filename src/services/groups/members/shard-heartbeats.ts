@@ -53,7 +53,7 @@ export class ShardHeartbeats {
     this.#next = undefined
   }
 
-  /** Sends the last beat of a deleted member. If it is lost, the member's partitions only move later. */
+  /** Sends a final heartbeat for a member that has ended here. Losing it is harmless: its partitions are just reassigned later. */
   sendLast(beat: MemberBeat): void {
     void this.#send({ coordinator: undefined, waitMs: 0, members: [beat] }).catch(ignoreExpected)
   }

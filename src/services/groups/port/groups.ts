@@ -52,8 +52,8 @@ export interface ConsumerGroups {
     },
   ): Promise<{ readonly group: GroupInfo; readonly created: boolean }>
   /**
-   * Gives all groups of the topic new producer ids for their outputs and higher fencing tokens, once for its latest term. No position
-   * moves, so the groups must have been rolled back together with the topic.
+   * Adapts the topic's groups to a new term, once per term: workers get higher fencing tokens, and new producer ids for writing their
+   * results. No position moves, so the groups must already have been rolled back together with the topic.
    */
   enterTerm(topic: Topic): Promise<void>
   find(group: GroupRef): Promise<GroupInfo | undefined>
@@ -69,7 +69,7 @@ export interface ConsumerGroups {
   lagSamples(group: GroupRef): Promise<readonly LagSample[]>
   /** Lists the groups of all shards. If some shards do not respond, the page is marked incomplete; if none does, the call fails. */
   list(query: GroupQuery): Promise<GroupPage>
-  /** The groups whose dead letters are copied on behalf of an `Owner` with this `group` field. Fails unless all shards respond. */
+  /** The consumer groups whose dead-letter copying was set up by a principal with this `Owner.group`. Fails unless all shards respond. */
   deadLettersOwnedBy(ownerGroup: string, holder: Holder): Promise<OwnedDeadLetters[]>
   /** Errors: 'etag-mismatch', 'invalid-config'. */
   alter(group: GroupRef, change: GroupChange, ifRevision: number | undefined): Promise<AlteredGroup>
@@ -93,9 +93,9 @@ export interface ConsumerGroups {
   /** The group's shard. A transaction must register it as a participant before it calls `stage`. */
   participantOf(group: GroupRef): Promise<GroupId>
   /**
-   * Acknowledges records if the transaction commits. No other worker gets them meanwhile. A transaction names each delivery
-   * or fence once. Errors: 'delivery-lost', 'invalid-delivery', 'invalid-field', 'offset-out-of-range', 'transaction-busy',
-   * 'transaction-ended', 'too-many-transactions'.
+   * Acknowledges records if the transaction commits. No other worker gets them meanwhile. In one transaction, call it only once per
+   * delivery or member's fencing token. Errors: 'delivery-lost', 'invalid-delivery', 'invalid-field', 'offset-out-of-range',
+   * 'transaction-busy', 'transaction-ended', 'too-many-transactions'.
    */
   stage(group: GroupRef, transaction: TransactionRef, ack: TransactionAck): Promise<void>
   /**
@@ -141,7 +141,7 @@ export interface GroupCopy {
   readonly createdByKafka: boolean
   /** Dead letters are not being copied, because the principal that set `deadLetterTopic` lacks the rights for it. */
   readonly deadLettersStopped?: boolean | undefined
-  /** Opaque: the unfinished and parked records below the positions, their attempts, and what Kafka's consumers have stored. */
+  /** The rest of the group's state, in an opaque encoding: unfinished and parked records, their attempts, and Kafka's commit metadata. */
   readonly progress?: string | undefined
 }
 
@@ -199,7 +199,7 @@ export interface FetchRequest {
   readonly settle?: readonly Settlement[] | undefined
   /** Aborted when the client has gone. Records that were leased for it are then released. */
   readonly signal: WaitSignal | undefined
-  /** Charges the client for the bytes that were read. If it returns false, the fetch reads no further ones. */
+  /** Reserves broker memory for bytes read for this client. If it returns false, the fetch stops reading further records. */
   readonly reserve?: ((byteCount: number) => boolean) | undefined
 }
 
@@ -236,14 +236,14 @@ export interface LeasedRecord {
   readonly source: Assignment['source']
   /** The fencing token of the record's partition. Undefined in a queue. */
   readonly fence: number | undefined
-  /** The id of the term that wrote the record. Undefined if that is the topic's id. */
+  /** The id of the topic's term in which the record was written. Undefined for the initial term, whose id is the topic's id. */
   readonly term?: string | undefined
 }
 
 export interface Failure {
   /** The time until the next attempt. Default: the group's backoff. */
   readonly delayMs?: number | undefined
-  /** Lengthens a shorter delay or backoff to this time. */
+  /** The minimum time until the next attempt. It overrides `delayMs` or the group's backoff if that is shorter. */
   readonly delayMsMin?: number | undefined
   readonly reason?: string | undefined
   /** Another attempt cannot help, so the record is parked at once. */
@@ -328,9 +328,9 @@ export interface MemberCommit {
   /** Failed records. Each commits everything before it, and is delivered again. With `isReleased`, no attempt is counted. */
   readonly failed?: readonly (PartitionClaim & RecordId & Failure & { readonly isReleased?: boolean })[]
   readonly release?: readonly PartitionClaim[]
-  /** The member is still working on these partitions, so it gets another lease to release them. */
+  /** Partitions that the member was asked to release but is still working on. Their deadline is extended to one lease from now. */
   readonly extend?: readonly PartitionClaim[]
-  /** The client has fallen silent with records of these partitions. Unless it returns, that counts as an attempt. */
+  /** The partitions whose records the client held when it stopped responding. Unless it reconnects, a failed attempt is counted. */
   readonly silent?: readonly (PartitionClaim & Silence)[]
 }
 

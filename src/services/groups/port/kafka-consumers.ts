@@ -42,7 +42,7 @@ export interface ConsumerBeat extends KafkaMemberId {
   readonly profile: ConsumerProfile
   /** The partitions that the member works on. Undefined if that has not changed. */
   readonly owned?: readonly TopicPartitions[] | undefined
-  /** Whether missing groups are created. */
+  /** Whether to create the consumer group in subscribed topics that do not have it yet. */
   readonly mayCreate: boolean
 }
 
@@ -51,7 +51,7 @@ export interface ConsumerState {
   readonly heartbeatMs: number
   /** All partitions that the member may work on. Empty in a share group, whose members work on all partitions. */
   readonly assignment: readonly TopicPartitions[]
-  /** The ids of the topics that got a new group. */
+  /** The ids of the topics in which this heartbeat created the consumer group. */
   readonly created: readonly string[]
 }
 

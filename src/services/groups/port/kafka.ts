@@ -90,7 +90,7 @@ export interface KafkaCommit extends KafkaClaim {
 }
 
 export interface KafkaCommitted {
-  /** The ids of the topics that got a new group. */
+  /** The ids of the topics in which this commit created the consumer group. */
   readonly created: readonly string[]
 }
 
@@ -119,7 +119,7 @@ export interface ClassicProfile extends KafkaMemberId {
 
 export interface ClassicJoin extends ClassicProfile {
   readonly protocolType: string
-  /** The broker has just generated the member's id. Otherwise the group must know it. */
+  /** True on a first join, for which the broker has just generated the member id. If false, the id must be an existing member's. */
   readonly isNew: boolean
   /** Whether the join may create the group if no topic has a group with this name. */
   readonly mayCreate: boolean
@@ -151,7 +151,7 @@ export interface ClassicAssignment extends Pick<ClassicGeneration, 'protocolType
 export interface ClassicWait {
   /** Aborts the wait, which then throws the signal's reason. The member stays in the group until its session ends. */
   readonly signal: AbortSignal
-  /** Charges the client for each further call to the coordinator. */
+  /** Counts a request against the client's rate limit. It is called each time the broker polls the coordinator again. */
   pay(): void
 }
 

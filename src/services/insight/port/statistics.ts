@@ -41,7 +41,7 @@ export interface Rates {
   readonly fromMs: number
   readonly stepMs: number
   readonly stepCount: number
-  /** Earlier values may be too low, because all replicas of some partition have restarted since then. */
+  /** The time from which the rates are complete. Earlier ones may be too low, as replicas lose their counts when they restart. */
   readonly completeFromMs: number
   readonly missingCount: number
   /** The series, by the id of the broker or the name of the topic. A series without records may be absent. */

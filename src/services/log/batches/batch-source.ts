@@ -22,7 +22,7 @@ export type ReadLimits = Pick<ReadBounds, 'recordsMax' | 'bytesMax' | 'holder'> 
 /** Throttles disk loads to keep the event loop responsive. Takes the bytes just loaded; returns a promise if the next must wait. */
 export type LoadPace = (byteCount: number) => Promise<void> | undefined
 
-/** The part of the budget that only the newest batches use, so that no reader of older ones can evict them. */
+/** The fraction of cache memory reserved for the newest batches, so that readers of old records cannot evict them. */
 const TAIL_PART = 1 / 4
 /** The size of one read-ahead. A seek costs about as much as reading this many bytes. */
 export const AHEAD: ReadLimits = { recordsMax: 10_000, bytesMax: 1024 * 1024 }
@@ -122,7 +122,7 @@ export class BatchSource {
 
 interface SharedParts extends Pick<SourceOptions, 'store' | 'pace'> {
   readonly tails: TailCache
-  /** Caches the newest batches of replicas that no client has read. It keeps a batch only until the store's index can find it. */
+  /** Holds the newest batches of replicas that have had no reader yet. A batch stays only until it is indexed on disk. */
   readonly unread: TailCache
   readonly pages: PageCache
   readonly loads: WorkQueue
@@ -133,7 +133,7 @@ interface SharedParts extends Pick<SourceOptions, 'store' | 'pace'> {
 export class ReplicaBatches {
   readonly #owner: BatchOwner
   readonly #shared: SharedParts
-  /** The page cache key of batches from the local disk. A replica serves only these, as an unsafe recovery can reuse offsets. */
+  /** The cache key for batches from this replica's disk. It never serves remote ones, which may predate an unsafe recovery. */
   readonly #pageOwner = Symbol()
   readonly #survivorOwner = Symbol()
   #tail: Tail
@@ -219,7 +219,7 @@ export class ReplicaBatches {
     return newer === undefined ? older : takeUpTo([...older, ...newer], 0, offset, recordsMax, bytesMax)
   }
 
-  /** Returns a batch written by compaction, from the cache or `load`. The slot must match too, as rounds cover the same offsets. */
+  /** Returns a compacted batch from the cache, or else calls `load`. A cached one from another slot is from another round, so a miss. */
   async survivors(
     { slot: at, baseOffset }: { readonly slot: number; readonly baseOffset: number },
     holder: ReadLimits['holder'],
@@ -315,7 +315,7 @@ export class ReplicaBatches {
     const offsets = new Map(locations.map((location) => [location.slot, location.baseOffset]))
     const batches: CommittedBatch[] = []
     for (const entry of entries) {
-      // A slot without a location added no records.
+      // Skip entries that the offset index does not list, because they added no records.
       const baseOffset = offsets.get(entry.slot)
       if (baseOffset === undefined) continue
       if (isOversized(entry.body) || isCompactionStep(entry.body))

@@ -66,7 +66,8 @@ export class PageCache {
     const page = this.#pageAt(owner, offset)
     if (page === undefined) return undefined
     const taken = takeUpTo(page.batches, batchIndex(page.batches, 0, offset), offset, recordsMax, bytesMax)
-    // Report a miss if this read reaches the end of a page that an earlier read has finished. That page could cut this read short.
+    // Report a miss if this read reaches the last batch of a cached page that was already read to its end. That page may have been loaded
+    // for a smaller read, so the disk may return more batches.
     if (taken.at(-1) === page.batches.at(-1) && this.#finished.has(page)) return undefined
     this.#used(page, taken.at(-1))
     return taken

@@ -11,7 +11,7 @@ import { liesAhead, Round, type Erased, type Erasure, type RoundParts } from './
 
 /** A log below this size is not compacted merely because it has grown. */
 const GROWTH_BYTES_MIN = 1024 * 1024
-/** The growth that a nearly full partition needs between rounds. Otherwise it would be rewritten after every few appends. */
+/** A nearly full partition is compacted again only after growing by this fraction of its compacted size, not after every append. */
 const FILLING_GROWTH = 1 / 16
 const PAUSE_MS = { min: 500, max: 15_000 }
 /** The least delay between a trim of compacted records and the round that frees their space, so that close trims share a round. */
@@ -22,7 +22,7 @@ const ERASURES_MAX = 64
 const UNASKED_MS = 30_000
 
 interface Parts extends Omit<RoundParts, 'advanced'> {
-  /** A broker runs one round at a time, which bounds the memory and the bandwidth of all of them. */
+  /** The broker-wide queue of compaction rounds. Running one at a time bounds their memory and bandwidth. */
   readonly turns: OneAtATime
   readonly addChore: AddChore
   /** The bytes that may still be appended before the partition rejects records as full. */
@@ -88,7 +88,7 @@ export class Compactor {
     const nowMs = host.loop.clock.nowMs()
     for (const { id, askedAtMs } of this.#waiting.values())
       if (nowMs - askedAtMs >= UNASKED_MS) this.#waiting.delete(id)
-    // Wait until the entries that the last round replaced are freed. The sizes below count from the log's start, which will then move.
+    // Start no compaction until the log entries that the last round replaced are deleted. Until then they would count as growth of the log.
     if (bounds.holdsReplaced) return undefined
     const from = this.#uncompactedFrom
     const isUndated = from !== undefined && this.#oldest?.from !== from
@@ -107,7 +107,7 @@ export class Compactor {
     return isCompacted(config()) && from < machine.nextOffset ? from : undefined
   }
 
-  /** Whether a pending erasure can start. It waits until this replica has freed trimmed records, so that its result covers them. */
+  /** Whether a requested erasure can start. It must remove trimmed records too, so it waits until this replica has deleted those. */
   get #mayErase(): boolean {
     return this.#waiting.size > 0 && !this.#parts.bounds.holdsTrimmed
   }
@@ -133,7 +133,7 @@ export class Compactor {
     return Math.min(freeInMs, expireInMs, this.#compactInMs())
   }
 
-  /** The time until a round is due to free trimmed survivors. If only some survivors were trimmed, nothing else can free them. */
+  /** The time until compaction should run to reclaim the space of compacted records that were trimmed. Infinity if there are none. */
   #freeInMs(nowMs: number): number {
     const { machine, bounds, config } = this.#parts
     const { shownFrom, rounds } = machine
@@ -162,7 +162,8 @@ export class Compactor {
       compactAfterMs === 0 ? 0 : Math.max(compactAfterMs - ageMs, trustedInMs(time, compactAfterMs))
     const grownBytes = replica.logBytes - replica.paxos.logStart.logBytes - rounds.copiedBytes(shownFrom)
     const hasDoubled = grownBytes >= Math.max(GROWTH_BYTES_MIN, rounds.survivorBytes)
-    // Whether the last round stopped early at its limit of keys. With `compactAfterMs` at 0, nothing else leaves records uncompacted.
+    // Whether the last round left records uncompacted because its key table was full. That is the only possible cause if `compactAfterMs`
+    // is 0, since no record is then too young to compact.
     const isUnfinished = compactAfterMs === 0 && from < rounds.state.active.below
     // A partition that rejects records when full may never double in size, so compact it once half of its free space is used up.
     const isFilling =

@@ -25,7 +25,7 @@ export class RoundRoom {
   readonly #clock: Clock
   #leftBytes = 0
   #renewAtMs = Infinity
-  /** The last reservation that was refused. Until `untilMs`, it serves as the estimate for the next round. */
+  /** The last disk reservation that was refused. Until `untilMs`, retries ask for the same size instead of measuring the log again. */
   #refused: (Omit<RoomClaim, 'name'> & { readonly untilMs: number }) | undefined
 
   constructor(disks: Pick<DiskRoom, 'reserve' | 'release'>, replica: AnyReplica, clock: Clock) {
@@ -41,7 +41,7 @@ export class RoundRoom {
     this.#refused = undefined
   }
 
-  /** Reserves the upper bound. If that is refused, measures the survivors, which may need far less space than the log. */
+  /** Reserves `bytesMax` of disk space. If that is refused, measures the records that compaction will keep, and reserves only that. */
   async reserve({ bytesMax, logBytes, hasBegun, measure }: CopySize, startedAtMs: number): Promise<void> {
     try {
       return await this.#claim({ bytes: bytesMax, stage: hasBegun ? 'begun' : 'new' })

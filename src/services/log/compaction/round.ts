@@ -44,7 +44,7 @@ export interface Erasure {
   readonly id: string
   readonly keyHashes: readonly KeyHash[]
   readonly beforeOffset: number
-  /** For a compacted topic: also removes the records that a record below the offset has replaced. */
+  /** For a compacted topic: also compacts the log below `beforeOffset`, keeping only the last record of each key there. */
   readonly compacts?: boolean
 }
 
@@ -109,8 +109,8 @@ export class Round {
   }
 
   /**
-   * Rewrites the log. If the round `isOnlyErasing`, it first searches the log, because most partitions do not
-   * have the keys. It returns early if transactions are open at its start: see `isWaiting`. Errors: 'disk-full'.
+   * Runs the compaction round. With `isOnlyErasing`, it skips the rewrite if the log has none of the keys to erase, as in most partitions.
+   * If transactions are open, it only begins the round and sets `isWaiting`. Errors: 'disk-full'.
    */
   async run(isOnlyErasing: boolean): Promise<void> {
     const { replica, machine, bounds, hide, host } = this.#parts
@@ -146,14 +146,14 @@ export class Round {
   }
 
   /**
-   * True if `run` has continued an earlier, unfinished round. It cannot know which records that round left out,
-   * so no erasure counts as done, and the records count as not compacted.
+   * True if `run` has resumed an interrupted compaction round. It is unknown which records the interrupted part removed, so this round
+   * completes no erasure, and its records are compacted again later.
    */
   get continues(): boolean {
     return this.#continues
   }
 
-  /** Whether to continue an unfinished round. Only its end frees its copies, so starting over would need disk space for another copy. */
+  /** Whether to resume an interrupted round. Its copied records stay on disk until a round ends, so starting over needs more space. */
   async #mayContinue(): Promise<boolean> {
     const { rounds } = this.#parts.machine
     if (rounds.state.unfinished.slot === 0 || this.#parts.bounds.lacksRecords) return false
@@ -245,7 +245,8 @@ export class Round {
     if (waiting.length > 0) await copy()
     const dropped = this.#dropped.joinedWith(before.dropped, this.#parts.bounds.logStart)
     if (this.#continues) return { ...progressOf(before), dropped, batchCount }
-    // Only one set of tombstones ages at a time. Newer ones start when it is gone, so each stays for 1 to 2 times `tombstoneMs`.
+    // All tombstones below `tombstonesBelow` share one expiry timer. The timer restarts for newer tombstones only when those are gone, so
+    // each tombstone stays for 1 to 2 times `tombstoneMs`.
     const { tombstonesBelow, tombstonesSinceMs } =
       firstTombstone < before.tombstonesBelow && !liesAhead(before.tombstonesSinceMs, time)
         ? before
@@ -256,7 +257,7 @@ export class Round {
     return { batchCount, compactedBelow, tombstonesBelow, tombstonesSinceMs, dropped }
   }
 
-  /** Notes the last offset of each key that earlier rounds have not seen, and returns the offset up to which it got. */
+  /** Reads the uncompacted records and stores each key's last offset in `#latest`. Returns the offset at which it stopped. */
   async #noteLatest(below: number): Promise<number> {
     const { machine, time } = this.#parts
     const { compactAfterMs } = this.#config

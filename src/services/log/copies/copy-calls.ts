@@ -83,8 +83,8 @@ async function boundsOf(partition: Partition, earlier: string | undefined): Prom
 }
 
 /**
- * Proposes the part that lies beyond the applied end of the log. That end may be out of date, because an earlier attempt is still
- * undecided. The state machine then rejects the segments, and this tries again from the new end.
+ * Appends the part of a backup's segments that lies beyond the log's end. If proposals of an earlier request are still in flight, that end
+ * may move first. The state machine then rejects the segments, and this tries again from the new end.
  */
 async function store(partition: Partition, segments: readonly Segment[], timeoutMs: number): Promise<void> {
   const { replica } = partition

@@ -26,7 +26,7 @@ import { defineCopyCalls } from './copy-calls.ts'
 
 /** The limits of one page that a backup reads. A page takes several reads of the log if the batches are small. */
 const PAGE = { bytes: 1024 * 1024, records: 20_000, reads: 16 }
-/** The limits of one call to the leader. Every replica validates that much in one turn. */
+/** The most backup data sent to the leader in one restore call. Each replica validates that much without yielding. */
 const CALL = { bytes: 2 * 1024 * 1024, segments: 32 }
 /** For throttling, each record and each segment counts as this many bytes on top of its size. */
 const COST = { record: 32, segment: 1_024 }

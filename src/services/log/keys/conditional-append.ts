@@ -52,8 +52,8 @@ export async function appendIf(
         if (guard.isOutdated) continue
       }
       if (!partition.isRepeated(batch)) throw error
-      // This is a retry, so its own first attempt may have changed the key. Propose it with an impossible expected offset: the state
-      // machine then returns the original receipt, and cannot store the batch again.
+      // The condition failed, but the batch is a client's retry, so its first attempt may be what changed the key. Propose it with an
+      // impossible expected offset: the state machine then returns the original receipt, and cannot store the batch again.
       return await append(withExpectedOffset(batch, Number.MAX_SAFE_INTEGER)).catch((refusal: unknown) => {
         throw refusal instanceof SynodError && refusal.code === 'offset-mismatch' ? error : refusal
       })
@@ -101,7 +101,7 @@ function firstUnmet(
     if (isLate()) throw tooLate()
     const { expected } = conditions[at]!
     const keyOffset = record === undefined || isTombstoneRecord(record.bytes) ? NO_VALUE : record.offset
-    // A writer that has read a key's history up to a tombstone may name the tombstone's offset.
+    // For a deleted key, the condition may expect either `NO_VALUE` or the offset of the key's tombstone.
     const holds = expected === 'any' ? keyOffset !== NO_VALUE : [keyOffset, record?.offset].includes(expected)
     return holds ? undefined : keyChanged(keys[at]!, keyOffset)
   })

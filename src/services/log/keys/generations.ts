@@ -38,8 +38,8 @@ export async function fitsLog(
 }
 
 /**
- * Whether a new generation should replace this one: compaction has run, or half of its offsets are trimmed. The log has about
- * doubled before either happens, so each record is indexed only a few times.
+ * Whether the key index should be rebuilt: the log was compacted since the build began, or half of the indexed offsets are trimmed. The log
+ * has about doubled before either happens, so each record is indexed only a few times.
  */
 export function isStale(
   head: GenerationHead,

@@ -9,7 +9,7 @@ import { eachKey, keyText } from './batch-keys.ts'
 
 /** The limit of concurrent conditional appends per partition. */
 const GUARDS_MAX = 10_000
-/** How often a blocked append checks again. The conflicting proposal may be refused, and is then never applied. */
+/** How often a conditional append rechecks a pending write to its key. It must poll: if that write is refused, nothing wakes it. */
 const RECHECK_MS = 100
 
 /** Rejects a proposal whose conditions must be checked again. It never leaves the leader. */
@@ -107,7 +107,7 @@ export class ConditionGuards {
   }
 }
 
-/** Whether the entry may remove values. Compaction's `copy` entries do not count: a lookup that restarted after each might never end. */
+/** Whether the entry may remove values, which restarts condition checks. Excludes compaction copies, or a check might never finish. */
 function mayRemoveValues({ kind, body }: Entry): boolean {
   return (
     kind !== ENTRY_KIND.DATA ||

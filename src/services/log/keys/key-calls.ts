@@ -131,8 +131,9 @@ export function defineKeyCalls(
 }
 
 /**
- * Makes a condition fail if its record was lost or belongs to another topic, by expecting an impossible offset. The leader does this, as a
- * recovery may happen while the request waits. The key is still looked up, to report its current record or a duplicate.
+ * If a condition expects a record that a recovery has lost, or one of another topic, replaces its offset with an impossible one so that it
+ * fails. It does not throw, because the caller still needs the key's current offset, or the receipt if this is a retry. This runs at the
+ * leader, because a recovery may happen while the request waits.
  */
 function inPresentTerm(condition: KeyCondition, placed: ReturnType<Placements['partition']>): KeyCondition {
   const { key, expected, term } = condition

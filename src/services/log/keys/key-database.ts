@@ -40,8 +40,8 @@ export class KeyDatabase {
   }
 
   /**
-   * Opens the database, and throws if LevelDB has lost a write but kept later ones. Each write replaces the numbered row of the write
-   * before it, so such a loss leaves two of those rows. Losing the last writes is harmless: the stored progress is lost with them.
+   * Opens the database, and throws if LevelDB has lost a write but kept later ones. To detect that, write N adds a marker row N and deletes
+   * marker N-1, so such a loss leaves two markers. Losing only the last writes is harmless: their records are indexed again.
    */
   static async open(files: DerivedDatabase): Promise<KeyDatabase> {
     const rows = await files.open()
@@ -53,7 +53,8 @@ export class KeyDatabase {
       throw new Error('The database has lost writes.')
     if (writes.length === 0) {
       await rows.batch([putKey(writeKey(0))], { sync: true })
-      // Force the first row into a LevelDB table file. Otherwise it could be lost unnoticed, together with the write that replaces it.
+      // Flush marker row 0, which serves to detect lost writes, to a LevelDB table file. If it were lost together with the first write,
+      // which deletes it, no leftover marker would reveal the loss.
       await rows.compact(WRITE_ROWS)
     }
     const database = new KeyDatabase(rows, writes[0] === undefined ? 0 : writeNumberOf(writes[0]))

@@ -63,7 +63,7 @@ export class KeyIndex implements PartitionKeys {
   readonly #host: IndexHost
 
   constructor(partition: Partition, placement: KeyPlacement, host: IndexHost) {
-    // Reuse the previous index's guards, because conditional appends may still be queued from before it was turned off.
+    // If the key index was turned off and on again, keep its `ConditionGuards`: conditional appends from before may still be queued.
     this.guards = partition.keys instanceof KeyIndex ? partition.keys.guards : new ConditionGuards()
     this.partition = partition
     this.placement = placement
@@ -106,8 +106,8 @@ export class KeyIndex implements PartitionKeys {
   }
 
   /**
-   * The offsets of a key's records in a generation, newest first. Some of these records may be gone. The result is valid only
-   * if the generation still serves afterwards. Errors: 'overloaded', 'key-index-behind'.
+   * Looks up the offsets of a key's records in one build (generation) of the index, newest first by default. Some of the records may have
+   * been removed. Discard the result if the index has switched to another build meanwhile. Errors: 'overloaded', 'key-index-behind'.
    */
   async seek({ generation }: GenerationHead, key: Buffer, seek: Seek): Promise<readonly number[]> {
     const { fromOffset, untilOffset, countMax, isOldestFirst = false } = seek

@@ -15,7 +15,7 @@ import { strayRecord } from './lookups.ts'
 
 /** How many partitions are asked concurrently whether they hold misplaced keys. */
 const CONCURRENT_SURVEYS_MAX = 8
-/** The lookups in other partitions that one request may cause. */
+/** The most lookups that one request may make to check whether its keys also have records in a wrong partition. */
 const STRAY_LOOKUPS_MAX = 200
 const LINEARIZABLE = { consistency: 'linearizable' } as const
 
@@ -102,7 +102,7 @@ export class KeyLog {
       }
   }
 
-  /** The partitions that hold misplaced keys. The result can be cached, because a leader that has answered refuses further ones. */
+  /** The partitions that hold keys belonging in another partition. Cached, because a leader that has answered accepts no more such keys. */
   async #partitionsWithStrays(topic: Topic): Promise<readonly number[]> {
     const survey: Survey = this.#surveys.get(topic.config) ?? {
       open: new Set(topic.partitions.keys()),

@@ -10,7 +10,7 @@ import { eachKey, keyText } from './batch-keys.ts'
 import type { KeyIndex } from './key-index.ts'
 import type { GenerationHead } from './rows.ts'
 
-/** How much of the log a lookup reads because the index does not cover it yet. */
+/** The most records and bytes that a key lookup scans at the end of the log, where the key index has not caught up yet. */
 const UNCOVERED = { recordsMax: 20_000, bytesMax: 16 * 1024 * 1024 }
 /** The limits of one read of the log. `tablePart` makes one such read. */
 const STEP = { recordsMax: 2_000, bytesMax: 1024 * 1024 }
@@ -19,9 +19,9 @@ const CONCURRENT_SEEKS_MAX = 4
 const ATTEMPTS_MAX = 4
 
 /**
- * Shows `visit` the latest record of each key, which may be a tombstone, until it returns a result. One record
- * is loaded at a time, because each may be large. The lookup includes all that the replica had applied at the
- * call, and may start again. Errors: 'key-index-behind', 'overloaded'.
+ * Calls `visit` with the latest record of each key, which may be a tombstone, until `visit` returns a result. Records are loaded one at a
+ * time, because each may be large. The lookup covers everything applied before the call. It restarts if records are removed meanwhile, so
+ * `visit` may see a key twice. Errors: 'key-index-behind', 'overloaded'.
  */
 export function findInLatest<Result>(
   index: KeyIndex,
@@ -40,8 +40,8 @@ export function findInLatest<Result>(
 }
 
 /**
- * Makes a linearizable read wait. An open transaction can hide a later, acknowledged record of the key, and the
- * read must not return the older value. Errors: 'overloaded' if the record is still hidden after `waitMs`.
+ * Waits until the key's latest acknowledged record is readable. An open transaction earlier in the log can hide that record, and a
+ * linearizable read must not return an older value. Errors: 'overloaded' if the record is still hidden after `waitMs`.
  */
 export async function untilKeyIsShown(
   index: KeyIndex,
@@ -89,7 +89,7 @@ export function tablePart(index: KeyIndex, bounds: TableBounds, holder?: Holder)
     const read = await view.scan(fromOffset, untilOffset)
     let nextOffset = Math.min(read.nextOffset, untilOffset)
     let byteCount = 0
-    // A key that repeats within the part needs only one seek. The map is in the order of the offsets.
+    // Keep only the last record of each key in these batches, in offset order, so that each key needs just one index lookup.
     const candidates = new Map<string, EncodedRecord>()
     for (const record of read.batches.flatMap((batch) => encodedRecords(batch, fromOffset))) {
       const key = keyOfRecord(record.bytes)
@@ -202,7 +202,7 @@ class View {
     }
   }
 
-  /** The offset of the key's last committed record that an open transaction hides. With too much to search, the log's last offset. */
+  /** The offset of the key's last committed record behind an open transaction. If that range is too long to scan, the log's last offset. */
   async lastHidden(key: Buffer): Promise<number | undefined> {
     const { partition } = this.#index
     const { highWatermark, logEnd } = partition

@@ -5,7 +5,7 @@ import { isSealed, seal, SEAL_BYTES, sealed } from '../../../replication/storage
 import type { KeyHash } from '../port/key-hash.ts'
 
 /**
- * The rows of the database `keys/`, big-endian. Every value begins with a seal.
+ * The rows of the database `keys/`, big-endian. Every value begins with a checksum of its row.
  *
  * | tag      | after the tag                                   | value  |
  * |----------|-------------------------------------------------|--------|
@@ -35,7 +35,7 @@ export interface GenerationHead {
   readonly hasStrays: boolean
   /** The slot of the partition's last compaction round when this build of the index began. */
   readonly compactionSlot: number
-  /** An entry at or after the last indexed record, and the running checksum of the log up to it. */
+  /** The slot and chain value of an entry at or after the last indexed record. They show whether the index still matches the log. */
   readonly slot: number
   readonly chain: number
 }

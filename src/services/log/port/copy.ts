@@ -74,7 +74,7 @@ export interface CopyPlace {
 export interface CopyInput {
   /** Consecutive segments. */
   readonly body: Buffer
-  /** The partition is trimmed to this offset, which may lie beyond its end. */
+  /** Asks to trim the partition to this offset. The offset may lie beyond the partition's current end. */
   readonly start?: number | undefined
   /** The copy ends at the first record that was appended at or after this time. */
   readonly beforeMs?: number | undefined
@@ -83,7 +83,7 @@ export interface CopyInput {
 export interface CopyReceipt {
   /** The end of the partition. */
   readonly nextOffset: number
-  /** The records of the body that the partition has now, including those that it had before. */
+  /** How many of the request's records are now in the partition, including those that an earlier request had already restored. */
   readonly recordCount: number
   /** The restore stopped early, at a record that was appended at or after `CopyInput.beforeMs`. */
   readonly isCut: boolean
@@ -97,13 +97,13 @@ export interface LogCopies {
   /** Reads the partition's bounds, linearizably. Pass `history` from an earlier result to check that this is still the same log. */
   bounds(place: CopyPlace, history?: string): Promise<CopyBounds>
   /**
-   * About 1 MiB of segments, which cover the offsets from `from` up to `next`. `until` defaults to the high watermark.
-   * It is linearizable. With `isUndecided` it may go on to `logEnd`, and includes the records of open transactions.
+   * Reads about 1 MiB of segments for a backup, linearizably, from offset `from` to at most `until` (default: the high watermark). With
+   * `isUndecided`, it may read to the end of the log, and includes the records of open transactions.
    */
   read(place: CopyPlace, from: number, until: number | undefined, isUndecided?: boolean): Promise<CopyPage>
   /**
-   * Appends what the partition does not have yet. After an error, it may have the beginning of the body. Errors:
-   * 'invalid-copy', 'topic-not-restoring', 'offset-mismatch' {highWatermark}, 'disk-full'.
+   * Restores segments of a backup, skipping offsets that the partition already has. It is not atomic: after an error, the first segments
+   * may have been appended. Errors: 'invalid-copy', 'topic-not-restoring', 'offset-mismatch' {highWatermark}, 'disk-full'.
    */
   append(place: CopyPlace, input: CopyInput): Promise<CopyReceipt>
 }
@@ -142,7 +142,7 @@ export function requireRestoring({ name, config }: Pick<Topic, 'name' | 'config'
 
 /**
  * Throws 'topic-restoring' while the topic is being restored. A worker would otherwise start before its consumer group is restored, and an
- * erasure would miss records yet to come. `origin` can only be cleared, so stale metadata never lets such work start early.
+ * erasure would miss records yet to come. Stale metadata is safe here, because only a new topic can begin a restore.
  */
 export function requireWhole({ name, config }: Pick<Topic, 'name' | 'config'>): void {
   if (config.origin === null) return

@@ -67,7 +67,7 @@ export interface AppendRequest {
   /** Hides the records until this transaction commits. Errors: 'transaction-ended', 'too-many-transactions', 'transactions-disabled'. */
   readonly transaction?: TransactionRef | undefined
   readonly acks: 'majority' | 'all'
-  /** If set, the append stores nothing. It returns the receipt of an earlier attempt, or else fails with this error. */
+  /** Set for a refused request that may be a retry. Nothing is stored: it gets its first attempt's receipt if any, or else this error. */
   readonly refusal?: SynodError | undefined
   /** The caller whose quota is used if the call is forwarded to another broker. Undefined for the broker's own work. */
   readonly holder?: Holder | undefined
@@ -114,8 +114,8 @@ export interface ReadBounds {
 /** The options of a scan: a read with `selection` or `isBackward`. The batches that it returns can have gaps between their offsets. */
 export interface ScanOptions {
   /**
-   * Records that do not match are left out like gaps. A wait ends at a match, at its timeout, or when the scan has reached its
-   * bounds. Pass the same object to each read, so that it is compiled once.
+   * Returns only the records that match. A waiting read ends at the first match, at its timeout, or when it has scanned as much as it may.
+   * Pass the same object to each read, so that it is compiled once.
    */
   readonly selection?: Selection | undefined
   /** Returns the newest records below `fromOffset`, and never waits. The result covers `nextOffset` up to `fromOffset`. */
@@ -139,7 +139,7 @@ export interface ReadRequest extends ReadBounds, ScanOptions {
   readonly topic: Topic
   readonly partition: number
   readonly freshness?: Freshness | undefined
-  /** The caller keeps reading, so this read need not include the records that this broker has just acknowledged. */
+  /** Set by subscriptions. They keep reading, so this read need not include the records that this broker has just acknowledged. */
   readonly isFollowing?: boolean
   readonly holder?: Holder | undefined
 }

@@ -6,16 +6,16 @@ import type { Marker, TransactionRef } from './transaction.ts'
 
 /** The most open transactions per participant. A partition remembers more producers than this, so it always has one it can evict. */
 export const OPEN_TRANSACTIONS_MAX = 5_000
-/** Ended transactions to remember (fewer in simulators). A late write to a forgotten one stays hidden, and is eventually aborted. */
+/** How many ended transactions are remembered to reject their delayed writes. After that, such a write stays hidden until aborted. */
 export const ENDED_TRANSACTIONS = { max: 10_000 }
 
 export interface OpenTransaction<Held> extends TransactionRef {
-  /** What the participant holds back until the marker. It is immutable. */
+  /** The transaction's pending writes here, such as an offset range or staged acks, kept until it commits or aborts. Immutable. */
   readonly held: Held
 }
 
 interface Ended extends TransactionRef {
-  /** A sequence number from which the eviction order is rebuilt after a restore. */
+  /** Numbers the transactions as they end, so that the oldest is still evicted first after the state is reloaded from disk. */
   readonly order: number
 }
 
@@ -100,7 +100,10 @@ export class Participation<Held> {
     return this.#ended.get(producerId)?.serial ?? 0
   }
 
-  /** Aborts the producer's older open transaction. It can only be a late write, as all markers are applied before the next begins. */
+  /**
+   * Aborts the producer's open transaction if it is older than `serial`. A producer begins a transaction only after all markers of its
+   * previous one are applied, so the older one can only have been opened by a delayed write.
+   */
   #abortBefore(producerId: number, serial: number): void {
     const open = this.#open.get(producerId)
     if (open !== undefined && open.serial < serial) this.#close(open, false)

@@ -1,4 +1,5 @@
-// Readers get JSON values, text and content types without escaping. So every way into the log checks that a record is what it claims to be.
+// Checks that a record's value matches its declared form (JSON or text), and that its content type is valid. Every write path must check
+// this, because responses embed these fields without escaping.
 import { isUtf8 } from 'node:buffer'
 import { asBuffer } from '../../../base/codec/bytes.ts'
 import { hasJsonSyntax, OPEN_BRACE, OPEN_BRACKET, skipBlank } from '../../../base/codec/json-syntax.ts'

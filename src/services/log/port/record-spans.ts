@@ -1,6 +1,6 @@
 /**
- * Records as positions in one buffer. A protocol with a binary format of its own passes and gets these, so that it copies each
- * field once, and creates neither an object nor a string per record. They have no content type, and their form is found on reading.
+ * Records described by the positions of their fields in one buffer. Binary protocols such as Kafka's use this to copy each field only once,
+ * without an object or string per record. Such records have no content type; JSON, text or bytes is detected on reading.
  */
 export interface RecordSpans {
   readonly bytes: Buffer

@@ -21,8 +21,8 @@ export interface RecordDraft {
   readonly timestampMs: number | undefined
   readonly headers: readonly RecordHeader[]
   /**
-   * This many of the last headers come from the request's trace or CloudEvent. A retry may have others, so the
-   * log ignores them when it compares the two.
+   * How many headers at the end of `headers` were copied from the request's trace context or CloudEvent attributes. They can differ between
+   * a request and its retry, so duplicate detection ignores them.
    */
   readonly inheritedCount?: number | undefined
 }
@@ -88,8 +88,8 @@ export type Idempotency =
       /** `seq` numbers the whole batch, may skip numbers, and continues across epochs. */
       readonly gaps?: boolean | undefined
       /**
-       * Kafka's rules apply: `seq` wraps at 2^31, only the remembered batches are duplicates, and an evicted producer may go on.
-       * Such a producer has no `gaps`.
+       * Detects duplicates as Kafka does: `seq` wraps at 2^31, only a producer's last few batches are recognized as retries, and a producer
+       * that the partition has forgotten may continue at any `seq`. Never set together with `gaps`.
        */
       readonly isKafka?: boolean | undefined
     }

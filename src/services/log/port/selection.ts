@@ -10,8 +10,8 @@ import type { Selection } from './selection-type.ts'
 
 export const SELECTION_LIMITS = { keys: 100, keyPrefixes: 100, bytes: 16 * 1024 } as const
 /**
- * A scan ends after `bytes`, or after `ms` once it has looked at `bytesInAnyTime`. A smaller record than `recordBytesMin` counts as
- * that size, because it takes as long.
+ * A scan stops after `bytes` bytes or `ms` milliseconds, but the time limit applies only once it has covered `bytesInAnyTime`. Each record
+ * counts as at least `recordBytesMin` bytes, because smaller ones are no faster to scan.
  */
 export const SCAN_LIMITS = {
   bytes: 16 * 1024 * 1024,

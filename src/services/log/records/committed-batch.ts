@@ -100,7 +100,7 @@ class SparseBatch extends DenseBatch {
   }
 }
 
-/** A range of offsets without records. It has the body of a marker, so no reader gets it. */
+/** A placeholder for a range of offsets without records. It is encoded as a transaction marker, so reads skip it. */
 class GapBatch extends DenseBatch {
   static readonly #body = encodeMarker({ producerId: 0, serial: 0, isCommit: false, takesOffset: true })
   readonly #endOffset: number

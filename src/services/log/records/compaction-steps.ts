@@ -32,7 +32,7 @@ export interface DroppedRange {
 export interface RoundPlan {
   /** A checksum of the settings that the round follows. */
   readonly rules: number
-  /** From this offset on, the round removes only records that were replaced. */
+  /** The round removes erased records and expired tombstones only below this offset. Above it, only superseded records go. */
   readonly dropsBelow: number
 }
 

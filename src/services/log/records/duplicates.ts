@@ -116,7 +116,7 @@ export function batchOf(entry: Entry): OfferedBatch | undefined {
 /** The applied state before the batch. */
 export interface DuplicateView {
   producer(id: string): ProducerState | undefined
-  /** The number of remembered producers. It falls only if the replica is reset, because only a full table evicts. */
+  /** The number of producers remembered for duplicate detection. While it is below the limit, none has been evicted. */
   readonly producerCount: number
   /** The state of an idempotency key, as seen by a batch appended at `atMs`. */
   key(key: string, atMs: number): KeyState | undefined
@@ -148,8 +148,9 @@ export function decide(view: DuplicateView, batch: OfferedBatch, atMs: number): 
 }
 
 /**
- * For a refused batch, reports what an earlier attempt has stored, if anything. 'out-of-order' tells a resumed upload, whose batches may
- * differ, how many records are stored. 'other-records' means that the same request was split or partitioned differently before.
+ * For a batch that may not be appended (say, the partition is full), finds out whether an earlier attempt stored it. Returns 'duplicate' if
+ * so. Returns 'out-of-order' with the next sequence number if the batch overlaps stored records, as when a client resumes an upload with
+ * other batch boundaries. Returns 'other-records' if the same request was stored, but split or partitioned differently.
  */
 export function earlierAttempt(view: DuplicateView, batch: OfferedBatch, atMs: number) {
   const { idempotency } = batch

@@ -8,8 +8,8 @@ interface ReplicaOwner {
 }
 
 /**
- * Where the parts of one replica's log begin and end (../DESIGN.md#the-bounds-of-a-log). The machine says which records have been
- * removed, and is the same on all replicas. `stored` says how much of that this replica has freed.
+ * The offsets at which the trimmed, compacted and original parts of a replica's log begin (../DESIGN.md#the-bounds-of-a-log). Which records
+ * are removed is replicated state, but each replica deletes them from its disk in its own time.
  */
 export class LogBounds {
   readonly #machine: RecordMachine
@@ -41,7 +41,7 @@ export class LogBounds {
     return Math.max(this.logStart, this.#machine.rounds.state.compactedBelow)
   }
 
-  /** From this offset on, the log has the batches as they were appended. */
+  /** The first offset still served from its original batch. Earlier batches were trimmed, or rewritten by compaction. */
   get appendedFrom(): number {
     return Math.max(this.logStart, this.#machine.rounds.state.active.below)
   }
@@ -68,7 +68,7 @@ export class LogBounds {
     return hiddenBelow > Math.max(this.trimmedBelow, rounds.state.active.below)
   }
 
-  /** Whether older records are missing: the replica was reset to the start of a compaction round, and has not applied its end yet. */
+  /** Whether old records are missing: the replica was reset to a checkpoint at a compaction's start, and still awaits the copies. */
   get lacksRecords(): boolean {
     const { rounds } = this.#machine
     if (!rounds.hasBegun) return false
@@ -80,7 +80,7 @@ export class LogBounds {
   /** Whether all records before this checkpoint are trimmed or replaced. */
   mayBeginAt({ offset, slot }: Checkpoint): boolean {
     const { shownFrom, rounds, appliedSlot } = this.#machine
-    // After a restart, checkpoints can lie above what has been applied.
+    // Also require that the entries before the checkpoint are applied, which they may not be yet after a restart.
     return (offset <= shownFrom || slot - 1 <= rounds.state.freeThrough) && slot - 1 <= appliedSlot
   }
 

@@ -87,7 +87,7 @@ export class PartitionTransactions {
     return this.#participation.openOf(producerId)?.held.first
   }
 
-  /** Whether this producer's transactional batch at `offset` was aborted. It must be neither trimmed nor replaced by survivors. */
+  /** Whether this producer's transactional batch at `offset` was aborted. Not valid for offsets that were trimmed or compacted. */
   isAborted(producerId: number, offset: number): boolean {
     const spans = this.#abortedByProducer.get(producerId) ?? []
     return (spans[firstIndex(spans.length, (at) => spans[at]!.end > offset)]?.first ?? Infinity) <= offset

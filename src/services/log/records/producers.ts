@@ -142,7 +142,7 @@ export function seqAfter(
   return isKafka === true ? (seq + count) % KAFKA_SEQ_LIMIT : seq + count
 }
 
-/** Whether a batch has a higher epoch or sequence number than the producer's last, so it cannot be a retry. It must not be fenced. */
+/** Whether a batch is newer than the producer's last, by epoch or sequence number. The caller must have ruled out an older epoch. */
 export function isNewClaim(state: ProducerState, claim: ProducerClaim): boolean {
   return claim.epoch > state.epoch || claim.seq > state.lastSeq
 }
@@ -190,11 +190,10 @@ const PRODUCER_STATE = mapped(
   }),
 )
 
-/** The producers of one partition. */
 export class ProducerTable extends StateTable<ProducerState> {
   readonly #isNeeded: (id: string) => boolean
 
-  /** The table never evicts a producer that `isNeeded`. There must be fewer of them than it holds. */
+  /** Producers for which `isNeeded` returns true are never evicted. There must be fewer of them than `PRODUCERS_MAX`. */
   constructor(stored: StoredState, isNeeded: (id: string) => boolean = () => false) {
     super(stored, PRODUCERS_MAX, { prefix: 1, layout: PRODUCER_STATE, slotOf: (state) => state.lastSlot })
     this.#isNeeded = isNeeded

@@ -88,7 +88,7 @@ export class RecordMachine extends RowMachine<AppliedBatch> implements Duplicate
     return this.#location
   }
 
-  /** Records below this offset are trimmed. Readers do not see them, even if they are still on disk. The log can begin here. */
+  /** Records below this offset are trimmed: readers do not see them, and their entries may be deleted from disk. */
   get shownFrom(): number {
     return this.#shownFrom.value
   }
@@ -104,8 +104,8 @@ export class RecordMachine extends RowMachine<AppliedBatch> implements Duplicate
   }
 
   /**
-   * Whether a restore may still append. The first offset that is not a copy ends the restore permanently. A leader
-   * with old metadata, or a request that was delayed, could otherwise put restored records behind new ones.
+   * Whether records from a backup may still be appended: only while the log holds nothing else. A leader with stale metadata, or a delayed
+   * restore request, could otherwise append old records after newly produced ones.
    */
   get takesCopies(): boolean {
     return this.#nextOffset === this.#restoredBelow.value
@@ -251,7 +251,10 @@ export class RecordMachine extends RowMachine<AppliedBatch> implements Duplicate
     }
   }
 
-  /** Records the epoch and sequence of a duplicate that redoes an older epoch's work, so that the older producer is still fenced. */
+  /**
+   * A producer with `gaps` may resend, in a new epoch, sequence numbers that its old epoch already stored. Such a batch is dropped as a
+   * duplicate, but this still records its epoch and sequence number, so that the old epoch is fenced.
+   */
   #rememberRepeatedWork(
     { idempotency, recordCount, checksum }: OfferedBatch,
     slot: Slot,

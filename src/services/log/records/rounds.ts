@@ -34,7 +34,7 @@ interface State extends CompactionProgress {
   /** The plan of the unfinished round. */
   readonly plan: RoundPlan
   readonly freeThrough: number
-  /** The bytes of all survivors since the active round began, including those of rounds that did not finish. */
+  /** The bytes of records copied by the last completed compaction round, and by any unfinished rounds after it. */
   readonly copiedBytes: number
   /** The log's end offset when the last batch of survivors was appended. */
   readonly copiedAtOffset: number
@@ -96,7 +96,7 @@ export class Rounds {
     return this.#state.value
   }
 
-  /** Whether any round has begun. If so, the log may start after the original entries of records that survive as copies. */
+  /** Whether compaction has ever begun here. If so, some records may exist only as its copies, with their original entries deleted. */
   get hasBegun(): boolean {
     const { active, unfinished } = this.#state.value
     return active.slot > 0 || unfinished.slot > 0

@@ -44,7 +44,7 @@ export function encodeSegment(from: number, next: number, records: readonly Enco
   return { from, next, recordCount: records.length, bytes }
 }
 
-/** Segments of the usual size, which cover a range that is not empty. */
+/** Packs the records into segments of about `SEGMENT_BYTES.usual` that cover the offsets `from` up to `next`. Requires `from < next`. */
 export function packSegments(from: number, next: number, records: readonly EncodedRecord[]): Segment[] {
   const segments: Segment[] = []
   let [first, byteCount] = [0, 0]
@@ -104,7 +104,7 @@ function checkRecords({ from, next, bytes }: Segment): SegmentTimes {
   return { lastMs, stamps: hasStamps ? { highestMs, leadMs } : undefined }
 }
 
-/** This function and those below require a segment that `checkSegment` has accepted. */
+/** Splits a segment into its records. Like the functions below, it requires a segment that `checkSegment` has accepted. */
 export function recordsOfSegment({ from, recordCount, bytes }: Segment): EncodedRecord[] {
   return recordCount === 0 ? [] : encodedRecords(committedBatch(bytes.subarray(SEGMENT_HEAD_BYTES), from))
 }
@@ -142,7 +142,7 @@ export function segmentsWithout(
   })
 }
 
-/** In epoch milliseconds, or 0 for a segment without records. */
+/** The latest append time of the segment's records in epoch milliseconds, or 0 if it has none. */
 export function latestAppendMs({ from, recordCount, bytes }: Segment): number {
   if (recordCount === 0) return 0
   const batch = committedBatch(bytes.subarray(SEGMENT_HEAD_BYTES), from)

@@ -3,9 +3,12 @@ import type { StoredState } from '../../../replication/replica/row-machine.ts'
 import { tableByNumber, type Table } from '../../../replication/replica/table.ts'
 
 export const STRETCHES_MAX = 1_024
-/** Size limits of a `Stretch` of the log. A search reads `min` in one step anyway; `max` is for a restore's gaps of up to 2^47 offsets. */
+/**
+ * Sizes of one offset range in the timestamp index. A range grows to at least `min`, which a search reads in one step anyway. `max` caps
+ * the estimated size, which could overflow for the gaps of up to 2^47 offsets that a restore can leave.
+ */
 export const STRETCH_BYTES = { min: 256 * 1024, max: 2 ** 50 }
-/** The estimated size of a record in a batch without timestamps, whose bytes the machine does not count. */
+/** The assumed size of a record without a producer timestamp. The timestamp index does not track the real size of such records. */
 const ASSUMED_RECORD_BYTES = 256
 
 /** Bounds for the timestamps of the records from offset `from` up to `end`. Some of these records may be gone. */

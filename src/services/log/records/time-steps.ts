@@ -34,9 +34,9 @@ export class TimeSteps {
   }
 
   /**
-   * The record's append time, corrected for clocks that stepped back. It never falls as offsets rise. If the time before a step is still in
-   * the future, the clock was ahead, so earlier records are dated no later than the step. Otherwise the step itself may have been the
-   * mistake, so later records count as no older than those before it.
+   * The record's append time, corrected for backward jumps of the clock so that it never falls as offsets rise. For a jump from time A back
+   * to B: if A is still in the future, A was wrong, so records before the jump are dated B at the latest. Otherwise B may have been wrong,
+   * so records after the jump are dated A at the earliest.
    */
   correctedMs(offset: number, appendedAtMs: number, nowMs: number): number {
     let timeMs = appendedAtMs

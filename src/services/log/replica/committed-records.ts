@@ -36,7 +36,7 @@ interface Parts {
   readonly bounds: LogBounds
   readonly host: ReplicaHost
   readonly time: RecordTime
-  /** A function, because the replica needs `batches` and so is created later. */
+  /** Returns the replica. It is a function because the replica is constructed after `CommittedRecords`. */
   replica(): AnyReplica
 }
 
@@ -236,7 +236,7 @@ export class CommittedRecords {
     })
   }
 
-  /** Finds the first record at or after the time. Unlike `offsetAt`, it can point inside a restored entry, where no log can begin. */
+  /** The offset of the first record appended at or after the time. Unlike `offsetAt`, it also searches within restored batches. */
   async recordAt(timeMs: number): Promise<number> {
     const offset = Math.max(await this.offsetAt(timeMs), this.#bounds.logStart)
     if (offset < this.#bounds.appendedFrom || offset >= this.#parts.machine.restoredBelow) return offset
@@ -246,7 +246,7 @@ export class CommittedRecords {
     return Math.max(offset, found?.baseOffset ?? last.baseOffset + last.recordCount)
   }
 
-  /** Where the append that holds this offset begins. Among survivors, and at the end of the log, that is the offset itself. */
+  /** The first offset of the appended batch that contains `offset`. For compacted records and at the log's end, `offset` itself. */
   appendStartOf(offset: number): Promise<number> {
     return this.#retried(offset, async () => {
       if (offset <= this.#bounds.appendedFrom || offset >= this.#parts.machine.nextOffset) return offset
@@ -254,7 +254,10 @@ export class CommittedRecords {
     })
   }
 
-  /** The batches from the one that covers a committed offset, with times that never fall. A survivor or a restored record counts as a batch that covers the gap after it. */
+  /**
+   * The offset ranges and append times of up to `countMax` batches, starting with the one that covers a committed offset. The times never
+   * fall. Each compacted or restored record is listed separately, with a range that includes the gap after it.
+   */
   async locations(offset: number, countMax: number): Promise<readonly BatchLocation[]> {
     const locations = await this.#retried(offset, async () =>
       offset < this.#bounds.appendedFrom
@@ -306,7 +309,7 @@ export class CommittedRecords {
     return this.#parts.machine.timeSteps.correctedMs(baseOffset, appendedAtMs, nowMs)
   }
 
-  /** Tries again if a trim or a round has overtaken the read. If the partition stopped meanwhile, it reports that. */
+  /** Runs `read`, and retries if a trim or compaction deleted its entries meanwhile. Throws if the partition has stopped. */
   async #retried<T>(from: number | undefined, read: () => Promise<T>): Promise<T> {
     for (let attempt = 1; ; attempt++) {
       this.check(from ?? Infinity)
@@ -322,7 +325,7 @@ export class CommittedRecords {
   }
 }
 
-/** One location for each record of a sparse batch, from the one that covers the offset. All of them together would cover `range`. */
+/** Splits `range` into one offset range per record of a batch with gaps. Returns up to `countMax`, from the one containing `offset`. */
 function recordLocations(
   batch: CommittedBatch,
   offset: number,

@@ -16,7 +16,7 @@ export class OwnLag {
   readonly #clock: Pick<Clock, 'nowMs'>
   #tuning: PaxosTuning
   #sample: Sample | undefined
-  /** The slot to reach after making contact with a leader. MaxLag does not apply below it, because the entries' age is unknown. */
+  /** The end of the backlog found on contact with a leader. Its age is unknown, so the replica counts as behind until it gets there. */
   #backlogEnd = Infinity
 
   constructor(paxos: Observed, clock: Pick<Clock, 'nowMs'>, tuning: PaxosTuning) {
@@ -34,7 +34,7 @@ export class OwnLag {
     const paxos = this.#paxos
     this.#backlogEnd = paxos.backlogEnd ?? this.#backlogEnd
     if (this.#sample !== undefined && this.#sample.slot > paxos.commit) return
-    // One sample at a time is enough: the next one is taken when this slot is reached.
+    // To measure lag in time, note the highest known commit index and when it was learned. Keep that until this replica reaches it.
     const slot = paxos.knownCommit
     this.#sample = slot > paxos.commit ? { slot, atMs: this.#clock.nowMs() } : undefined
   }

@@ -135,7 +135,7 @@ export class Partition implements HostedGroup, Participant {
     return this.#machine.transactions.heldBack(this.logEnd)
   }
 
-  /** From this offset on, only compaction and erasure have left gaps. */
+  /** From this offset on, transactions and restores have left no gaps in the offsets. Compaction and erasure still may have. */
   get gapsBelow(): number {
     return this.#machine.transactions.gapsBelow
   }
@@ -283,7 +283,7 @@ export class Partition implements HostedGroup, Participant {
     return this.#machine.kafkaProducers()
   }
 
-  /** Whether the applied state would keep the batch out of the log because of its idempotency fields. */
+  /** Whether duplicate detection would now drop or reject this batch, based on its idempotency key or producer sequence number. */
   isRepeated(body: Uint8Array): boolean {
     return decide(this.#machine, readOffered(body), this.#machine.lastAppendedAtMs).kind !== 'append'
   }
@@ -362,13 +362,13 @@ export class Partition implements HostedGroup, Participant {
   }
 
   /**
-   * Writes the leader's time into the batch. Time never goes back, unless the last timestamp is far in the future. That
-   * timestamp is current: a new leader accepts proposals only after its inherited entries are chosen.
+   * Writes the append time into the batch: the leader's clock, but no earlier than the previous append time, unless that is far in the
+   * future. A new leader knows the previous time, because it accepts proposals only after its predecessor's entries are chosen.
    */
   #stamp(body: Uint8Array): void {
     if (isCompactionStep(body)) return
-    // During a restore, a marker reuses the last append time, so that time does not move past the records yet to be restored. Other batches
-    // need no such care: they come from a broker that knows that the restore has ended.
+    // During a restore, give a transaction marker the last append time instead of the present, because the records yet to be restored keep
+    // their old times. Ordinary batches need no such rule, because they are sent only after the restore has ended.
     if (this.isRestoring && isMarkerBatch(body)) return setAppendedAt(body, this.#machine.lastAppendedAtMs)
     const nowMs = this.#shared.time.nowMs()
     this.#stampedMs = Math.max(

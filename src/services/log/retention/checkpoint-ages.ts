@@ -6,7 +6,7 @@ import type { TimeSteps } from '../records/time-steps.ts'
 
 export type RecordTime = Pick<ClusterTime, 'nowMs' | 'settlesInMs'>
 
-/** The time until the wall clock can be trusted to measure an age of `ageMs`: once it has settled, or has run steadily that long. */
+/** How long until the wall clock may be used to measure `ageMs`. It must run without a jump for that long, or `CLOCK_SETTLE_MS`. */
 export function trustedInMs({ settlesInMs }: RecordTime, ageMs: number): number {
   return settlesInMs - Math.max(0, CLOCK_SETTLE_MS - ageMs)
 }
@@ -17,8 +17,8 @@ interface Checkpoints {
 }
 
 /**
- * Estimates the age of the records below each checkpoint. The time since this process first saw the checkpoint is a
- * lower bound that needs no wall clock. Timestamps can raise the age, but only once the cluster time has settled.
+ * Estimates the age of the records below each checkpoint. The time since this process first saw the checkpoint is a lower bound that needs
+ * no wall clock. Append times can raise the age, but only once the wall clock has run for a while without a jump.
  */
 export class CheckpointAges {
   readonly #clock: Clock
@@ -35,7 +35,7 @@ export class CheckpointAges {
     for (const checkpoint of checkpoints) this.#knownForMs(checkpoint)
   }
 
-  /** The same checkpoints, with the times that retention may rely on. */
+  /** Copies the checkpoints with a conservative `lastAppendedAtMs`, so that a wrong clock cannot make records expire early. */
   dated({ logStart, checkpoints }: Checkpoints, nowMs: number, isSettled: boolean): Checkpoints {
     return {
       // Always trust the timestamp of the log's start. It only decides when to create a checkpoint, which deletes nothing.
@@ -46,7 +46,8 @@ export class CheckpointAges {
 
   #dated(checkpoint: Checkpoint, nowMs: number, usesDate: boolean): Checkpoint {
     const { offset, lastAppendedAtMs } = checkpoint
-    // Take the later of two times, as the checkpoint may be on either side of a clock step: a duplicate can cause one and add no offset.
+    // If the clock jumped back at exactly this offset, the checkpoint may lie before or after the jump, because a duplicate batch can
+    // record a jump without taking an offset. Compute the time for both cases, and take the later.
     const dateMs = Math.max(
       this.#steps.correctedMs(offset - 1, lastAppendedAtMs, nowMs),
       this.#steps.correctedMs(offset, 0, nowMs),

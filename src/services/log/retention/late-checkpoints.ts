@@ -14,7 +14,7 @@ import type { AddChore } from './trimming.ts'
 
 /** The delay before the log is replayed to free trimmed records, so that trims in quick succession share one replay. */
 const DELAY_MS = 1_000
-/** The log start moves after at most this many bytes, so that a full disk gets space early and a restart loses little work. */
+/** Trimmed entries are replayed and deleted in steps of this size, so a full disk gets space early and a restart loses little work. */
 const STEP_BYTES = 256 * 1024 * 1024
 const PAGE_BYTES = 1024 * 1024
 const PAGE_SLOTS = 1_024
@@ -107,8 +107,9 @@ export class LateCheckpoints {
   }
 
   /**
-   * Replays the log from `base` into a new checkpoint. Undefined if the entries are not all on disk yet. It may stop short of `offset`
-   * after `STEP_BYTES`, but never short of the slot `through`: a replica that is reset there would take older records for trimmed.
+   * Replays the log from `base` to build a checkpoint at `offset`. Undefined if the entries are not all on disk yet. It may stop early
+   * after `STEP_BYTES`, but not before `through`, the last slot that compaction has replaced. A replica that was reset to an earlier
+   * checkpoint would mistake the compacted records before it for trimmed ones.
    */
   async #replay(
     machine: RecordMachine,

@@ -49,7 +49,8 @@ export function nextRetentionStep(
   const lastOffset = Math.min(due?.offset ?? -1, extent.stableOffset ?? Infinity)
   const base =
     due?.offset === lastOffset ? due : extent.checkpoints.findLast(({ offset }) => offset <= lastOffset)
-  // Trim once all in-sync voters reach the checkpoint. A replica that lacks it frees its log later, but hides the same records.
+  // Trim at this checkpoint once all in-sync voters have the entries before it. A replica that has no checkpoint at that slot hides the
+  // same records, and only deletes them from disk later.
   if (base !== undefined && base.slot - 1 <= reached())
     return { kind: 'trim', trim: { upTo: base.slot - 1, beforeOffset: base.offset } }
   if (isMarkDue(bounds, extent, nowMs)) return { kind: 'trim', trim: ONLY_MARK }
@@ -61,8 +62,8 @@ const ONLY_MARK: Trim = { upTo: 0, beforeOffset: 0 }
 const BLOCKED_MS = 1_000
 
 /**
- * The bytes to trim from a log whose first checkpoint is too far away, as after retention was set or lowered. Unless `isExact`, it is 0
- * until the excess reaches the distance between checkpoints, so that these trims leave checkpoints at the usual spacing.
+ * The bytes over the size limit, for a log with no checkpoint near its start to trim at, as after retention was set or lowered. Unless
+ * `isExact`, it is 0 until the excess reaches the usual distance between checkpoints, because each trim creates a checkpoint.
  */
 export function surplusBytes(rules: Rules, extent: RetainedExtent, isExact: boolean): number {
   const { bytes, segmentBytes } = boundsOf(rules, extent)
@@ -73,7 +74,7 @@ export function surplusBytes(rules: Rules, extent: RetainedExtent, isExact: bool
   return isExact || (surplus >= segmentBytes && firstBytes > 2 * segmentBytes) ? surplus : 0
 }
 
-/** The bytes of compacted records to trim for the size limit. Unless `isExact`, 0 until that is the distance between checkpoints. */
+/** The bytes by which a compacted log exceeds its size limit. Unless `isExact`, an excess below the checkpoint spacing counts as 0. */
 export function surplusSurvivorBytes(
   rules: Rules,
   extent: RetainedExtent,

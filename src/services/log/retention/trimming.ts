@@ -38,7 +38,7 @@ export type AddChore = (
   pauseMs: NonNullable<ChoreSpec['pauseMs']>,
 ) => Chore
 
-/** Searches the index. Each result is the offset of the first record that stays. */
+/** Finds the offset to trim the log to, by append time or by the number of bytes to remove. */
 interface Search {
   offsetAt(timeMs: number): Promise<number>
   offsetAfter(bytes: number): Promise<number>
@@ -64,7 +64,7 @@ export class Trimming {
   #isExact = { bytes: false, age: false }
   /** The earliest monotonic times for the next trims between checkpoints, by size and by age. */
   #cutAtMs = { bytes: 0, age: 0 }
-  /** The size of the log when a search last found no offset to trim at, because of one large batch. */
+  /** The log's size when a trim by size last removed nothing, because the cut would have fallen inside one large batch. */
   #searchedBytes = 0
   /** The monotonic time of the next time-based check. */
   #dueMs = Infinity

@@ -97,7 +97,7 @@ export class KeyWatch {
     }
   }
 
-  /** From this offset on, the watch knows where the reader's keys are. */
+  /** The offset from which this watch has tracked all records with the reader's keys. Earlier records must be scanned. */
   knownFrom({ keys }: KeyReader): number {
     return keys.reduce((offset, { since }) => Math.max(offset, since), 0)
   }
@@ -174,7 +174,7 @@ export class KeyWatch {
       if (all.length > OFFSETS_MAX) key.since = all.at(-OFFSETS_MAX - 1)! + 1
       key.offsets = all.slice(-OFFSETS_MAX)
       for (const reader of key.readers) {
-        // Skip a reader that is not waiting, or that an earlier read has already woken. It finds these offsets when it asks again.
+        // Skip a reader that is not waiting, or was already woken for earlier records. Its next read finds these offsets in `key.offsets`.
         if (reader.news === undefined || (reader.newest ??= read) !== read) continue
         reader.news.push(offsets)
         this.#waiters.wake(reader)

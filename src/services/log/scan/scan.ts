@@ -20,14 +20,14 @@ export function scanFieldsOf(request: ScanRequest): Partial<ScanRequest> | undef
 
 export interface ScanTools {
   readonly nowMs: () => number
-  /** Throttles work on the event loop; returns a promise if it must wait. `cost` 1 is like sending a byte. `turn` names the caller. */
+  /** Throttles CPU work; returns a promise if it must wait. One unit of `cost` is the work of sending a byte. `turn` is the caller's id. */
   readonly pace?: ((cost: number, turn: string) => Promise<void> | undefined) | undefined
 }
 
 /** The estimated CPU costs by which scans are throttled. Evaluating one step of a filter costs about 1. */
 const COST = { record: 48, filteredRecord: 256, filteredByte: 16, slice: 16 * 1024 }
 
-/** A record whose filter takes more steps per byte than this counts as larger for scan and rate limits. Ordinary filters stay below. */
+/** For scan and rate limits, a record counts as at least one byte per this many filter steps. Only very costly filters reach that. */
 const STEPS_PER_BYTE = 128
 
 /** The state of one scan: where it is, what it has found, and what it has spent. Its caller supplies the batches. */
@@ -71,7 +71,7 @@ export class RecordScan {
     return hasEnough || this.#isLate || this.#scanned.bytes >= this.#bytesMax
   }
 
-  /** Moves towards `goal` until the scan is over. `batches` must have all records on the way that can match. */
+  /** Scans from `position` to the offset `goal`, or until a limit is reached. `batches` must hold every possible match in that range. */
   async cover(batches: readonly CommittedBatch[], goal: number): Promise<void> {
     const [low, high] = this.isBackward ? [goal, this.position] : [this.position, goal]
     if (low >= high) return
@@ -94,7 +94,7 @@ export class RecordScan {
     this.position = goal
   }
 
-  /** Looks at the record at one offset, if there is one. No record before it can match. */
+  /** Jumps to `offset` and tests the record there, if any. The caller guarantees that none of the skipped records can match. */
   coverCandidate(batches: readonly CommittedBatch[], offset: number): Promise<void> {
     this.position = this.isBackward ? offset + 1 : offset
     return this.cover(batches, this.isBackward ? offset : offset + 1)

@@ -20,7 +20,7 @@ const OWN_WORK: Holder = { group: 'scans', caller: '', isAdmin: false }
 
 /** Runs the scans of this broker's replicas. It builds on their plain read, and never waits for new records. */
 export class Scanner {
-  /** Limits concurrent scans, because each holds batches for which no caller is charged yet. */
+  /** Limits concurrent scans, because each holds batches in memory that do not yet count against any caller's quota. */
   readonly queue = new WorkQueue({
     name: 'scans',
     unit: 'places for scans that wait',
@@ -40,7 +40,7 @@ export class Scanner {
     return new TimestampSearch(partition, position, { ...this.#tools, queue: this.queue, holder }).run()
   }
 
-  /** Where the last `count` records begin. Beyond the bounds of one scan, the gaps left by transactions count as records. */
+  /** The offset at which the last `count` records begin. If one scan cannot reach it, each remaining offset is assumed to be a record. */
   async findLast(partition: Partition, count: number, holder?: Holder): Promise<number> {
     const { highWatermark: fromOffset, gapsBelow, logStart } = partition
     const dense = Math.max(logStart, fromOffset - count)
@@ -139,7 +139,8 @@ class Walk {
         for (const { byteLength } of read.batches) bytes += byteLength
       }
       if (reached < scan.position) {
-        // The range was too large: retry with at most half of it. Its bytes are not counted, or the scan could end without progress.
+        // The offset range was too large for one step: retry with at most half of it. The discarded bytes do not count against the scan's
+        // limit, or the scan could reach that limit without having advanced.
         width = Math.max(1, Math.floor(Math.min((scan.position - low) / 2, reached - low)))
         continue
       }
@@ -163,7 +164,7 @@ class Walk {
     }
   }
 
-  /** Returns false if the scan was over before the last offset. */
+  /** Loads and tests the record at each offset. Returns false if the scan had to stop before it had tested them all. */
   async #lookAtEach(offsets: readonly number[], chargesBatches: boolean): Promise<boolean> {
     const scan = this.#scan
     for (const offset of offsets) {

@@ -16,8 +16,8 @@ interface Parts extends ScanTools {
 type SelectedRequest = ReadRequest & { readonly selection: Selection }
 
 /**
- * Makes selected reads wait. Old records are scanned at a replica, so that only matches travel. New ones reach this broker once, by
- * a plain read, however many readers with different selections wait for them.
+ * Lets reads with a selection (keys or a filter) wait for new records. Existing records are scanned at a replica, so that only matches
+ * cross the network. New records are fetched once, unfiltered, and matched at this broker for all waiting readers.
  */
 export class SelectedReads {
   readonly parts: Parts
@@ -37,7 +37,7 @@ export class SelectedReads {
     return new SelectedRead(this, request as SelectedRequest).run()
   }
 
-  /** The partition's `KeyWatch`, which follows it for readers of keys. If none runs, starts one at `start`, a read at the log's end. */
+  /** The partition's `KeyWatch`, which wakes readers when their keys get records. If none runs, starts one after the read `start`. */
   watchOf({ topic, partition }: ReadRequest, start?: ReadResult): KeyWatch | undefined {
     const { group } = topic.partitions[partition]!
     const running = this.#watches.get(group)
@@ -56,7 +56,7 @@ export class SelectedReads {
     return watch
   }
 
-  /** Stops watching the partition's keys when its offsets may be reused, or new records would be skipped. The readers try again. */
+  /** Stops the partition's `KeyWatch` after a recovery or restore, as it would skip records at reused offsets. Its readers retry. */
   forget(group: GroupId): void {
     const error = new SynodError('replica-behind', 'The partition has begun a new term.', {
       retryAfterMs: 100,
@@ -118,7 +118,8 @@ class SelectedRead {
 
   #goesOn({ batches, scanned, nextOffset, highWatermark }: ReadResult): boolean {
     if (batches.length > 0 || this.#leftMs <= 0 || this.#scanned.bytes >= this.#scanBytesMax) return false
-    // A scan that stopped short of the high watermark after `bytesInAnyTime` has run out of time.
+    // Continue unless the last scan hit its time limit. It did if it stopped before the high watermark although it had covered
+    // `bytesInAnyTime`, the amount from which that limit applies.
     return nextOffset >= highWatermark || (scanned?.bytes ?? 0) < SCAN_LIMITS.bytesInAnyTime
   }
 

@@ -70,7 +70,10 @@ export class TimestampSearch {
     return this.#best.offset
   }
 
-  /** Searches one offset range for a higher timestamp. It widens step by step, as the range's highest record may be gone or hidden. */
+  /**
+   * Searches one offset range for a timestamp above the best so far. It first reads only the records that could have the range's indexed
+   * maximum, and then ever earlier ones, because the record with that maximum may be removed or hidden.
+   */
   async #improveIn(stretch: Stretch): Promise<void> {
     for (let [end, belowMs] = [stretch.end, 0]; end > stretch.from; belowMs = 16 * belowMs || 1_000) {
       const timeMs = Math.max(stretch.highestMs - belowMs, this.#best.timestampMs)

@@ -76,14 +76,14 @@ export class StartupGate {
     this.#requireMembership()
   }
 
-  /** Throws if this broker is joining or was removed. It must not accept credentials then, because revocations do not wait for it. */
+  /** Throws if this broker is joining or was removed. A key's revocation waits only for members, so this broker could have missed one. */
   #requireMembership(): void {
     const { group, calls } = this.#options
     const membership = group.metadata.broker(calls.self)?.membership ?? 'removed'
     if (membership === 'removed' && !group.metadata.access.isEmpty) throw starting()
   }
 
-  /** Whether the stored keys include every change that this broker has ever confirmed. */
+  /** Whether the local metadata is sure to include every change of keys that this broker reported as applied before it restarted. */
   get #canRelyOnStore(): boolean {
     const { group, isLocal, hasLostWrites } = this.#options
     const { appliedSlot, access } = group.metadata

@@ -35,7 +35,7 @@ interface Purge {
 
 /** Tells the controller whether this broker's disk still holds what an erasure removes, and purges the store for it. */
 export class DiskChecks {
-  /** Until the broker is ready, it has not deleted the replicas that it lost while it was down. */
+  /** Whether the broker has finished starting. Until then, it may hold replicas that were moved or deleted while it was down. */
   isReady = false
   readonly #node: Node<Metadata>
   readonly #call: Call<DiskCheck, DiskState>

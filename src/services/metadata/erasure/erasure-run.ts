@@ -39,13 +39,16 @@ export class ErasureRun {
   readonly #host: ErasureHost
   readonly #id: string
   readonly #erasure: ErasureScope
-  /** The slot of each finished compaction round. It counts only in that configuration, because an unsafe recovery may undo the round. */
+  /**
+   * For each partition that has erased the keys: the slot up to which replicas must drop their log, and the Paxos configuration at that
+   * time. If the configuration changes, the partition is erased again, because an unsafe recovery may have brought the records back.
+   */
   readonly #rounds = new Map<GroupId, { readonly slot: number; readonly configuration: number }>()
   /** The highest count of erased records that a leader of each partition has given. */
   readonly #recordCounts = new Map<GroupId, number>()
-  /** The brokers that have dropped the erased entries. An unresponsive one stays listed, or each restart would make all purge again. */
+  /** The brokers that have dropped the erased entries. One that is down stays listed, as any change here makes all purge their files. */
   readonly #dropped = new Set<BrokerId>()
-  /** The purge that the brokers are asked for, and the brokers that had dropped the entries before it. */
+  /** The id of the current request to purge deleted data from disk files, and the brokers in `#dropped` when it was made. */
   #purge: { readonly name: string; readonly brokers: string } | undefined
   #obstacle: { readonly text: string | undefined; readonly sinceMs: number } = { text: undefined, sinceMs: 0 }
   #dueMs = 0
@@ -104,7 +107,8 @@ export class ErasureRun {
     const polls = polled.map(
       async ({ topic, placement: { partition, group, configuration, replicas }, beforeOffset }) => {
         try {
-          // Compact an internal topic instead of erasing keys. It has keys of its own, and has already superseded the records that must go.
+          // The user's record keys do not apply to an internal topic such as `_synod.schedules`. There, the data to erase has already been
+          // superseded by newer records, so compaction removes it.
           const scope = isInternalTopic(topic.name) ? { keyHashes: [], compacts: true } : { keyHashes }
           const erased = await log.erase(topic, partition, { id: this.#id, ...scope, beforeOffset })
           if (erased !== undefined) {
@@ -130,8 +134,9 @@ export class ErasureRun {
   }
 
   /**
-   * Asks every member, because any of them may once have had a replica. A broker that still has the entries could pass them to a new
-   * replica, so a purge counts only if it began after all had dropped them. While a broker is down, the others purge anyway.
+   * Has every broker purge the erased data from its files, because any of them may once have had a replica. A broker that still has the
+   * erased entries could pass them to a new replica, so the purge is repeated until one begins after all brokers have dropped them. While a
+   * broker is down, the others purge anyway.
    */
   async #checkDisks(): Promise<Progress> {
     const { metadata, disks, newId } = this.#host

@@ -197,7 +197,7 @@ export class Metadata extends RowMachine<MetadataApplied> {
     return applied
   }
 
-  /** Throws if the feature level is too new. Only registration rejects one that is too old, as a replay passes through old levels. */
+  /** Throws if the cluster's feature level is too new for this broker. Old levels pass, because replaying the log goes through them. */
   #checkLevel(): void {
     if (this.level > this.supportedLevels.max) throw unsupportedLevel(this.level, this.supportedLevels)
   }

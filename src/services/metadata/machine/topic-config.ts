@@ -30,7 +30,7 @@ export function changeProblem(
   after: TopicConfig,
   replicationFactor: number,
 ): ConfigProblem | undefined {
-  // An existing topic cannot start a restore: brokers would learn of it a moment too late, and still accept producers' records.
+  // Only a new topic can be restored into. With an existing one, brokers with stale metadata would still accept producers' records.
   if (before.origin === null && after.origin !== null)
     return {
       field: 'origin',

@@ -53,8 +53,8 @@ export function missingMajority(
 }
 
 /**
- * Reports a replica whose possible targets are all down or full. If there is no other broker at all, the operation is
- * rejected on apply or fails later.
+ * Returns an error if every broker that could take over a replica of this partition is down or has a full disk. If no such broker exists at
+ * all, it returns undefined: the state machine then rejects the operation, or it fails later.
  */
 export function missingSpareBroker(
   topic: string,

@@ -118,8 +118,8 @@ function bestSpare(
 }
 
 /**
- * Plans more replicas for up to `countMax` partitions that have too few, as far as brokers are available. Internal topics
- * grow to the default, because a cluster that began with one broker must not keep them there.
+ * Plans more replicas for up to `countMax` partitions that have too few, as far as brokers are available. Internal topics grow to the
+ * default replication factor, so that those created in a one-broker cluster become replicated once more brokers join.
  */
 export function planGrowth(snapshot: PlanningSnapshot, countMax: number): PlannedChange[] {
   const planned: PlannedChange[] = []
@@ -191,7 +191,8 @@ export function controllerVoters(now: {
   if (keptCount === voters.length && keptCount >= wanted) return undefined
   const size = atMostOdd(Math.max(keptCount, wanted))
   const spare = staying.filter((broker) => !kept.includes(broker) && isVoting(broker))
-  // A second voter on a machine stays until another machine can take its vote. With too few live brokers the count may be even.
+  // Prefer one voter per machine, and fill the remaining seats with current voters that share a machine. If too few brokers are alive to
+  // fill all seats, the number of voters may be even.
   const ranked = [...new Set([...firstOfEachPlace([...kept, ...spare], placeOf), ...kept])]
   const next = ranked.slice(0, size).toSorted((a, b) => a - b)
   const isSame = next.length === voters.length && next.every((broker) => voters.includes(broker))

@@ -145,7 +145,8 @@ export class OperationReconciler {
     return this.#poller.poll(metadata.changing(), async (placement, state, routed) => {
       const { group, configuration, change, learners } = placement
       invariant(change !== undefined, 'A moving partition has a change.')
-      // Wait until all target brokers can vote. The leader tracks progress by broker, so it may refer to a store that is lost by now.
+      // Wait until every target broker is alive and can vote. The leader tracks catch-up by broker id, so it may report a broker as caught
+      // up although that broker has lost its store since.
       if (!newBrokersOf(placement).every((broker) => peers.isVoting(broker))) return
       if (change.phase === 'switching')
         await admin.reconfigure(routed, votersOnRecord(placement, change.target, metadata), configuration)
@@ -168,7 +169,7 @@ export class OperationReconciler {
     if (subject.kind === 'erase') return this.#host.eraser?.wake()
     if (subject.kind === 'restore-replicas') return this.#followPlan(operation, planGrowth)
     if (subject.kind === 'rebalance') {
-      // Wait for all brokers: a plan that omits one that is only restarting would end the rebalance early.
+      // Plan only while all brokers are up. A plan that leaves out a restarting broker could find nothing to move, and end the rebalance.
       if (metadata.loads().every((broker) => this.#host.peers.isVoting(broker.id)))
         await this.#followPlan(operation, planRebalance)
       return

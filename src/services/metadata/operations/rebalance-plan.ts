@@ -43,7 +43,7 @@ function scatter(group: number): number {
 /** Moves replicas from brokers with many to brokers with few. */
 class ReplicaSpread {
   readonly #snapshot: PlanningSnapshot
-  /** Replica counts of the brokers that may hold replicas. Replicas on other brokers are left to their drain. */
+  /** The number of replicas on each broker that may receive replicas. Draining brokers are left out, as the drain moves theirs. */
   readonly #counts: Map<BrokerId, number>
   readonly #takers: readonly BrokerId[]
   readonly #machines: ReadonlyMap<BrokerId, string>
@@ -103,7 +103,7 @@ class ReplicaSpread {
     return true
   }
 
-  /** The number of failure domains plus machines used. A machine is in one domain, so no move trades one for the other. */
+  /** Scores how widely replicas are spread: distinct failure domains plus distinct machines. No move raises one and lowers the other. */
   #spread(replicas: readonly BrokerId[]): number {
     const domains = new Set(replicas.map((broker) => this.#snapshot.failureDomainOf(broker)))
     return domains.size + new Set(replicas.map((broker) => this.#machines.get(broker) ?? broker)).size

@@ -4,7 +4,7 @@ import type { BrokerId, GroupId } from '../../../base/ids.ts'
 export const MOVES_MAX = 10
 /** After a start or a disk problem, a broker gets no leaderships for this long, in case it fails again. */
 export const SETTLED_AFTER_MS = 60_000
-/** A broker may lead this percentage of the number of partitions that prefer it before any of its leaderships is moved. */
+/** A broker gives up leaderships only above this percentage of its share: the number of partitions whose preferred leader it is. */
 const TOLERATED_PERCENT = 110
 
 /** A partition that its preferred leader, `to`, could lead but does not. */

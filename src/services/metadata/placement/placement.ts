@@ -50,7 +50,7 @@ class Domain {
     return this.replicaCount / this.candidates.length
   }
 
-  /** How many of the domain's machines would have to take a second replica of the partition, if the domain got another. */
+  /** By how many the partition's replicas in this failure domain would outnumber its machines, if the domain got one more replica. */
   get crowding(): number {
     return Math.max(0, this.chosenCount + 1 - this.machines.size)
   }

@@ -1,9 +1,9 @@
 import type { BrokerId } from '../../../base/ids.ts'
 
 /**
- * Picks a leader from each replica set so that leader counts are as even as possible. Starts with the least loaded
- * member of each set, then shifts leaderships along chains of sets to a broker that has at least two fewer. When no
- * such chain remains, the result is an optimal semi-matching. `startsWithFirst` keeps today's leaders where it can.
+ * Picks a leader from each replica set so that leader counts are as even as possible. Starts with each set's least loaded broker, or its
+ * first with `startsWithFirst`. Then passes leaderships along chains (A to B in one set, B to C in another) that end at a broker with at
+ * least two fewer than A. When no such chain remains, the result is optimal.
  */
 export function balanceLeaders(
   sets: readonly (readonly BrokerId[])[],

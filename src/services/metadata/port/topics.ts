@@ -35,8 +35,8 @@ export interface Topics {
   /** From these offsets on, records belong to a new term. Error: 'topic-not-found'. */
   openTerm(topic: Topic, starts: TopicTerm['starts'], by: Author): Promise<Topic>
   /**
-   * Puts the terms of a backup before the topic's own, for the records below `ends`. Only the first call has an effect.
-   * Errors: 'topic-not-found', 'topic-not-restoring', 'invalid-field'.
+   * Gives a restored topic the terms of its backup, so that old cursors below the offsets `ends` (one per partition) stay valid. Only the
+   * first call has an effect. Errors: 'topic-not-found', 'topic-not-restoring', 'invalid-field'.
    */
   inheritTerms(
     topic: Topic,

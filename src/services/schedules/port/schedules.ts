@@ -31,8 +31,9 @@ export interface Schedules {
   /** Errors: 'schedule-not-found'. */
   cancel(topic: Topic, target: ScheduleTarget, holder: Holder): Promise<ScheduleChange>
   /**
-   * Changes only when a schedule is due next. A recurring one then continues with its turns. Errors: 'schedule-not-found',
-   * 'forbidden' if that would hasten a stopped schedule, 'clocks-disagree', and 'invalid-field' for a time that is out of reach.
+   * Changes a schedule's next due time and nothing else. A recurring one then follows its cron expression again. Errors:
+   * 'schedule-not-found', 'clocks-disagree', 'invalid-field' for a time outside the allowed range, and 'forbidden' for bringing forward a
+   * schedule whose owner has lost the right to append its record.
    */
   move(topic: Topic, request: ScheduleTarget & DueTime, holder: Holder): Promise<ScheduleChange>
   /** Errors: 'schedule-not-found'. */
@@ -84,7 +85,7 @@ export interface PutSchedule extends ScheduleTiming {
   readonly requestId: string
   /** A short digest of the request. A repeated `requestId` with a different fingerprint gets 'idempotency-key-reused'. */
   readonly fingerprint: string
-  /** If true, the put stores nothing. Unless it repeats an earlier put, it fails with 'schedule-not-found'. */
+  /** Only look for an earlier put with this `requestId`, and store nothing. If there is none, fail with 'schedule-not-found'. */
   readonly isRetryOnly?: boolean
 }
 
@@ -129,7 +130,7 @@ export const CHANGES_PER_PAGE = 2_000
 export interface ScheduleQuery {
   readonly from: ListPlace
   readonly limit: number
-  /** The list ends with the schedules that have changed since its first page, so it misses none that has moved to an earlier time. */
+  /** If true, the last pages add the schedules that changed during the paging, so one that moved to an earlier page is not missed. */
   readonly isComplete?: boolean | undefined
 }
 

@@ -4,7 +4,7 @@ import type { TransactionRef } from '../../log/port/transaction.ts'
 import type { ProducerEpoch } from '../port/transactions.ts'
 import type { Account } from './room.ts'
 
-// Each command is safe to repeat, because the router sends it again after a lost reply.
+// Each command must be safe to repeat, because the router sends it again after a lost reply.
 
 /** `freshId` is a random producer id, in case a new one is needed. It also identifies the request, so a retry fences no producer. */
 interface WithFreshId {
@@ -43,7 +43,7 @@ export interface EnlistCommand extends FromProducer {
   readonly kind: 'enlist'
   readonly id: string
   readonly participants: readonly GroupId[]
-  /** The `offsetsKey` of each consumer group that gets offsets. */
+  /** The consumer groups for which the transaction will commit offsets, each encoded by `offsetsKey`. */
   readonly groups?: readonly string[] | undefined
   /** Only add `groups`. The command is refused unless all `participants` already belong to an open transaction. */
   readonly addsOnlyGroups?: boolean | undefined
@@ -67,7 +67,7 @@ export type TransactionCommand =
   | { readonly kind: 'done'; readonly serial: number }
   /** Only advances the time. */
   | { readonly kind: 'tick' }
-  /** The log may have lost its end in an unsafe recovery. */
+  /** Sent after an unsafe recovery, which may have lost log entries. Skips the serial numbers that those may have issued. */
   | { readonly kind: 'recover' }
 
 type FieldsOf<Kind> = Record<Exclude<keyof Extract<TransactionCommand, { kind: Kind }>, 'kind'>, true>

@@ -15,7 +15,7 @@ export interface Unfinished {
   /** The producer id that began the transaction. The transactional id may get a new one before the markers are applied. */
   readonly producerId: number
   readonly participants: readonly GroupId[]
-  /** The `offsetsKey` of each consumer group that it has sent offsets for. Undefined if there is none. */
+  /** The consumer groups for which the transaction has sent offsets, each encoded by `offsetsKey`. Undefined if there are none. */
   readonly groups?: readonly string[] | undefined
   readonly startedAtMs: number
   /** In shard time. */
@@ -67,7 +67,7 @@ export function isEnding(state: IdState): boolean {
 }
 
 const STATE_BYTES = 400
-/** The quota cost of an open transaction. It is inflated so that no caller can use up a participant's `OPEN_TRANSACTIONS_MAX`. */
+/** The quota bytes per open transaction. Set high, so one caller's quota runs out before a partition's limit on open transactions. */
 const UNFINISHED_BYTES = 48 * 1024
 const PARTICIPANT_BYTES = 32
 
@@ -81,7 +81,7 @@ export function stateBytes({ id, account, owner, unfinished, receipts = '' }: Id
     unfinished === undefined
       ? 0
       : UNFINISHED_BYTES + PARTICIPANT_BYTES * unfinished.participants.length + groupsBytes(unfinished.groups)
-  // An owner that is a key, or the subject of its token, is not charged separately, because `account` already names it.
+  // Count the owner's size only if it comes from an issuer. A key, or the subject of its token, is already counted in `account`.
   const ownerBytes = owner?.matched === undefined ? 0 : JSON.stringify(owner).length
   return (
     STATE_BYTES + id.length + account[0].length + account[1].length + ownerBytes + openBytes + receipts.length

@@ -20,7 +20,7 @@ import {
 } from './commands.ts'
 import { groupsBytes, IdTable, isEnding, isOpen, isSingle, stateBytes, type IdState } from './id-table.ts'
 
-/** The highest usable epoch. Kafka's maximum, 32,767, is reserved for fencing after a timeout, which cannot pick a new producer id. */
+/** The highest epoch given to a producer. It is one below Kafka's maximum, so that a timeout can always fence by raising the epoch. */
 export const EPOCH_MAX = 32_766
 /** A caller that has used up its quota loses transactional ids that have been idle this long. Flink, for one, leaves many behind. */
 const EVICTABLE_MS = 10 * 60_000
@@ -155,7 +155,8 @@ export class TransactionMachine extends RowMachine<AppliedCommands> {
         this.#finish(command.serial)
         return undefined
       case 'recover':
-        // Skip the serial numbers that lost entries may have issued, which participants would reject. No shard issues 1,000 per ms.
+        // Skip the serial numbers that lost log entries may have issued, because participants would reject a reused one. The epoch time
+        // times 1,000 is above all of them, since no shard begins 1,000 transactions per millisecond.
         this.#serial.raise(this.#wallMs * 1_000)
         return undefined
       case 'tick':
@@ -175,7 +176,8 @@ export class TransactionMachine extends RowMachine<AppliedCommands> {
     if (state.request === freshId) return granted(state)
     if (previous !== undefined && !isSame(previous, state)) {
       if (!isSame(previous, state.previous)) return 'fenced'
-      // The epoch was raised for this producer already. Raising it again would let a late request fence that producer.
+      // The producer sent its former epoch, which has since been raised on its behalf, so return the current one. Raising it again would
+      // let a delayed duplicate of this request fence the producer.
       if (isOwn && state.epoch <= EPOCH_MAX) return granted(state)
     }
     // Charge the id to the new caller. If its quota is full, it still gets the id, and the previous account stays charged.

@@ -60,9 +60,9 @@ export interface Transactions {
     groups?: readonly OffsetsTarget[],
   ): Promise<TransactionRef>
   /**
-   * Decides, and resolves when all participants have applied the marker. A repetition gets the same result.
-   * Errors: 'transaction-ended' if no transaction is open or it ended the other way; with the fact `isStale` if a later one
-   * than `serial` has begun.
+   * Commits or aborts, and resolves when all participants have applied the marker. A retry gets the same result. Errors:
+   * 'transaction-ended' if no transaction is open or it had the opposite outcome; the error has `isStale` if one newer than `serial` has
+   * begun.
    */
   end(producer: TransactionalProducer, request: EndRequest): Promise<ProducerEpoch>
   describe(id: string, holder: Holder): Promise<TransactionStatus | undefined>
@@ -140,7 +140,7 @@ export interface BeginRequest {
   readonly holder: Holder
 }
 
-/** A single-call transaction. It is aborted after `singleTimeoutMs`. Its markers take no offsets. Its appends need no idempotency. */
+/** A transaction that runs within one request and `singleTimeoutMs`. Its markers occupy no offsets, and appends need no idempotency. */
 export interface SingleTransaction {
   readonly transaction: TransactionRef
   /**

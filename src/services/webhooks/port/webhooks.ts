@@ -3,7 +3,7 @@ import type { Owner } from '../../access/owner.ts'
 import type { Author } from '../../access/principal.ts'
 import type { Webhook } from '../../metadata/port/webhook.ts'
 
-/** The settings of a new webhook's group, where they differ from those of a queue. The lease bounds the delay after a crash. */
+/** The defaults of a webhook's consumer group that differ from a queue's. `leaseMs` bounds the redelivery delay after a broker crash. */
 export const WEBHOOK_GROUP_CONFIG = {
   order: 'key',
   timeoutMs: 15_000,
@@ -66,7 +66,7 @@ export interface Webhooks {
   ): Promise<string>
   /** Error: 'not-found'. */
   delete(ref: WebhookRef, by: Author): Promise<void>
-  /** Gives all webhooks of the owners in `group` to another owner. Error: 'invalid-config' at a limit. */
+  /** Gives all webhooks whose `Owner.group` is `group` to another owner. Error: 'invalid-config' if that exceeds a limit on webhooks. */
   transfer(group: string, to: Owner, by: Author): Promise<void>
   /** Sends one request without a record, from this broker. Errors: 'not-found', 'overloaded'. */
   test(ref: WebhookRef): Promise<WebhookOutcome & { readonly durationMs: number }>

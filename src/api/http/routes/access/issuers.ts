@@ -173,7 +173,8 @@ export const ISSUER_ENDPOINTS: readonly Endpoint[] = [
     handle: async (c) => {
       const { issuer: name } = c.req.valid('param')
       const spec = specOf(c.req.valid('json'))
-      // A malformed ETag fails only after the body is checked, so that the audit log never copies a private key.
+      // Do not reject a malformed If-Match yet: the audit log would record that failure with the request body, which may hold a private key
+      // by mistake. `putIssuer` validates the body first, and invalid bodies are never logged.
       const ifVersion = requiredTag(c.req.header('if-match'))
       const [stored, ended] = await endingWork(c.env, `issuer:${name}`, () =>
         c.env.direct.access.putIssuer(name, spec, ifVersion, authorOf(c.env.principal)),

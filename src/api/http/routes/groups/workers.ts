@@ -308,7 +308,7 @@ function fetchAndSend(
   })
 }
 
-/** Reads the outcomes of earlier deliveries from the query. Empty tokens are ignored, so a worker's first fetch needs no special case. */
+/** Reads the acks that a fetch carries for earlier deliveries (`done`, `failed`, `released`). Empty values are ignored. */
 function settlementsOf(query: FetchInput['query']): Settlement[] | undefined {
   const { done, failed, released, delay: delayMs, reason } = query
   const settlements: Settlement[] = []

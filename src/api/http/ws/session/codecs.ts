@@ -49,7 +49,7 @@ export interface SessionCodec {
 const FRAMES_HINT = 'GET /asyncapi.json describes the fields of each frame.'
 const LINES_OF = { elements: batchLines, heads: batchHeads } as const
 
-/** Frames up to this size are first validated as sent, skipping `beforeValidation`. They cannot have enough errors to make zod slow. */
+/** Frames up to this size go straight to zod. Larger ones are pruned first, because zod is slow on input with very many errors. */
 const SHORT_FRAME_BYTES = 512
 /** The parsing limits for a client frame. They are large enough for an `ack` with every list at its maximum length. */
 const FRAME: Envelope = {
@@ -199,7 +199,7 @@ export const BINARY_CODEC: SessionCodec = {
     ),
 }
 
-/** Encodes a binary `records` message, and caches it. Most clients use the same subscription ids, so those at one position share it. */
+/** Encodes a binary `records` message. It is cached, because subscribers with the same position and subscription id get the same bytes. */
 function recordsMessage(chunk: Chunk, head: RecordsHead): readonly Buffer[] {
   const { sid, epoch, cursor } = head
   return cachedEncoding(chunk, 'binaryFrame', `${epoch} ${cursor} ${sid}`, () => {

@@ -37,7 +37,7 @@ export class SessionProduces {
     return this.#count === 0
   }
 
-  /** Another instance has taken over one of this session's producers. The session must store nothing more. */
+  /** Whether another client has fenced one of this session's producer ids with a newer epoch. The session must then store nothing more. */
   get isFenced(): boolean {
     return this.#isFenced
   }
@@ -57,7 +57,8 @@ export class SessionProduces {
     if (this.#count === PRODUCES_MAX || !claim.take(data.length))
       return link.sendError(new SynodError('overloaded', 'Too many produces are in progress.'), { id })
     this.#count++
-    // Fencing a producer closes the session, except with `gaps`: such a producer serves one input partition, which may simply have moved.
+    // Track the producer, so that the session closes if it is fenced. Producers with `gaps` are exempt: a group worker uses one for each
+    // partition that it consumes, so fencing may only mean that the partition has moved to another worker.
     const ownProducer = producer?.gaps === true ? undefined : producer
     if (ownProducer !== undefined) this.#remember(ownProducer)
     const idempotency = producer === undefined ? undefined : ({ kind: 'producer', ...producer } as const)
@@ -90,7 +91,7 @@ export class SessionProduces {
     this.#whenFinished?.()
   }
 
-  /** Resolves a topic's lookups in order, so that no produce overtakes one that waits for the controller. Later ones also await `hold`. */
+  /** Awaits the topic lookup `found` and all earlier ones for that topic, to keep produces in order. Later calls also wait for `hold`. */
   async #inOrder(topicName: string, found: Promise<Topic>, hold?: Promise<void>): Promise<Topic> {
     const before = this.#lookups.get(topicName)
     const scheduled = before === undefined ? found : Promise.allSettled([before, found])
@@ -115,7 +116,7 @@ export class SessionProduces {
     if (this.#epochs.size > OWN_PRODUCERS_MAX && oldest !== undefined) this.#epochs.delete(oldest)
   }
 
-  /** Whether another instance has fenced this producer. If this session started the newer epoch itself, the request was merely late. */
+  /** Whether the error means that another client has fenced the producer. False if this session itself has moved on to a newer epoch. */
   #isTakenOver(error: unknown, producer: Producer | undefined): boolean {
     if (!hasCode(error, 'producer-fenced') || producer === undefined) return false
     return (this.#epochs.get(producer.id) ?? producer.epoch) <= producer.epoch

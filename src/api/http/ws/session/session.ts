@@ -205,7 +205,7 @@ export class Session implements ServedSocket, SessionControl {
     return undefined
   }
 
-  /** Authorizes a frame before it takes any capacity, and writes to the audit log. The service checks again later. */
+  /** Checks the caller's right to send this frame, before any resources are reserved for it. A denial is audited and sent as an error. */
   #isAllowed(frame: ClientFrame, need: Need): boolean {
     const { caller } = this.#link
     try {

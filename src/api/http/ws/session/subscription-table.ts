@@ -15,7 +15,7 @@ import {
 
 /** Concurrent subscriptions per session. */
 export const SUBSCRIPTIONS_MAX = 64
-/** The most pending subscribes, seeks and group departures per session. Those of subscriptions that have since ended count too. */
+/** The most subscribe, seek and leave-group operations in progress per session. Each counts until done, even if its subscription ends. */
 const STARTS_MAX = SUBSCRIPTIONS_MAX
 
 type StartFrame = ClientFrameOf<'subscribe' | 'watch'>

@@ -57,7 +57,7 @@ export function subscribeNeed(topic: string, group: string | undefined): Need {
   return group === undefined ? someKeysNeed(topic) : consumeNeed({ topic, group })
 }
 
-/** A session's subscription to a topic. Each seek or trim starts a new epoch, and no record from the old position follows a seek. */
+/** A session's subscription to a topic. Its frames carry an `epoch`, which rises whenever a seek or a trim makes the position jump. */
 export class TopicInSession implements SessionSubscription {
   readonly #link: SessionLink
   readonly #frame: SubscribeFrame
@@ -254,7 +254,8 @@ export class GroupInSession extends GroupSubscription implements SessionSubscrip
           paused,
         })
     } catch (error) {
-      // End the subscription if the ack was dropped. It may have reported a failed record, which the client's next commit would skip.
+      // End the subscription if overload made the broker drop this ack. The ack may have marked a record as failed, and the client's next
+      // ack would then commit past that record as if it had succeeded.
       if (hasCode(error, 'overloaded')) this.#fail(error)
       throw error
     } finally {

@@ -181,7 +181,7 @@ export class WebSocketConnection {
     })
   }
 
-  /** Stops reading and calls back once the client has sent more than `bytesMax`, unless a message is being handled. */
+  /** Caps the client's total input: beyond `bytesMax`, reading stops and `onExceeded` runs. Not enforced while a message is handled. */
   limitInput(bytesMax: number, onExceeded: () => void): void {
     let byteCount = 0
     // This listener runs after `ws` has parsed the chunk, so an `auth` message in it may already have lifted the input limit.
@@ -255,7 +255,8 @@ export class WebSocketConnection {
   }
 
   #deliver(data: Buffer, isBinary: boolean): void {
-    // Drop frames that arrive while an earlier one is handled, as they may depend on its outcome. This happens only as a socket ends.
+    // Drop a frame if the previous one, on which it may depend, is still being handled. Normally reading is paused meanwhile, so this
+    // affects only the buffered frames that are flushed when the socket ends.
     if (this.#isHandling) return
     this.pace.charge(this.#take?.(data, isBinary) ?? 'small', data.length)
     const room = this.room()

@@ -7,7 +7,7 @@ export type FrameCost = 'small' | 'request' | 'produce'
 
 /** A control frame (cost class `small`) is charged as one frame for each this many bytes. */
 const SMALL_FRAME_BYTES = 4 * 1024
-/** The most reply frames that can be exempt from rate limits at once: an ack and a credit frame for each record that a worker can hold. */
+/** Each record sent lets the client reply with ack and credit frames outside its rate limit. This caps the unused allowance, in frames. */
 const PREPAID_MAX = 20_000
 /** After this many frames from one socket read, a client must yield to other connections. One that sends a few acks never has to. */
 const FRAMES_PER_TURN = 16
@@ -40,7 +40,7 @@ export class FramePace {
     this.#prepaidCount = Math.min(PREPAID_MAX, this.#prepaidCount + frameCount)
   }
 
-  /** Called for each socket read. Restarts the frame count, unless the client already has to yield to other connections. */
+  /** Call it on each socket read. Resets the count of frames per read, unless that has hit the limit at which the client is paused. */
   beginRead(): void {
     if (this.#frameCount < FRAMES_PER_TURN) this.#frameCount = 0
   }

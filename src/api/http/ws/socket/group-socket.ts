@@ -13,7 +13,7 @@ import { frameSizedSlices } from './frame-size.ts'
 import { pingFrame } from './frame.ts'
 
 const PINGS_PER_LEASE = 6
-/** The longest ping interval. A lease can last hours, but a briefly silent client should not wait that long to get records again. */
+/** The longest ping interval, even for leases of hours. A client that went silent may get no records until it answers the next ping. */
 const INTERVAL_MS_MAX = 15_000
 
 /** The parts of a group subscription that differ between a multiplexed session and a single-subscription WebSocket. */
@@ -130,7 +130,8 @@ export class Pings {
     // Restart the silence timer for the first subscription: no pings were sent before, so the client had no reason to send anything.
     if (this.#holders.size === 0) this.#heardAtMs = this.#timers.nowMs()
     const isCovered = this.#holders.size > 0 && this.#ticker.intervalMs <= holder.leaseMs / PINGS_PER_LEASE
-    // Send a heartbeat now only if needed. Each lists all subscriptions, so one per new subscription would take quadratic time.
+    // Send a heartbeat now only if a lease has changed, or the current ping interval does not suit the new subscription. A heartbeat lists
+    // all subscriptions, so sending one for every new subscription would take quadratic time.
     const isDue = this.#holders.has(holder) || !isCovered
     this.#holders.add(holder)
     if (isDue) this.#ticker.runNow()

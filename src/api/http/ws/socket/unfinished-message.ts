@@ -6,7 +6,7 @@ import type { FrameReader } from './frame-reader.ts'
 
 /** The memory of a buffered socket read besides its content. */
 const CHUNK_OVERHEAD_BYTES = 200
-/** An unfinished message up to this size is not charged to the pool, because the count can include headers of earlier fragments. */
+/** A partly received message up to this size reserves no memory. So small a count may be just frame headers of a completed message. */
 const FREE_BYTES = 1_024
 /** The size of one socket read. A partly received message that is smaller than this never times out. */
 const SMALL_BYTES = 64 * 1024
@@ -55,11 +55,14 @@ export class UnfinishedMessage {
     return nowMs - (this.#sinceMs ?? nowMs) >= timeoutMs
   }
 
-  /** Stops counting a completed message. Only the last chunk's bytes can remain; that cap also drops fragment headers, which `ws` hides. */
+  /**
+   * Subtracts a completed message from the count of buffered bytes. Whatever follows the message arrived in the latest socket read, so the
+   * count is capped at that read's size. This also corrects for the headers of fragments, whose size `ws` does not report.
+   */
   #end(payloadBytes: number): void {
     const left = this.#heldBytes - frameBytes(payloadBytes)
     this.#heldBytes = Math.max(0, Math.min(left, this.#lastChunkBytes))
-    // Release the memory here, because a message that was held back by throttling completes without another socket read.
+    // Release the memory now, not at the next socket read: a message that throttling has delayed completes without any further read.
     this.#claim.give(this.#claim.amount - this.#heldBytes)
     this.#chunkCount = 1
     this.#sinceMs = undefined

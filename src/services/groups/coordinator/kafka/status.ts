@@ -12,7 +12,7 @@ const COMMIT_DELAY_MS = 35_000
 export interface KafkaUse {
   /** How far the committed position may lag behind the consumers' work. */
   readonly commitDelayMs: number
-  /** Consumers that assign their partitions themselves have committed lately. They are not members. */
+  /** Whether Kafka consumers with manually assigned partitions have committed recently. Such consumers never join the group. */
   readonly hasUnseenWorkers: boolean
   /** Members of the classic protocol hold the partitions. */
   readonly isHeld: boolean

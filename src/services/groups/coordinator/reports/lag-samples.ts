@@ -10,7 +10,7 @@ const { intervalMs, windowMs, groupsPerShard } = LAG_HISTORY
 const RATE_INTERVALS = 6
 
 interface Sample extends LagSample {
-  /** Running totals. Unlike the lag, they do not jump with a seek. */
+  /** This and the following fields are running totals of records. Unlike the lag, they do not jump when a seek moves the position. */
   readonly appended: number
   readonly done: number
   readonly failed: number
@@ -60,7 +60,7 @@ export class LagSamples {
     if (first === undefined || last === undefined || last.atMs <= first.atMs) return undefined
     const perSecond = (total: 'appended' | 'done' | 'skipped') =>
       Math.max(0, Math.round(((last[total] - first[total]) * 100_000) / (last.atMs - first.atMs)) / 100)
-    // Gaps count as appended, so skipped offsets must count as done.
+    // Count skipped offsets as done. The append rate includes offsets without a record, so the two rates would otherwise not match.
     const done = Math.round((perSecond('done') + perSecond('skipped')) * 100) / 100
     return { appended: perSecond('appended'), done }
   }

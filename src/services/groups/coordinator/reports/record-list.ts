@@ -20,7 +20,7 @@ import type { GroupKey, ShardLeadership } from '../leadership.ts'
 import { CALL_SCAN_BYTES } from '../lookahead.ts'
 
 const ERRORS_MAX = 50
-/** Error patterns are cut at this length, since stored reasons are truncated at a point that varies with the ids in them. */
+/** Failure reasons are grouped by this many characters, after masking ids. Their ends can differ merely because they were truncated. */
 const PATTERN_CHARS_MAX = 120
 const NO_REASON = '(no reason)'
 /** How many error patterns are derived before yielding to the event loop. That takes a few milliseconds. */
@@ -147,7 +147,7 @@ async function derivePatterns({ clock }: ShardLeadership, group: ConsumerGroup):
   for (const { records } of group.partitions) {
     for (const stored of records?.byOffset.values() ?? []) {
       if (stored.reason === undefined || patterns.has(stored)) continue
-      // Records that keep failing meanwhile must not keep this loop alive.
+      // Bound the loop by the number of unfinished records, because new failures can keep arriving while it yields.
       if (++count > group.open) return
       patternOf(stored.reason, stored)
       if (count % PATTERNS_PER_TURN === 0) await yieldTurn(clock)

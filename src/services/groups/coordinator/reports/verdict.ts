@@ -34,7 +34,7 @@ const RATE_NOISE = 0.05
 export interface Facts extends Omit<GroupSummary, 'verdict'> {
   readonly config: GroupConfig
   readonly hasSelection?: boolean
-  /** Set if Kafka's consumers use the group. The ages of records then count from when their commit is due. */
+  /** Set if Kafka's consumers use the group. They commit only periodically, so that delay is subtracted from the ages of records. */
   readonly kafka?: { readonly hasUnseenWorkers: boolean; readonly isHeld: boolean } | undefined
   /** Partitions with records, in which Kafka's consumers have never committed. */
   readonly undecidedPartitions?: number
@@ -113,7 +113,8 @@ const RULES: readonly Rule[] = [
     (facts) => (facts.heldBack ?? []).length > 0 || waitsForOffsets(facts),
     (facts) => (facts.lag > 0 ? behind(facts) : ''),
   ],
-  // A group that tracks the progress of `synod group redrive` must not ask for workers: they would make it skip dead letters.
+  // `synod group redrive` keeps its position in the dead-letter topic in a group. Report that group's lag as parked records, not as missing
+  // workers: a worker would advance the position, and the command would then skip those dead letters.
   [
     'parked',
     (facts) => facts.lag > 0 && progressCommand(facts) !== undefined,
@@ -123,7 +124,8 @@ const RULES: readonly Rule[] = [
   ],
   [
     'no-workers',
-    // No worker is connected. Recent attempts excuse that only if the records are new, or form a backlog that later rules report.
+    // Records are ready but no worker is connected. Recent attempts suggest an HTTP worker between two requests. In that case the rule does
+    // not apply if the records have just arrived, or if the group is behind, which later rules report.
     (facts) => isUnattended(facts) && (!hasWorkers(facts) || (facts.lagMs >= FRESH_MS && !isBehind(facts))),
     (facts) => `${behind(facts)} ${absence(facts)}`,
   ],
@@ -156,7 +158,7 @@ const RULES: readonly Rule[] = [
   ['parked', ({ parked }) => parked > 0, parkedText],
   [
     'retrying',
-    // Retries of new records are ignored, except in a webhook without a recent success: a wrong URL must show at once.
+    // Do not report retries of records that just arrived, except for a webhook with no recent success: a wrong URL must show at once.
     ({ retrying, rerunning, failedInARow, lagMs, name, lately }) =>
       (retrying > 0 || (rerunning > 0 && failedInARow > 0)) &&
       (lagMs === 0 || lagMs >= FRESH_MS || (isWebhookGroup(name) && lately.done === 0)),
@@ -260,7 +262,7 @@ function hasWorkers({ members, fetches, lately, kafka }: Facts): boolean {
   return members + fetches + lately.done + lately.failed > 0 || kafka?.hasUnseenWorkers === true
 }
 
-/** Records are ready, and no worker is in sight. */
+/** Whether records are ready although the group has no member, no active fetch, and no recent commit by a Kafka consumer. */
 function isUnattended({ lag, backlogMs, members, fetches, kafka }: Facts): boolean {
   return lag > 0 && backlogMs !== undefined && members + fetches === 0 && !kafka?.hasUnseenWorkers
 }

@@ -167,7 +167,7 @@ export function decodeProgress(state: ShardState, encoded: string): Progress | S
   }
 }
 
-/** Loads a backup's unfinished records into a new group. It ignores those at or beyond a position, which are delivered anyway. */
+/** Loads a backup's unfinished records into a new group, except those at or past the group's position, which it will read as new. */
 export function restoreProgress(state: ShardState, group: ConsumerGroup, progress: Progress): void {
   const { mode, config, partitions } = group
   const isByKey = mode === 'queue' && config.order === 'key'

@@ -27,7 +27,7 @@ export function recoverGroups(parts: Parts, { topics }: RecoverCommand): void {
       .map((group) => ({ group, ends, term })),
   )
   state.passLostSerials()
-  // Advance the counter only if there is something to recover, so that repeated announcements of a term cannot exhaust it.
+  // Jump the id counter past any lost ids, but not for a duplicate command that changes no group: repeated jumps could exhaust it.
   if (topics.length === 0 || due.length > 0) state.serial += SERIALS_SKIPPED
   for (const { group, ends, term } of due) {
     if (term !== undefined) {

@@ -50,7 +50,7 @@ export function checkCommitter(
     const hasWorkers = topics.some(({ topicId }) => state.find(topicId, name)?.members.size)
     return hasKafkaMembers(group) || hasWorkers ? UNKNOWN_MEMBER : undefined
   }
-  // A consumer that assigns its partitions itself may still have an instance id.
+  // Check the commit as one from a non-member. A consumer with manually assigned partitions may send an instance id without joining.
   if (generation < 0 && !hasKafkaMembers(group))
     return checkCommitter(state, { ...command, member: '', instance: undefined }, isTransactional)
   if (group?.protocol === 'consumer') return checkConsumer(state, group, command, isTransactional)
@@ -61,7 +61,7 @@ export function checkCommitter(
     : undefined
 }
 
-/** Checks a KIP-848 commit. Gaining a partition raises the epoch, so an older epoch stays valid for partitions held since then. */
+/** Checks a KIP-848 member's offset commit. An outdated epoch is accepted for partitions that the member has held since that epoch. */
 function checkConsumer(
   state: ShardState,
   group: KafkaGroup,

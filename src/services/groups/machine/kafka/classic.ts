@@ -16,7 +16,7 @@ import { hasKafkaMembers, memberBytes, storedBytes, type ClassicMember, type Kaf
 
 /** A group's first rebalance waits this long for each further member, because members often start together. */
 const GATHER_MS = 300
-/** The shortest timeout of a rebalance phase. A rebalance rewrites all members' rows, so no member may force them in quick succession. */
+/** The lowest rebalance timeout that a member can choose. Each rebalance rewrites every stored member, so they must not be frequent. */
 const PHASE_MS_MIN = 2_000
 /** How often a rebalance checks whether non-Kafka workers have released their partitions. */
 const HANDOVER_POLL_MS = 250

@@ -41,7 +41,7 @@ export interface BeatCommand extends ToName<'consumerBeat'>, ConsumerBeat {
 }
 
 export interface ConsumerLeaveCommand extends ToName<'consumerLeave'>, KafkaMemberId {
-  /** The member's serial number. If given, a member that has rejoined since is not removed. */
+  /** The serial number that the member got when it joined. If given, the command does not remove a member that has joined again. */
   readonly id?: number | undefined
   readonly mayReturn?: boolean | undefined
 }

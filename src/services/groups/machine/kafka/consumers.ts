@@ -48,7 +48,7 @@ export class KafkaConsumerRules {
     this.#parts = parts
   }
 
-  /** The answer to a heartbeat that changes nothing, and so needs no entry. It only reads. */
+  /** Answers a heartbeat from the current state. Undefined if the heartbeat would change the state, and so must go through the log. */
   answer(beat: BeatCommand): KafkaResults['consumerBeat'] | undefined {
     const consumer = this.#sender(beat)
     if (consumer === undefined || isKafkaRejection(consumer)) return consumer
@@ -155,7 +155,7 @@ export class KafkaConsumerRules {
     if (consumer.held.some(([id, held]) => id === group.id && held === index)) this.#remove(consumer)
   }
 
-  /** The member that sends the heartbeat, or that a join replaces. */
+  /** Finds the member that sent the heartbeat. For a join (epoch 0), returns the existing member that it replaces, if there is one. */
   #sender({
     name,
     protocol,
@@ -170,7 +170,7 @@ export class KafkaConsumerRules {
     }
     if (epoch > 0) {
       const known = findConsumer(group, { member, instance })
-      // Accept any epoch from `previousEpoch` on, because the responses with the later ones may have been lost.
+      // Accept any epoch since the last one that the member is known to have received, as responses with newer ones may have been lost.
       return isKafkaRejection(known) ||
         (!known.isAway && epoch >= known.previousEpoch && epoch <= known.epoch)
         ? known
@@ -262,7 +262,7 @@ export class KafkaConsumerRules {
     kafka.addConsumer(consumer)
   }
 
-  /** A member's session and release timeouts. The latter includes a heartbeat interval, as only a heartbeat reveals the deadline. */
+  /** A member's session timeout, and its time to release a partition. That includes one heartbeat interval for it to get the request. */
   #termsOf({ name, protocol, profile: { rebalanceMs, assignor } }: BeatCommand) {
     const { sessionMs, heartbeatMs } = consumerTimes(
       this.#parts.state.kafka.groups.get(name)?.settings ?? {},

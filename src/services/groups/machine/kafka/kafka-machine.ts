@@ -74,7 +74,7 @@ export class KafkaMachine {
     else this.#state.kafka.removeIfUnused(group.name, this.#state.named)
   }
 
-  /** After a seek, removes the topic's classic members. They keep their own positions, and reread the stored ones only then. */
+  /** After a seek, evicts the classic-protocol members that read the topic, because they reload committed offsets only on rejoining. */
   sought(group: ConsumerGroup): void {
     if (!this.#state.kafka.holds(group)) return
     const kafkaGroup = this.#state.kafka.groups.get(group.name)!

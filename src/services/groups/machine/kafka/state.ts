@@ -112,7 +112,6 @@ export function newKafkaGroup(id: number, name: string): KafkaGroup {
   }
 }
 
-/** Whether the group has members of any Kafka protocol. */
 export function hasKafkaMembers(group: KafkaGroup | undefined): boolean {
   return group !== undefined && group.members.size + group.consumers.size > 0
 }
@@ -204,7 +203,7 @@ export class KafkaState {
     return this.groups.size > 0 && this.groups.get(name)?.subscribers.has(topicId) === true
   }
 
-  /** Whether something that has `ownBytes` may grow by `addedBytes`. */
+  /** Whether the size limits per group and per shard let stored data, such as a group's members, grow from `ownBytes` by `addedBytes`. */
   hasRoom(ownBytes: number, addedBytes: number, smallBytes = BYTES_OF_SMALL_GROUP): boolean {
     const { groupBytes, shardBytes } = KAFKA_GROUP_LIMITS
     const totalMax = ownBytes + addedBytes <= smallBytes ? shardBytes : BYTES_UNRESERVED

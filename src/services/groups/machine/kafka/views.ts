@@ -1,4 +1,3 @@
-// Read-only views of Kafka's groups.
 import type { KafkaGroupDescription, KafkaGroupSummary, KafkaOffset } from '../../port/kafka.ts'
 import { sortedById, type ConsumerGroup } from '../state.ts'
 import { consumersStateOf } from './consumer-views.ts'

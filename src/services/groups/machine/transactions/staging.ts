@@ -45,7 +45,7 @@ interface StagedOffset extends KafkaOffset {
 }
 
 export interface HoldingTransaction extends TransactionRef {
-  /** When the transaction staged its first offset. Undefined if it has only acks, and so is a single call that ends within seconds. */
+  /** When the transaction staged its first Kafka offset. Undefined if it has only acks; such transactions end within seconds. */
   readonly sinceMs: number | undefined
 }
 
@@ -142,7 +142,10 @@ export class Staging {
     return result
   }
 
-  /** Drops the staged offsets of partitions after an operator's seek. `seekFence` cannot reveal it: backward commits raise that too. */
+  /**
+   * Drops the offsets that open transactions have staged for these partitions, so that committing cannot undo an operator's seek. Checking
+   * `seekFence` at commit time would not work, because an ordinary Kafka commit that moves backwards raises it too.
+   */
   sought(partitions: ReadonlySet<GroupPartition>): void {
     if ([...partitions].every(({ stagedCount }) => stagedCount === 0)) return
     for (const transaction of [...this.open()].sort((a, b) => a.producerId - b.producerId))
@@ -150,8 +153,9 @@ export class Staging {
   }
 
   /**
-   * Cuts staged acks and offsets at `end` after a recovery, which has raised `seekFence` from `formerFence`. The acks get the new value so
-   * that they stay valid, unlike after a seek, because their transactions may already have committed the outputs.
+   * Caps staged acks and offsets at `end`, the log's new end after a recovery. Like a seek, the recovery has raised the partition's
+   * `seekFence` (from `formerFence`), which invalidates older acks. Staged acks get the new value so that they stay valid, because their
+   * transactions may already have committed the workers' results.
    */
   truncated(partition: GroupPartition, end: number, formerFence: number): void {
     if (partition.stagedCount === 0) return

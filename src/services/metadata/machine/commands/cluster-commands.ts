@@ -51,10 +51,10 @@ const raiseLevel = defineCommand({
     const brokers = metadata.brokers()
     const common = commonLevel(brokers)
     if (common > metadata.level) return { level: common }
-    // If only some brokers were upgraded, request their level: the rejection then names the others.
+    // Propose the highest level of any broker. If some are not upgraded yet, `apply` rejects it with an error that names them.
     return { level: Math.max(...brokers.map((broker) => broker.levels.max)) }
   },
-  // Support is checked here, because a downgraded broker may register between the proposal and its slot.
+  // Checks on apply that all brokers support the level, because a downgraded broker may register after the command was proposed.
   apply({ level }, tables) {
     if (level <= tables.cluster.level) return IGNORED
     const older = tables.members.allPresent().filter((member) => member.levels.max < level)
@@ -206,7 +206,7 @@ export function sameBroker(a: BrokerInfo, b: BrokerInfo): boolean {
   )
 }
 
-/** Notes that an initial broker has registered. After the last, raises the feature level: a new cluster needs no rollback. */
+/** Notes that an initial broker has registered. After the last one, raises the feature level at once to the highest that all support. */
 function countFounder(broker: BrokerId, tables: Tables): void {
   const { cluster, members } = tables
   if (!cluster.awaitedFounders.includes(broker)) return
@@ -216,8 +216,8 @@ function countFounder(broker: BrokerId, tables: Tables): void {
 }
 
 /**
- * A broker that returns with its registered store withdraws a pending replacement. If the other store already votes in
- * some partition, the replacement is reversed instead.
+ * Handles a broker that restarts on its original store while a new store was replacing it. The replacement is dropped. If the new store
+ * already votes in some partition, the original becomes the pending store instead, so that it gets those votes back.
  */
 function pendingStoreOf(known: Member | undefined, { topics }: Tables): Pick<Member, 'pendingStore'> {
   if (known?.pendingStore === undefined) return {}

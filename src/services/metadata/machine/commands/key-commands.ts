@@ -106,7 +106,7 @@ const revokeKey = defineCommand({
   },
 })
 
-/** Restores all keys in one command. After the first key, the cluster requires credentials, and could refuse a second command. */
+/** Restores a backup's keys in one command. A cluster requires credentials once it has a key, so it could refuse a second request. */
 const restoreKeys = defineCommand({
   kind: 'restoreKeys',
   ...ACCESS_CHANGE,

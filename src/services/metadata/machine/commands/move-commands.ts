@@ -46,7 +46,7 @@ const changeReplicas = defineCommand({
   },
 })
 
-/** Gives up a move whose new broker is down, so that another can be chosen. `reverts` allows that even if voters may have changed. */
+/** Cancels a replica move whose target broker is down. If the voters may already have changed, it acts only with `reverts` set. */
 const abandonChange = defineCommand({
   kind: 'abandonChange',
   fields: { operation: FIELD.operation, group, reverts: z.literal(true).optional() },
@@ -96,7 +96,8 @@ const recordElected = defineCommand({
       stores?.length === command.replicas.length
         ? command.replicas.map((broker, index) => ({ broker, store: stores[index]! }))
         : undefined
-    // If replicas were lost, remember the replication factor. This command may record an unsafe recovery before the recovery does.
+    // If the partition now has fewer replicas, remember its replication factor so that they are added back. After an unsafe recovery, this
+    // command may be applied before the recovery's own `recoverUnsafely` command.
     const isShrunk = command.replicas.length < placement.replicas.length
     const after = recordConfiguration(
       isShrunk ? rememberFactor(placement) : placement,
@@ -121,7 +122,7 @@ const recordElected = defineCommand({
 
 export const MOVE_COMMANDS = [changeReplicas, abandonChange, switchReplicas, recordElected]
 
-/** Counts a step when a partition has reached its target. Operations on a broker count that broker's replicas instead. */
+/** Adds one finished partition move to the progress of a 'rebalance' or 'restore-replicas' operation. Ignores other operations. */
 function countStep(id: string, { operations }: Tables): void {
   const operation = operations.find(id)
   if (operation?.subject.kind === 'restore-replicas' || operation?.subject.kind === 'rebalance')

@@ -66,7 +66,8 @@ const cancelOperation = defineCommand({
     const events: MetadataEvent[] = []
     for (const placement of topics.changing()) {
       if (placement.change?.operation !== operation.id) continue
-      // Let a move finish if its voters may already be changing. Only a move that an operator requested is reverted then.
+      // If a move's voters may already be changing, let it finish despite the cancellation. The exception is a move that an operator
+      // requested explicitly, which is reverted.
       if (placement.change.phase === 'switching' && operation.subject.kind !== 'move-replicas') continue
       const after = cancelChange(placement)
       if (after !== undefined) events.push(tables.changePlacement(after))
@@ -154,7 +155,7 @@ function startOnBroker(
   const isSuperseded = spec.kind === 'remove-broker' && other?.subject.kind !== 'remove-broker'
   if (other !== undefined && !isSuperseded) return rejectWith(inProgress(`Broker ${broker}`, other.id))
   const problem = leavingProblem(broker, spec.kind === 'remove-broker' && spec.isForced, tables)
-  // An automatic repair moves as much as it can. An operator's request is rejected up front.
+  // Reject a drain or removal if some replica has nowhere to go. An automatic repair starts anyway, and moves the replicas that it can.
   if (problem !== undefined && spec.kind !== 'repair-broker') return rejectWith(problem)
   if (other !== undefined) {
     const reason = `Broker ${broker} is removed instead.`

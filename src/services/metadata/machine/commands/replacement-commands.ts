@@ -74,8 +74,8 @@ const recoverUnsafely = defineCommand({
 })
 
 /**
- * The first command of recovered metadata. Schedules and transactions in other logs may still name the groups created by lost metadata
- * entries. Those groups now count as deleted, and no new topic gets their ids.
+ * Skips `count` Paxos group ids, as the first command after an unsafe recovery of the metadata. Lost entries may have assigned those ids,
+ * and schedules or transactions may still refer to them. The skipped groups count as deleted, and no new topic gets their ids.
  */
 const skipGroupIds = defineCommand({
   kind: 'skipGroupIds',

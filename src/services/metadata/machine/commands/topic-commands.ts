@@ -283,7 +283,7 @@ function chosenReplicas(
   })
 }
 
-/** The result of a duplicate whose topic has since been changed or deleted. */
+/** For a retried request to create or alter a topic: its original result, if the topic has been altered or deleted since. */
 function formerResult(id: string, { formerRequests }: Tables): MetadataApplied | undefined {
   const former = formerRequests.find(id)
   return former && doneWith({ created: former.created, topicId: former.topicId })
@@ -318,8 +318,8 @@ function newPartitions(first: number, replicas: Replicas, tables: Tables): Parti
 }
 
 /**
- * Charges new partitions to the author, even in another principal's topic. Otherwise a principal could escape
- * its limit there, or use up that of another. Only keys and issuers can have a limit, so other authors are not recorded.
+ * Counts new partitions against the `partitions` limit of the caller that adds them, even in a topic that another caller created. Otherwise
+ * it could evade its own limit, or use up the other's. Only callers with a key or an issuer can have that limit.
  */
 function withCreator(entry: TopicEntry, by: Author | undefined, added: number): TopicEntry {
   if (by === undefined || !by.principal.includes(':') || added === 0) return entry

@@ -5,7 +5,7 @@ import type { Tables } from '../tables/tables.ts'
 import { defineCommand, FIELD } from './definition.ts'
 import { topicGone } from './topic-checks.ts'
 
-/** A repetition could undo a later change, so brokers send each request once. */
+/** Options shared by the webhook commands. They are never retried, because a repeated request could undo a later change. */
 const CHANGE = { effect: 'not-idempotent' } as const
 /** `name` holds the topic's name, because the check of the author's rights reads that field. */
 const target = { name: z.string(), topicId: FIELD.topicId, webhook: z.string() }

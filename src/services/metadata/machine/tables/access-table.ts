@@ -41,7 +41,6 @@ class IssuerTable extends JsonTable<string, Issuer> {
   }
 }
 
-/** The cluster's keys and issuers. */
 export class AccessTable implements Credentials {
   readonly keyTable: KeyTable
   readonly issuerTable: IssuerTable

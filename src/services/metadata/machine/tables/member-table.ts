@@ -10,13 +10,13 @@ export class MemberTable extends JsonTable<BrokerId, Member> {
     super(stored, { tag: 2, keyOf: ({ id }) => id, keyBytes: (id) => numberBytes(id, 2) })
   }
 
-  /** Like `get`, but excludes removed brokers. */
+  /** Finds a broker by its id, unless it was removed from the cluster. */
   present(id: BrokerId): Member | undefined {
     const member = this.get(id)
     return member?.membership === 'removed' ? undefined : member
   }
 
-  /** Like `all`, but excludes removed brokers. */
+  /** All brokers that have not been removed, sorted by id. */
   allPresent(): readonly Member[] {
     return this.all().filter(({ membership }) => membership !== 'removed')
   }
