@@ -167,6 +167,8 @@ describe('the house', () => {
             'src/broker/gateways.ts',
             // Only the commands that read a backup need the library for schemas.
             'src/cli/backup/format.ts',
+            // Only a backup in S3 needs Amazon's SDK.
+            'src/cli/backup/stores/s3-store.ts',
             'src/cli/commands/program.ts',
             'src/cli/commands/options.ts',
             'src/cli/commands/serve.ts',

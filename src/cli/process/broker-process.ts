@@ -32,7 +32,7 @@ export function brokerProcess(
     // Stops prototype pollution through `__proto__`.
     '--disable-proto=delete',
     // Limits V8's young generation, which is two semi-spaces. V8 would round a size up to a power of two.
-    `--max-semi-space-size=${Math.min(16, 2 ** Math.floor(Math.log2(budgetMib / 64)))}`,
+    `--max-semi-space-size=${Math.min(16, 2 ** Math.floor(Math.log2(Math.max(2, budgetMib / 128))))}`,
     // V8 runs a full collection when the heap has grown by this percentage, and record buffers count as growth. With V8's own
     // percentage, followers spent a third of their CPU time on these collections.
     `--heap-growing-percent=${Math.min(200, Math.floor(budgetMib / 5))}`,

@@ -28,8 +28,8 @@ test('a smaller budget leaves less memory to garbage', () => {
       .join(' ')
   assert.deepEqual([128, 400, 1_024, 8_192].map(flagsFor), [
     '--max-semi-space-size=2 --heap-growing-percent=25',
-    '--max-semi-space-size=4 --heap-growing-percent=80',
-    '--max-semi-space-size=16 --heap-growing-percent=200',
+    '--max-semi-space-size=2 --heap-growing-percent=80',
+    '--max-semi-space-size=8 --heap-growing-percent=200',
     '--max-semi-space-size=16 --heap-growing-percent=200',
   ])
 })
