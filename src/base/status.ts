@@ -31,7 +31,7 @@ export interface Health {
   readonly clockWarning?: string | undefined
   readonly reason: string | undefined
   /** Why a record that is sent to this broker would not be stored. Undefined if it would. */
-  readonly writeObstacle: string | undefined
+  readonly writeBlocker: string | undefined
 }
 
 export interface PaxosState {

@@ -15,13 +15,13 @@ import { DamagedStoreError } from '../replication/storage/storage-errors.ts'
 import type { TransportHandlers } from '../replication/transport/transport.ts'
 import { AuditLog } from '../services/access/audit/audit-log.ts'
 import type { Cluster } from '../services/insight/port/cluster.ts'
-import type { ScanTools } from '../services/log/scan/scan.ts'
+import type { ScanParts } from '../services/log/scan/scan.ts'
 import { Metadata } from '../services/metadata/machine/metadata.ts'
 import type { BrokerConfig } from './config/config.ts'
 import { ControlPlane } from './control-plane.ts'
 import { handOverAll } from './membership/hand-over.ts'
 import { Membership, type MembershipOptions } from './membership/membership.ts'
-import { writeObstacle } from './membership/missing-quorum.ts'
+import { writeBlocker } from './membership/missing-quorum.ts'
 import { DuplicateIdDetector, Registration } from './membership/registration.ts'
 import { HealthReports } from './monitors/health-reports.ts'
 import { ClockMonitor } from './monitors/clock-monitor.ts'
@@ -30,7 +30,7 @@ import { DiskMonitor, FullDisk } from './monitors/disk-monitor.ts'
 import { HealthMonitor } from './monitors/health-monitor.ts'
 import { SeedMonitor, type SeedParts } from './monitors/seed-monitor.ts'
 import { CopiedFolder } from './recovery/copied-folder.ts'
-import { heldMetadata, isGivenUp, peerAddresses } from './recovery/roll-call.ts'
+import { heldMetadata, isGivenUp, peerAddresses } from './recovery/peer-probe.ts'
 import { ServiceSet } from './services.ts'
 
 export interface CompositionOptions extends NodeEnvironment {
@@ -39,7 +39,7 @@ export interface CompositionOptions extends NodeEnvironment {
   /** Reports the state of TLS for health reports. The simulator omits it, because it has no real network. */
   readonly describeTls?: () => Pick<HealthReport, 'encryption' | 'certificates'>
   /** Makes log scans share the event loop fairly with client requests. The simulator omits it. */
-  readonly paceReads?: ScanTools['pace']
+  readonly paceReads?: ScanParts['pace']
   /** Returns a value that differs between the data folder and any copy of it. The simulator omits it, because it has no real disk. */
   readonly folderStamp?: () => Promise<string>
   /** The logger for audit events, which `logLevel` must not hide. Default: `logger`. */
@@ -324,16 +324,16 @@ export class Composition {
       ready: reason === undefined,
       started: isStarted,
       reason,
-      writeObstacle: reason ?? this.#writeObstacle(),
+      writeBlocker: reason ?? this.#writeBlocker(),
       clockWarning: this.monitors.clock.warning,
     }
   }
 
   /** Why this broker cannot store records, if there is a reason. Valid only once the broker is ready. */
-  #writeObstacle(): string | undefined {
+  #writeBlocker(): string | undefined {
     const { self, heartbeats } = this.node
     const { configuration } = this.#control!.group.replica.paxos
-    return writeObstacle({ self: self.broker, configuration, view: heartbeats.view })
+    return writeBlocker({ self: self.broker, configuration, view: heartbeats.view })
   }
 
   #whyNotReady(): string | undefined {
@@ -343,8 +343,8 @@ export class Composition {
     if (this.#isReady) return undefined
     if (this.#registration !== undefined) return this.#registration.whyWaiting
     const phase = `The broker ${this.#startupPhase}.`
-    const { obstacle } = this.membership
-    return obstacle === undefined ? phase : `${phase} ${obstacle}`
+    const { blocker } = this.membership
+    return blocker === undefined ? phase : `${phase} ${blocker}`
   }
 
   #handlers(): TransportHandlers {

@@ -5,7 +5,7 @@ import type { Member } from '../base/topic.ts'
 import type { SynodError } from '../base/errors.ts'
 import { MetadataGroup } from '../services/metadata/machine/metadata-group.ts'
 import type { MetadataEvent } from '../services/metadata/machine/outcomes.ts'
-import { presentStore } from '../services/metadata/machine/store-replacement.ts'
+import { currentStore } from '../services/metadata/machine/store-replacement.ts'
 import type { PeerAddress } from '../replication/transport/transport.ts'
 import type { Node } from '../replication/node.ts'
 import type { Audit } from '../services/access/audit/events.ts'
@@ -145,7 +145,7 @@ export class ControlPlane {
     const leaving = metadata.removedBrokers().filter(({ id }) => this.#leaving.has(id))
     const known = [...metadata.brokers(), ...leaving].map((member) => ({
       broker: member.id,
-      store: storeId(presentStore(member)),
+      store: storeId(currentStore(member)),
     }))
     replica.setLearners(known.some((one) => sameReplica(one, self)) ? known : [...known, self])
   }

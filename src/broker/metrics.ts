@@ -7,7 +7,7 @@ import type { HttpTransport } from '../replication/transport/http-transport.ts'
 import { CONDITION_NAMES } from '../base/observability/health.ts'
 import type { BrokerId } from '../base/ids.ts'
 import type { DiskMonitor } from './monitors/disk-monitor.ts'
-import { takeCensus, type PartitionCensus } from './monitors/health-monitor.ts'
+import { partitionHealth, type PartitionHealth } from './monitors/health-monitor.ts'
 import type { Composition } from './composition.ts'
 import type { Node } from '../replication/node.ts'
 import { secretFingerprint, type BrokerSecrets } from './secrets.ts'
@@ -82,25 +82,25 @@ export function describeHealthMetrics({ gauge, labelled }: Metrics, { node, port
   ])
 
   // Cache one scan of the partitions until the next microtask, so that all gauges of a scrape share it.
-  let shared: PartitionCensus | undefined
-  const census = () => {
+  let shared: PartitionHealth | undefined
+  const partitions = () => {
     if (shared === undefined) queueMicrotask(() => (shared = undefined))
-    return (shared ??= takeCensus(node))
+    return (shared ??= partitionHealth(node))
   }
   gauge(
     'partitions_without_leader',
     'Partitions of which this broker knows that it reaches no leader.',
-    () => census().withoutLeader.length,
+    () => partitions().withoutLeader.length,
   )
   gauge(
     'partitions_under_replicated',
     'Partitions that this broker leads, and that have a replica out of sync.',
-    () => census().underReplicated.length,
+    () => partitions().underReplicated.length,
   )
   gauge(
     'partitions_below_min_in_sync',
     'Partitions that this broker leads, and that reject records because too few replicas are in sync.',
-    () => census().belowMinInSync.length,
+    () => partitions().belowMinInSync.length,
   )
   gauge(
     'replicas_stopped',
@@ -110,7 +110,7 @@ export function describeHealthMetrics({ gauge, labelled }: Metrics, { node, port
   gauge(
     'replicas_unknown',
     'Replicas of the partitions that this broker leads whose progress it does not know.',
-    () => census().unknownReplicaCount,
+    () => partitions().unknownReplicaCount,
   )
 }
 

@@ -12,7 +12,7 @@ import {
   EXPIRY_WARNING_MS,
 } from '../base/listener/certificates.ts'
 import type { Port } from '../base/listener/tls-options.ts'
-import type { LogFacts, Logger } from '../base/observability/logger.ts'
+import type { LogFields, Logger } from '../base/observability/logger.ts'
 import { SYSTEM_CLOCK } from '../base/time/clock.ts'
 import { Ticker } from '../base/time/ticker.ts'
 import { fixedSecrets, type ClusterSecrets } from '../base/cluster-secrets.ts'
@@ -28,7 +28,7 @@ export interface SecretChange {
   /** The setting whose files have changed, such as `public.tls`. */
   readonly target: string
   /** Fingerprints and dates, or the reason of a failure. Never a secret. */
-  readonly changes: LogFacts
+  readonly changes: LogFields
 }
 
 /** The secrets and certificates that a broker reads from files. After `start` it follows changes to these files. */
@@ -129,7 +129,7 @@ export class BrokerSecrets extends EventEmitter<{ change: [SecretChange] }> {
 
   #watch<T>(
     subject: Pick<SecretChange, 'event' | 'target'> &
-      Pick<WatchedFilesOptions<T>, 'files' | 'load'> & { noun: string; describe(value: T): LogFacts },
+      Pick<WatchedFilesOptions<T>, 'files' | 'load'> & { noun: string; describe(value: T): LogFields },
   ): WatchedFiles<T> {
     const { event, target, noun, files, load } = subject
     const watched = new WatchedFiles({

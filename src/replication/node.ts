@@ -7,14 +7,14 @@ import type { Metrics } from '../base/observability/metrics.ts'
 import type { Stages } from '../base/observability/stages.ts'
 import { Traffic } from '../base/observability/traffic.ts'
 import type { Pool } from '../base/pools/pool.ts'
-import { Chores } from '../base/time/chore.ts'
+import { TaskRunner } from '../base/time/background-task.ts'
 import type { Clock } from '../base/time/clock.ts'
 import { ClusterTime } from '../consensus/detector/cluster-time.ts'
 import { DEFAULT_DETECTOR_TUNING, Detector } from '../consensus/detector/detector.ts'
 import { StorageLossDetector } from '../consensus/detector/storage-loss-detector.ts'
 import { Tracer } from '../consensus/trace/tracer.ts'
 import { ConsistencyChecks } from './hosting/consistency-checks.ts'
-import { DiskRoom } from './routing/disk-room.ts'
+import { DiskReservations } from './routing/disk-reservations.ts'
 import type { Placements } from './hosting/group-kind.ts'
 import { Heartbeats, Peers } from './hosting/heartbeats.ts'
 import { Hosting } from './hosting/hosting.ts'
@@ -80,8 +80,8 @@ export interface Node<Meta extends Placements = Placements> extends Pick<
   readonly stoppedReplicas: StoppedReplicas
   readonly router: Router
   readonly conditions: Conditions
-  readonly chores: Chores
-  readonly diskRoom: DiskRoom
+  readonly tasks: TaskRunner
+  readonly reservations: DiskReservations
   readonly traffic: Traffic
   /** Stops the broker. */
   readonly fatal: (error: unknown) => void
@@ -117,7 +117,7 @@ export function buildNode<Meta extends Placements>(
   const wallMs = () => time.nowMs()
   const conditions = new Conditions(logger, () => clock.nowMs())
   const given = { store, transport, clock, bootId, newId, logger, stages, metadata, fatal }
-  const shared = { ...given, registry, time, conditions, chores: new Chores(clock, conditions, logger) }
+  const shared = { ...given, registry, time, conditions, tasks: new TaskRunner(clock, conditions, logger) }
 
   const lossDetector = new StorageLossDetector({ storeId: self.store, bootId })
   const tuning = { ...DEFAULT_DETECTOR_TUNING, heartbeatMs, suspectMs }
@@ -134,7 +134,7 @@ export function buildNode<Meta extends Placements>(
   const peers = new Peers(brokerId, heartbeats, metadata)
   const router = new Router({ ...shared, peers, calls: new CallTable(brokerId, transport, metadata) })
   followLinks(router, heartbeats, logger)
-  const diskRoom = new DiskRoom(store, clock, router.calls)
+  const reservations = new DiskReservations(store, clock, router.calls)
 
   const consistencyChecks = new ConsistencyChecks({
     ...environment,
@@ -172,7 +172,7 @@ export function buildNode<Meta extends Placements>(
     onStopped: (groups) => stoppedReplicas.changed(groups),
   })
   const parts = { loop, host, hosting, replicaEvents, heartbeats, peers, voteEligibility, consistencyChecks }
-  return { ...shared, ...parts, self, wallMs, router, stoppedReplicas, diskRoom, traffic: new Traffic() }
+  return { ...shared, ...parts, self, wallMs, router, stoppedReplicas, reservations, traffic: new Traffic() }
 }
 
 function followLinks(router: Router, heartbeats: Heartbeats, logger: Logger): void {

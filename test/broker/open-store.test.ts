@@ -82,10 +82,10 @@ for (const [what, parts] of [
       // A symlink loop at the destination makes the start fail exactly at this step.
       const place = join(folder, `damaged-${replaced}`)
       await mkdir(place)
-      const obstacle = part === 'replaces.json' ? join(folder, `${part}.new`) : join(place, part)
-      await symlink(obstacle, obstacle)
+      const blocker = part === 'replaces.json' ? join(folder, `${part}.new`) : join(place, part)
+      await symlink(blocker, blocker)
       await assert.rejects(open(), { code: 'ELOOP' })
-      await rm(obstacle)
+      await rm(blocker)
 
       const next = await open()
       assert.notEqual(next.identity.storeId, storeId)

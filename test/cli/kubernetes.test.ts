@@ -15,7 +15,7 @@ async function stepFor(states: readonly string[], { hasView = true } = {}): Prom
   }))
   const view = {
     running: brokers.filter((broker) => !is(broker, 'dead')),
-    obstacleToStop: async (broker: number) => (is(broker, 'needed') ? 'It is needed.' : undefined),
+    stopBlocker: async (broker: number) => (is(broker, 'needed') ? 'It is needed.' : undefined),
   }
   const available = pods.filter(({ broker, isReady }) => isReady && !is(broker, 'fresh')).length
   const step = await nextStep({ pods, replicas: states.length, available }, hasView ? view : 'No answer.')

@@ -1,7 +1,7 @@
 import { crc32 } from 'node:zlib'
 import { emptyGroup } from '../../src/replication/hosting/stored-group.ts'
-import { Chores } from '../../src/base/time/chore.ts'
-import { OneAtATime } from '../../src/base/time/one-at-a-time.ts'
+import { TaskRunner } from '../../src/base/time/background-task.ts'
+import { SerialQueue } from '../../src/base/time/serial-queue.ts'
 import { Partition } from '../../src/services/log/replica/partition.ts'
 import { BatchSource } from '../../src/services/log/batches/batch-source.ts'
 import { NO_BALLOT, type Ballot } from '../../src/consensus/paxos/ballot.ts'
@@ -35,10 +35,10 @@ export class OnePartition {
     this.sent = sent
     this.failures = failures
     this.partition = new Partition({
-      replays: new OneAtATime(),
-      rounds: new OneAtATime(),
-      diskRoom: { reserve: async () => {}, release: async () => {} },
-      chores: new Chores(
+      replays: new SerialQueue(),
+      rounds: new SerialQueue(),
+      reservations: { reserve: async () => {}, release: async () => {} },
+      tasks: new TaskRunner(
         replicaOptions.host.loop.clock,
         { set() {} },
         { error: ({ error }) => void failures.push(error) },

@@ -17,7 +17,7 @@ import {
 } from '../../src/replication/transport/lanes/lane-handshake.ts'
 import { DEFAULT_LANE_TUNING } from '../../src/replication/transport/lanes/lane-context.ts'
 import type { LaneName } from '../../src/replication/transport/limits.ts'
-import { QuietLog } from '../../src/replication/transport/quiet-log.ts'
+import { ThrottledLog } from '../../src/replication/transport/throttled-log.ts'
 import {
   TcpSockets,
   type DialTls,
@@ -149,7 +149,7 @@ export async function startBroker(
 export const LONE_CONTEXT = {
   clock: SYSTEM_CLOCK,
   tuning: DEFAULT_LANE_TUNING,
-  log: new QuietLog({ warn: () => {} }),
+  log: new ThrottledLog({ warn: () => {} }),
 }
 
 /** The options of `askHello` and `sendBootstrap` over TCP. */

@@ -9,7 +9,7 @@ import type { Provided } from '../../src/broker/services.ts'
 import type { BrokerConfig } from '../../src/broker/config/config.ts'
 import { memoryShares } from '../../src/broker/config/memory.ts'
 import { InvariantError } from '../../src/base/invariant.ts'
-import type { LogFacts, Logger } from '../../src/base/observability/logger.ts'
+import type { LogFields, Logger } from '../../src/base/observability/logger.ts'
 import { NO_STAGES } from '../../src/base/observability/stages.ts'
 import type { Metadata } from '../../src/services/metadata/machine/metadata.ts'
 import { Partition } from '../../src/services/log/replica/partition.ts'
@@ -204,7 +204,7 @@ export class TestBroker {
       warn,
       error: (facts, message) => {
         // A broker survives a bug in its background work, but a test must not.
-        if (isBugInChore(facts)) this.failures.push(facts['error'])
+        if (isBugInTask(facts)) this.failures.push(facts['error'])
         warn(facts, message)
       },
       child: () => logger,
@@ -213,10 +213,10 @@ export class TestBroker {
   }
 }
 
-/** Whether a log line reports a mistake in the code of a chore. Errors of a disk, which tests inject, are none. */
-export function isBugInChore({ chore, error }: LogFacts): boolean {
+/** Whether a log line reports a mistake in the code of a background task. Errors of a disk, which tests inject, are none. */
+export function isBugInTask({ task, error }: LogFields): boolean {
   const kinds = [InvariantError, TypeError, RangeError, ReferenceError]
-  return chore !== undefined && kinds.some((kind) => error instanceof kind)
+  return task !== undefined && kinds.some((kind) => error instanceof kind)
 }
 
 /** The configuration of an in-memory broker. */

@@ -6,7 +6,7 @@ import { RegExpRouter } from 'hono/router/reg-exp-router'
 import { SynodError } from '../../base/errors.ts'
 import { invariant } from '../../base/invariant.ts'
 import { auditSuccess, checkRecordable, isChange } from '../service/audit.ts'
-import { strangersTurn } from '../service/gate.ts'
+import { paceUnauthenticated } from '../service/gate.ts'
 import { ALREADY_SENT, type Endpoint, type Route } from './api/endpoint.ts'
 import { inputReader, paramNamesOf, validateBody } from './api/validation.ts'
 import { CONSOLE_PATH } from './routes/console.ts'
@@ -133,7 +133,7 @@ function otherMethods(methods: readonly string[]): Handler<Env> {
         { hint: `Use one of: ${allow.join(', ')}.`, facts: { allow } },
       )
     // A CORS preflight never has credentials, so apply the rate limit for unauthenticated callers.
-    await strangersTurn(env.service, env)
+    await paceUnauthenticated(env.service, env)
     sendOptions(env.incoming, env.outgoing, allow)
     return ALREADY_SENT
   }

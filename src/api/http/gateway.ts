@@ -8,7 +8,7 @@ import { respondAfterHalfClose } from '../../base/listener/node-internals.ts'
 import { asPaced } from '../../base/listener/paced-socket.ts'
 import type { Pool } from '../../base/pools/pool.ts'
 import { newRequestId } from '../service/caller.ts'
-import { strangersTurn } from '../service/gate.ts'
+import { paceUnauthenticated } from '../service/gate.ts'
 import type { Ports } from '../service/ports.ts'
 import { ApiService } from '../service/service.ts'
 import { Dispatcher, REQUEST_HEADERS_MAX } from './dispatch.ts'
@@ -56,7 +56,7 @@ export class Gateway {
     const service = (this.service = new ApiService(ports, options))
     const { pools } = service
     this.#connections = new ConnectionTracker(options.responseStallMs, pools, (socket) =>
-      this.#listener.placeOf(socket),
+      this.#listener.claimOf(socket),
     )
     this.#bodies = new BodyReader(options, pools.bodies)
     const context: GatewayContext = {
@@ -67,7 +67,7 @@ export class Gateway {
     }
     const origins = new OriginGuard(context)
     const pace = ({ remoteAddress: address = '' }: Socket) =>
-      strangersTurn(service, { address, isProbe: false })
+      paceUnauthenticated(service, { address, isProbe: false })
     this.#dispatcher = new Dispatcher(context, this.#bodies, origins)
     this.#fastPath = new FastPath(this.#dispatcher, this.service.closing, options)
     const broker = String(ports.cluster.broker)
@@ -124,7 +124,7 @@ export class Gateway {
     return [
       this.connections,
       ...Object.values(this.service.pools),
-      ...Object.values(this.service.queues).map(({ places }) => places),
+      ...Object.values(this.service.queues).map(({ pool }) => pool),
     ]
   }
 

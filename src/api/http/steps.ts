@@ -1,8 +1,8 @@
 import { SynodError } from '../../base/errors.ts'
 import type { Claim } from '../../base/pools/pool.ts'
 import { isChange } from '../service/audit.ts'
-import type { Terms } from '../service/gate.ts'
-import { checkWriteRoom } from '../service/produce/write.ts'
+import type { Policy } from '../service/gate.ts'
+import { checkWriteCapacity } from '../service/produce/write.ts'
 import { JSON_TYPES, type Endpoint, type Route } from './api/endpoint.ts'
 import { listNamesOf, queryNamesOf } from './api/validation.ts'
 import { LINE_BATCH_BYTES } from './lines/line-batches.ts'
@@ -21,8 +21,8 @@ export class Steps {
   readonly #endpoint: Endpoint
   readonly #queryNames: readonly string[]
   readonly #listNames: readonly string[]
-  readonly #limit: Terms['limit']
-  readonly #audit: Terms['audit']
+  readonly #limit: Policy['limit']
+  readonly #audit: Policy['audit']
 
   constructor(endpoint: Endpoint, bodies: BodyReader) {
     this.#bodies = bodies
@@ -75,7 +75,7 @@ export class Steps {
     if (body === undefined || body === 'admin') return
     const byteCount = Number(incoming.headers['content-length'] ?? 0)
     // A `lines` body is stored one batch at a time, so the write queue needs space for only one batch.
-    checkWriteRoom(request, body === 'lines' ? Math.min(byteCount, LINE_BATCH_BYTES) : byteCount)
+    checkWriteCapacity(request, body === 'lines' ? Math.min(byteCount, LINE_BATCH_BYTES) : byteCount)
   }
 
   #setBody(request: ApiRequest, kind: BodyKind, bytes: Buffer): void {
@@ -109,7 +109,7 @@ export class Steps {
 }
 
 /** The byte rate limit to check before a request runs. Streaming reads and uploads have none: they are slowed down, not rejected. */
-function limitOf({ route: { access }, body, isStream }: Endpoint): Terms['limit'] {
+function limitOf({ route: { access }, body, isStream }: Endpoint): Policy['limit'] {
   if (body !== undefined && body !== 'admin') return 'produceBytesPerSecond'
   const isRead = ['read', 'read-keys', 'consume'].includes(access) && body === undefined && isStream !== true
   return isRead ? 'readBytesPerSecond' : undefined

@@ -66,7 +66,7 @@ export class KafkaGateway {
   #accept(socket: Socket): void {
     const isStarting = this.#parts.service.ports.cluster.featureLevel() === undefined
     if (isStarting) return void socket.destroy()
-    const connection = new KafkaConnection(socket, this.#listener.placeOf(socket), this.#parts)
+    const connection = new KafkaConnection(socket, this.#listener.claimOf(socket), this.#parts)
     this.#connections.add(connection)
     socket.once('close', () => this.#connections.delete(connection))
   }

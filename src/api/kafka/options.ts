@@ -13,7 +13,7 @@ export const DEFAULT_KAFKA_OPTIONS = {
   /** A connection that moves no bytes and waits for no response is closed after this time, as in Kafka. */
   idleMs: 600_000,
   /** The idle timeout of a connection whose caller has no rights yet, such as before its SASL login. */
-  strangerIdleMs: 30_000,
+  unauthenticatedIdleMs: 30_000,
 }
 
 export interface KafkaOptions extends Readonly<typeof DEFAULT_KAFKA_OPTIONS> {

@@ -2,7 +2,12 @@ import { randomBytes } from 'node:crypto'
 import { SynodError } from '../../base/errors.ts'
 import type { FairScheduler } from '../../base/pools/fair-scheduler.ts'
 import { Meter } from '../../services/access/limits/meter.ts'
-import { ANONYMOUS, isStranger, UNKNOWN_CALLER, type Principal } from '../../services/access/principal.ts'
+import {
+  ANONYMOUS,
+  isUnauthenticated,
+  UNKNOWN_CALLER,
+  type Principal,
+} from '../../services/access/principal.ts'
 import {
   authorize,
   refusal,
@@ -314,7 +319,7 @@ function checkNeed(principal: Principal, need: Need): void {
   if (rule === 'credentials') requireCredentials(principal)
   else if (rule === 'writer') requireWriter(principal)
   else if (rule === 'known') {
-    if (isStranger(principal)) throw refusal(principal, [])
+    if (isUnauthenticated(principal)) throw refusal(principal, [])
   } else if (rule !== 'anyone' && rule !== 'public') authorize(principal, rule, need)
 }
 

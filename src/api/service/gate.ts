@@ -1,7 +1,7 @@
 import { hasCode, SynodError } from '../../base/errors.ts'
 import { networkOf } from '../../base/pools/holder.ts'
 import type { PresentedCredentials } from '../../services/access/authenticator.ts'
-import { isStranger, UNKNOWN_CALLER, type Principal } from '../../services/access/principal.ts'
+import { isUnauthenticated, UNKNOWN_CALLER, type Principal } from '../../services/access/principal.ts'
 import { Refusal } from '../../services/access/requirements.ts'
 import { auditSecretUse } from './audit.ts'
 import { ClientGone, type Caller, type Need } from './caller.ts'
@@ -9,7 +9,7 @@ import type { Ports } from './ports.ts'
 import type { ApiService } from './service.ts'
 
 /** The access rule, limit and audit policy of an operation. */
-export interface Terms {
+export interface Policy {
   readonly need: Need
   /** The limit to check before the request runs, besides the request rate. Undefined for requests that are slowed instead of rejected. */
   readonly limit: 'produceBytesPerSecond' | 'readBytesPerSecond' | 'streams' | undefined
@@ -25,7 +25,7 @@ export interface Terms {
 export function admit(
   caller: Caller,
   credentials: PresentedCredentials,
-  terms: Terms,
+  terms: Policy,
 ): Promise<void> | undefined {
   // Drop a request whose socket has no address. Otherwise a client could evade the audit log and limits by resetting its connection.
   if (caller.peer === '') throw new ClientGone('The client went away before its request began.')
@@ -43,8 +43,8 @@ export function admit(
 export async function chargeFailure(caller: Caller, error: unknown): Promise<unknown> {
   const limited = chargeRefusal(caller, error)
   // Pace the error responses to unauthenticated and rate-limited callers, because a limit alone cannot stop them from retrying.
-  if (isStranger(caller.principal) || hasCode(error, 'rate-limited'))
-    await strangersTurn(caller.service, caller)
+  if (isUnauthenticated(caller.principal) || hasCode(error, 'rate-limited'))
+    await paceUnauthenticated(caller.service, caller)
   return limited ?? error
 }
 
@@ -53,17 +53,17 @@ export async function chargeFailure(caller: Caller, error: unknown): Promise<unk
  * them would otherwise make each iteration so long that other clients' writes time out. Call it before any response that passes
  * neither `admit` nor `chargeFailure`, and wait for the promise if there is one. Addresses take turns.
  */
-export function strangersTurn(
-  { strangerTurns }: ApiService,
+export function paceUnauthenticated(
+  { unauthenticatedTurns }: ApiService,
   { address, isProbe }: Pick<Caller, 'address' | 'isProbe'>,
 ): Promise<void> | undefined {
-  return strangerTurns.enter(1, `${networkOf(address)} ${isProbe}`)
+  return unauthenticatedTurns.enter(1, `${networkOf(address)} ${isProbe}`)
 }
 
 function enter(
   caller: Caller,
   principal: Principal,
-  { need, limit, audit }: Terms,
+  { need, limit, audit }: Policy,
 ): Promise<void> | undefined {
   const { service, meter, account } = caller
   caller.become(principal, need)
@@ -76,8 +76,8 @@ function enter(
   }
   if (audit === 'change') caller.changes = new Map()
   else if (audit === 'secret-use') auditSecretUse(caller)
-  if (isStranger(principal) || (isFree && principal.limits.requestsPerSecond !== undefined))
-    return strangersTurn(service, caller)
+  if (isUnauthenticated(principal) || (isFree && principal.limits.requestsPerSecond !== undefined))
+    return paceUnauthenticated(service, caller)
   if (need.rule === 'produce-keys') return undefined
   return service.requestTurns.enter(1, account.turn)?.then(() => {
     caller.checkConnected()

@@ -13,7 +13,7 @@ const RETRY_FIRST_MS = 100
 const RETRY_MS_MAX = 2_000
 
 /** How much a reader counts against the broker's limit on partition readers: 1 per partition, plus more for its selection's memory. */
-export function readerPlaces(partitionCount: number, selection: Selection | undefined): number {
+export function readerCost(partitionCount: number, selection: Selection | undefined): number {
   if (selection === undefined) return partitionCount
   const keyCount = (selection.keys?.length ?? 0) + (selection.keysBase64?.length ?? 0)
   const forSelection = Math.ceil(JSON.stringify(selection).length / 1_024) + matcherOf(selection).termCount

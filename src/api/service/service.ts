@@ -12,7 +12,7 @@ import { PendingAppends } from './resources/pending-appends.ts'
 import { StickyPartitioner } from './resources/sticky-partitioner.ts'
 
 /** Responses to unauthenticated callers per event loop iteration: about a millisecond of work. */
-const STRANGERS_PER_ITERATION = 4
+const UNAUTHENTICATED_PER_ITERATION = 4
 /** How many authenticated requests start per event loop iteration; some take a millisecond. Produces are limited separately. */
 export const REQUESTS_PER_ITERATION = 16
 /** How many bytes of Kafka batches and streamed lines are parsed per event loop iteration: a few milliseconds of work. */
@@ -33,7 +33,7 @@ export class ApiService {
   readonly appends = new PendingAppends()
   /** The waits to abort at shutdown. They are not listeners of the `closing` signal, where each new listener takes longer to add. */
   readonly waits = new Set<Pick<AbortController, 'abort'>>()
-  readonly strangerTurns = new FairScheduler(STRANGERS_PER_ITERATION)
+  readonly unauthenticatedTurns = new FairScheduler(UNAUTHENTICATED_PER_ITERATION)
   readonly requestTurns = new FairScheduler(REQUESTS_PER_ITERATION)
   readonly unpackTurns = new FairScheduler(UNPACKED_BYTES_PER_ITERATION)
   readonly #closing = new AbortController()

@@ -176,20 +176,20 @@ export class ByteWriter {
 
   u8(value: number): void {
     if (value < 0 || value > 0xff) throw cannotWrite('u8', value, this.#position)
-    const block = this.#room(1)
+    const block = this.#reserve(1)
     block[this.#position++] = value
   }
 
   u16(value: number): void {
-    this.#position = writeU16(this.#room(2), value, this.#position)
+    this.#position = writeU16(this.#reserve(2), value, this.#position)
   }
 
   u32(value: number): void {
-    this.#position = writeU32(this.#room(4), value, this.#position)
+    this.#position = writeU32(this.#reserve(4), value, this.#position)
   }
 
   u64(value: number): void {
-    this.#position = writeU64(this.#room(8), value, this.#position)
+    this.#position = writeU64(this.#reserve(8), value, this.#position)
   }
 
   boolean(value: boolean): void {
@@ -198,7 +198,7 @@ export class ByteWriter {
 
   /** Returns the number of bytes written. */
   text(value: string, encoding: BufferEncoding, byteLength = Buffer.byteLength(value, encoding)): number {
-    const written = this.#room(byteLength).write(value, this.#position, encoding)
+    const written = this.#reserve(byteLength).write(value, this.#position, encoding)
     this.#position += written
     return written
   }
@@ -213,7 +213,7 @@ export class ByteWriter {
 
   bytes(value: Uint8Array): void {
     if (value.length < REFERENCE_BYTES_MIN) {
-      this.#room(value.length).set(value, this.#position)
+      this.#reserve(value.length).set(value, this.#position)
       this.#position += value.length
       return
     }
@@ -236,7 +236,7 @@ export class ByteWriter {
     return copy
   }
 
-  #room(length: number): Buffer {
+  #reserve(length: number): Buffer {
     if (this.#position + length > this.#block.length) {
       this.#list()
       this.#block = Buffer.allocUnsafe(Math.max(length, Math.min(this.#block.length * 4, 65_536)))

@@ -20,13 +20,13 @@ export const PATH_START: PathProgress = { found: undefined, depth: 0, ends: 0 }
 export class FieldPath {
   readonly #length: number
   /** For each name, a bit for each of its positions in the path. */
-  readonly #places = new Map<string, number>()
+  readonly #positions = new Map<string, number>()
 
   constructor(foldedPath: string) {
     const names = foldedPath.split('.').slice(-NAMES_MAX)
     this.#length = names.length
     for (const [index, name] of names.entries())
-      this.#places.set(name, (this.#places.get(name) ?? 0) | (1 << index))
+      this.#positions.set(name, (this.#positions.get(name) ?? 0) | (1 << index))
   }
 
   enter(parent: PathProgress, name: string, steps: FilterSteps): PathProgress {
@@ -38,7 +38,7 @@ export class FieldPath {
       end = text.indexOf('.', start)
       if (end < 0) end = text.length
       depth++
-      ends = ((ends << 1) | 1) & (this.#places.get(text.slice(start, end)) ?? 0)
+      ends = ((ends << 1) | 1) & (this.#positions.get(text.slice(start, end)) ?? 0)
       if (ends >> (this.#length - 1) !== 0)
         return { found: depth === this.#length ? 'exact' : 'deeper', depth, ends }
     }

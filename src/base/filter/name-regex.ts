@@ -13,18 +13,18 @@ const CLASSES = new Map(Object.entries({
   xdigit: '09AFaf',
 }))
 
-export class RegexMistake extends Error {}
+export class RegexSyntaxError extends Error {}
 
 /** A compiled piece of a regex. It maps the positions in the name where its match may begin to those where it may end. */
 type Part = (starts: ReadonlySet<number>, name: string, steps: FilterSteps) => ReadonlySet<number>
 
 /**
  * Compiles a regular expression in RE2's syntax that must cover a whole name of ASCII characters. The runtime's `RegExp` could
- * backtrack for minutes, but this follows all alternatives at once, and counts its steps. Error: `RegexMistake`.
+ * backtrack for minutes, but this follows all alternatives at once, and counts its steps. Error: `RegexSyntaxError`.
  */
 export function compileNameRegex(text: string): (name: string, steps: FilterSteps) => boolean {
   if (text.length > NAME_REGEX_CHARS_MAX)
-    throw new RegexMistake(`it has more than ${NAME_REGEX_CHARS_MAX} characters`)
+    throw new RegexSyntaxError(`it has more than ${NAME_REGEX_CHARS_MAX} characters`)
   const whole = new RegexParser(text).parse()
   return (name, steps) => whole(new Set([0]), name, steps).has(name.length)
 }
@@ -40,12 +40,12 @@ class RegexParser {
 
   parse(): Part {
     const part = this.#alternatives(0)
-    if (this.#at < this.#text.length) throw new RegexMistake("a ')' has no '('")
+    if (this.#at < this.#text.length) throw new RegexSyntaxError("a ')' has no '('")
     return part
   }
 
   #alternatives(depth: number): Part {
-    if (depth > DEPTH_MAX) throw new RegexMistake('it is nested too deeply')
+    if (depth > DEPTH_MAX) throw new RegexSyntaxError('it is nested too deeply')
     const branches: Part[][] = [[]]
     while (this.#at < this.#text.length && this.#text[this.#at] !== ')') {
       if (this.#take('|')) branches.push([])
@@ -54,10 +54,10 @@ class RegexParser {
     return (starts, name, steps) => {
       const ends = new Set<number>()
       for (const parts of branches) {
-        let places = starts
-        for (const part of parts) if ((places = part(places, name, steps)).size === 0) break
-        steps.take(1 + places.size)
-        for (const place of places) ends.add(place)
+        let positions = starts
+        for (const part of parts) if ((positions = part(positions, name, steps)).size === 0) break
+        steps.take(1 + positions.size)
+        for (const position of positions) ends.add(position)
       }
       return ends
     }
@@ -70,21 +70,21 @@ class RegexParser {
     this.#take('?')
     const min = Number(from ?? sign === '+')
     const max = sign === '?' ? 1 : from !== undefined && comma === undefined ? min : Number(to || Infinity)
-    if (min > Math.min(max, REPEAT_MAX)) throw new RegexMistake(`'${sign}' is not a valid repetition`)
+    if (min > Math.min(max, REPEAT_MAX)) throw new RegexSyntaxError(`'${sign}' is not a valid repetition`)
     return (starts, name, steps) => {
-      let places = starts
-      for (let count = 0; count < min && places.size > 0; count++) places = part(places, name, steps)
-      const ends = new Set(places)
-      for (let count = min; count < max && places.size > 0; count++) {
-        places = new Set([...part(places, name, steps)].filter((place) => !ends.has(place)))
-        for (const place of places) ends.add(place)
+      let positions = starts
+      for (let count = 0; count < min && positions.size > 0; count++) positions = part(positions, name, steps)
+      const ends = new Set(positions)
+      for (let count = min; count < max && positions.size > 0; count++) {
+        positions = new Set([...part(positions, name, steps)].filter((position) => !ends.has(position)))
+        for (const position of positions) ends.add(position)
       }
       return ends
     }
   }
 
   #atom(depth: number): Part {
-    if (this.#match(QUANTIFIER)) throw new RegexMistake('a repetition has nothing to repeat')
+    if (this.#match(QUANTIFIER)) throw new RegexSyntaxError('a repetition has nothing to repeat')
     if (this.#take('^') || this.#take('\\A')) return anchor(() => 0)
     if (this.#take('$') || this.#take('\\z')) return anchor(({ length }) => length)
     const [opening, on = '', off = '', end] = this.#match(GROUP_START) ?? []
@@ -93,7 +93,7 @@ class RegexParser {
     this.#ignoresCase = (before || on.includes('i')) && !off.includes('i')
     if (end === ')') return NOTHING
     const part = this.#alternatives(depth + 1)
-    if (!this.#take(')')) throw new RegexMistake("a '(' has no ')'")
+    if (!this.#take(')')) throw new RegexSyntaxError("a '(' has no ')'")
     this.#ignoresCase = before
     return part
   }
@@ -120,19 +120,19 @@ class RegexParser {
     const [, letter] = this.#match(/\\([a-z\d])/iy) ?? []
     if ((className ?? letter) !== undefined) {
       const ranges = CLASSES.get(className ?? letter!.toLowerCase())
-      if (ranges === undefined) throw new RegexMistake(`'${className ?? `\\${letter}`}' is not supported`)
+      if (ranges === undefined) throw new RegexSyntaxError(`'${className ?? `\\${letter}`}' is not supported`)
       return letter === letter?.toLowerCase() ? ranges : complementOf(ranges)
     }
     const first = this.#character()
     const last = isList && this.#match(/-(?!\])/y) ? this.#character() : first
-    if (last < first) throw new RegexMistake(`the range '${first}-${last}' runs backwards`)
+    if (last < first) throw new RegexSyntaxError(`the range '${first}-${last}' runs backwards`)
     return first + last
   }
 
   #character(): string {
     this.#take('\\')
     const character = this.#text[this.#at++]
-    if (character === undefined) throw new RegexMistake('it ends too early')
+    if (character === undefined) throw new RegexSyntaxError('it ends too early')
     return character
   }
 
@@ -154,15 +154,15 @@ function oneOf(table: Uint8Array): Part {
   return (starts, name, steps) => {
     steps.take(starts.size)
     const ends = new Set<number>()
-    for (const place of starts) if (table[name.charCodeAt(place)] === 1) ends.add(place + 1)
+    for (const position of starts) if (table[name.charCodeAt(position)] === 1) ends.add(position + 1)
     return ends
   }
 }
 
-function anchor(placeIn: (name: string) => number): Part {
+function anchor(positionIn: (name: string) => number): Part {
   return (starts, name, steps) => {
     steps.take(1)
-    return new Set(starts.has(placeIn(name)) ? [placeIn(name)] : [])
+    return new Set(starts.has(positionIn(name)) ? [positionIn(name)] : [])
   }
 }
 

@@ -70,7 +70,7 @@ export class HandshakeQueue<Connection> {
     this.#dropOlder(this.#running, timeoutMs)
     this.#dropOlder(this.#finishing, timeoutMs)
     const isAnyWaiting = this.#waiting.size > 0
-    if (isAnyWaiting && this.#makeRoom()) {
+    if (isAnyWaiting && this.#freeCapacity()) {
       const next = this.#turns.shift()!
       this.#waiting.delete(next)
       this.#running.set(next, performance.now())
@@ -85,7 +85,7 @@ export class HandshakeQueue<Connection> {
   }
 
   /** Frees a slot, if needed, by taking it from the oldest handshake. Returns false if even that one is still within `graceMs`. */
-  #makeRoom(): boolean {
+  #freeCapacity(): boolean {
     const { runningMax, graceMs } = this.#options.limits
     const [oldest] = this.#running
     if (oldest === undefined || this.#running.size < runningMax) return true

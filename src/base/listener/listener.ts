@@ -2,7 +2,7 @@ import type { Server as HttpServer } from 'node:http'
 import { createServer, type Server, type Socket } from 'node:net'
 import { noteAccepted } from '../pools/fair-scheduler.ts'
 import { Pool, type Claim } from '../pools/pool.ts'
-import { plainAddress, strangerAt } from '../pools/holder.ts'
+import { plainAddress, anonymousHolder } from '../pools/holder.ts'
 import { invariant } from '../invariant.ts'
 import { rawSocketOf, trackConnections } from './node-internals.ts'
 import { PacedSocket, socketOf } from './paced-socket.ts'
@@ -56,7 +56,7 @@ export class Listener {
   readonly #tcp: Server
   readonly #front: TlsFront | undefined
   readonly #pace = new ReadPace()
-  readonly #places = new WeakMap<Socket, Claim>()
+  readonly #claims = new WeakMap<Socket, Claim>()
   /** Connections that another process accepted. The TCP server does not count them. */
   readonly #adopted = new Set<Socket>()
 
@@ -91,22 +91,22 @@ export class Listener {
 
   #accept(socket: Socket): void {
     noteAccepted()
-    const holder = strangerAt(plainAddress(socket.remoteAddress ?? ''))
-    const place = this.connections.claim(holder, () => socket.destroy())
-    if (!place.take(1)) return void socket.destroy()
-    this.#places.set(socket, place)
-    socket.once('close', () => place.release())
+    const holder = anonymousHolder(plainAddress(socket.remoteAddress ?? ''))
+    const claim = this.connections.claim(holder, () => socket.destroy())
+    if (!claim.take(1)) return void socket.destroy()
+    this.#claims.set(socket, claim)
+    socket.once('close', () => claim.release())
     if (this.#front === undefined) this.#serve(socket)
     else this.#front.accept(socket, holder.caller)
   }
 
   #serve(socket: Socket, refusing?: HttpServer): void {
     const options = this.#options
-    const place = this.placeOf(socket)
+    const claim = this.claimOf(socket)
     let paced: PacedSocket | undefined
-    place.unpin(() => disconnect(paced ?? socket))
+    claim.unpin(() => disconnect(paced ?? socket))
     const serveHttp = (http: HttpServer, unused?: readonly Buffer[]): void => {
-      paced = new PacedSocket(socket, place, this.#pace, unused)
+      paced = new PacedSocket(socket, claim, this.#pace, unused)
       http.emit('connection', paced)
     }
     if (refusing !== undefined) serveHttp(refusing)
@@ -116,10 +116,10 @@ export class Listener {
   }
 
   /** The socket's reservation in the connection pool. It counts against the client's IP address until the caller is identified. */
-  placeOf(socket: Socket): Claim {
-    const place = this.#places.get(rawSocketOf(socketOf(socket)))
-    invariant(place !== undefined, 'The listener has accepted the connection.')
-    return place
+  claimOf(socket: Socket): Claim {
+    const claim = this.#claims.get(rawSocketOf(socketOf(socket)))
+    invariant(claim !== undefined, 'The listener has accepted the connection.')
+    return claim
   }
 
   get port(): number {

@@ -13,7 +13,7 @@ const SMALL_CHUNK_BYTES = 256
 /** The size line of a large chunk, and the line break after its content. */
 const CHUNK_FRAMING_BYTES = 10
 /** The memory of an idle connection. */
-const PLACE_BYTES = 11 * 1024
+const POOL_SLOT_BYTES = 11 * 1024
 /** The memory of a buffered chunk besides its content. */
 export const CHUNK_OVERHEAD_BYTES = 512
 const WAITING_CHECK_MS = 1_000
@@ -29,7 +29,7 @@ export class PacedSocket extends Duplex {
   /** The TCP or TLS socket. */
   readonly socket: Socket
   declare readonly encrypted?: true
-  readonly #place: Claim
+  readonly #claim: Claim
   readonly #pace: ReadPace
   readonly #endDiversion: () => void
   /** The input that the parser may not have yet, and its memory. The socket does not read meanwhile. */
@@ -46,11 +46,11 @@ export class PacedSocket extends Duplex {
   #finishWrite: Done | undefined
 
   /** `unused` is input that was already read from the socket. */
-  constructor(socket: Socket, place: Claim, pace: ReadPace, unused: readonly Buffer[] = []) {
+  constructor(socket: Socket, claim: Claim, pace: ReadPace, unused: readonly Buffer[] = []) {
     super({ decodeStrings: false })
     this.socket = socket
     if ('encrypted' in socket) this.encrypted = true
-    this.#place = place
+    this.#claim = claim
     this.#pace = pace
     this.#maySkipQueue = this.#mustWait()
     // The server removes its own error listener at an upgrade.
@@ -127,7 +127,7 @@ export class PacedSocket extends Duplex {
   }
 
   #mustWait(): boolean {
-    this.#leaveQueue ??= this.#pace.wait(this.#place.holder, this.#onTurn)
+    this.#leaveQueue ??= this.#pace.wait(this.#claim.holder, this.#onTurn)
     return this.#leaveQueue !== undefined
   }
 
@@ -139,7 +139,7 @@ export class PacedSocket extends Duplex {
 
   /** Passes on the held input if the parser may have it, and then the end of the input. What stays held is charged. */
   readonly #passHeld = (hasTurn = false): void => {
-    const [socket, held, place] = [this.socket, this.#held, this.#place]
+    const [socket, held, claim] = [this.socket, this.#held, this.#claim]
     const isWanted = this.#heldBytes > 0 && this.readableFlowing === true && !socket.destroyed
     if (isWanted && (hasTurn || this.#maySkipQueue || !this.#mustWait())) {
       const bytes = held.length === 1 ? held.pop()! : Buffer.concat(held.splice(0))
@@ -153,22 +153,22 @@ export class PacedSocket extends Duplex {
       this.#maySkipQueue = false
     }
     if (socket.destroyed) return
-    const more = 1 + Math.floor(this.#heldBytes / PLACE_BYTES) - place.amount
-    if (more < 0) place.give(-more)
-    else if (more > 0 && !place.take(more)) this.destroy()
+    const more = 1 + Math.floor(this.#heldBytes / POOL_SLOT_BYTES) - claim.amount
+    if (more < 0) claim.give(-more)
+    else if (more > 0 && !claim.take(more)) this.destroy()
     // The end comes an iteration later, as it would from the network, so that the server can still reject the last bytes.
     if (socket.readableEnded && this.#heldBytes === 0) setImmediate(() => this.push(null))
   }
 
   #parse(bytes: Buffer): void {
     // A request can name another caller. Charging that one would let each connection of this one do the same without waiting.
-    const payer = this.#place.holder
+    const payer = this.#claim.holder
     this.#leaveQueue?.()
     this.#leaveQueue = undefined
     this.#framingBytes = bytes.length
     this.#work = 0
     emitInput(this, bytes)
-    if (this.#place.holder.isAdmin) return
+    if (this.#claim.holder.isAdmin) return
     const lineCount = countLines(bytes, this.#framingBytes / CRLF.length)
     const work = this.#work + Math.max(0, lineCount - this.#freeLines) * PARSER_WORK.line
     this.#freeLines = Math.max(0, this.#freeLines - lineCount)

@@ -7,22 +7,22 @@ import { HIDDEN, redact, SECRET_NAMES } from '../redact.ts'
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error'
 
 /** The structured fields of a log line: ids, counts, durations with their unit. An error goes under `error`. */
-export type LogFacts = Readonly<Record<string, unknown>>
+export type LogFields = Readonly<Record<string, unknown>>
 
 /** A message is one sentence. Variable values belong in the facts. */
 export interface Logger {
-  debug(facts: LogFacts, message: string): void
-  info(facts: LogFacts, message: string): void
-  warn(facts: LogFacts, message: string): void
-  error(facts: LogFacts, message: string): void
+  debug(facts: LogFields, message: string): void
+  info(facts: LogFields, message: string): void
+  warn(facts: LogFields, message: string): void
+  error(facts: LogFields, message: string): void
   /** A logger that adds these facts to each line. */
-  child(facts: LogFacts): Logger
+  child(facts: LogFields): Logger
 }
 
 export interface LoggerOptions {
   readonly level: LogLevel
   /** Added to every line. */
-  readonly facts?: LogFacts
+  readonly facts?: LogFields
   /** Defaults to standard error, because standard output is for the results of commands. */
   readonly write?: (line: string) => void
 }

@@ -11,7 +11,7 @@ export interface Holder {
 }
 
 /** The holder for an unauthenticated caller, of which only the address is known. */
-export function strangerAt(address: string): Holder {
+export function anonymousHolder(address: string): Holder {
   return { group: ANONYMOUS_GROUP, caller: networkOf(address), isAdmin: false }
 }
 

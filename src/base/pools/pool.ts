@@ -5,7 +5,7 @@ import { invariant } from '../invariant.ts'
 /** One caller may hold this fraction of a pool. */
 const CALLER_SHARE = 3 / 4
 /** The fraction of a pool's capacity that is reserved for administrators. */
-const ADMIN_ROOM = 1 / 16
+const ADMIN_HEADROOM = 1 / 16
 /** A full pool evicts from its largest user. Anonymous usage counts this many times over, because anyone can be anonymous. */
 const ANONYMOUS_WEIGHT = 8
 const RETRY_AFTER_MS = 1_000
@@ -78,7 +78,7 @@ export class Pool {
     this.name = options.name
     this.capacity = options.capacity
     this.#callerMax = Math.ceil(options.capacity * CALLER_SHARE)
-    this.#othersMax = Math.ceil(options.capacity * (1 - ADMIN_ROOM))
+    this.#othersMax = Math.ceil(options.capacity * (1 - ADMIN_HEADROOM))
   }
 
   get used(): number {
@@ -111,16 +111,16 @@ export class Pool {
   }
 
   /** Calls back once, when capacity is released. Another caller may take it first. */
-  onRoom(call: () => void): void {
+  onCapacity(call: () => void): void {
     this.#waiting.add(call)
   }
 
-  offRoom(call: () => void): void {
+  offCapacity(call: () => void): void {
     this.#waiting.delete(call)
   }
 
   /** For `PoolClaim` only. Evicts other reservations until `amount` fits. Returns false if this request must be refused instead. */
-  makeRoom(claim: PoolClaim, amount: number): boolean {
+  freeCapacity(claim: PoolClaim, amount: number): boolean {
     const { holder } = claim
     const usedMax = holder.isAdmin ? this.capacity : this.#othersMax
     while (this.#used + amount > this.#callerMax) {
@@ -235,7 +235,7 @@ class PoolClaim implements Claim {
   take(amount: number): boolean {
     invariant(amount >= 0, 'A claim takes no negative amount.')
     if (amount === 0) return true
-    if (!this.pool.makeRoom(this, amount)) return false
+    if (!this.pool.freeCapacity(this, amount)) return false
     this.pool.book(this, amount)
     return true
   }

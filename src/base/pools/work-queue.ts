@@ -5,12 +5,12 @@ import { Pool, type PoolOptions } from './pool.ts'
 
 /** Runs a few jobs at once. The others wait in a pool of `capacity` slots, and their callers take turns. */
 export class WorkQueue {
-  readonly places: Pool
+  readonly pool: Pool
   readonly #waiting = new FairQueue<() => void>()
   #freeCount: number
 
-  constructor({ runningMax, ...places }: Omit<PoolOptions, 'loser'> & { readonly runningMax: number }) {
-    this.places = new Pool({ ...places, loser: 'newest' })
+  constructor({ runningMax, ...pool }: Omit<PoolOptions, 'loser'> & { readonly runningMax: number }) {
+    this.pool = new Pool({ ...pool, loser: 'newest' })
     this.#freeCount = runningMax
   }
 
@@ -31,12 +31,12 @@ export class WorkQueue {
     return new Promise((resolve, reject) => {
       const leave = (error?: Error): void => {
         this.#waiting.delete(leave)
-        place.release()
+        claim.release()
         timer?.cancel()
         if (error === undefined) resolve()
         else reject(error)
       }
-      const place = this.places.take(holder, 1, leave)
+      const claim = this.pool.take(holder, 1, leave)
       const timer = timeout?.clock.later(() => leave(timeout.error()), timeout.ms)
       this.#waiting.add(turnOf(holder), leave)
     })

@@ -9,7 +9,7 @@ export interface WaitSignal {
  * An `AbortController` and its signal in one, for requests that are frequent and seldom aborted. In Node 20, it takes
  * microseconds to create a real signal, and again to abort it.
  */
-export class LightAbort implements WaitSignal {
+export class LightAbortController implements WaitSignal {
   aborted = false
   readonly #listeners = new Set<() => void>()
 

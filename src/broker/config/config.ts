@@ -13,7 +13,7 @@ import {
 } from './memory.ts'
 import { checkEncryption, checkKafka, checkPortsDiffer, checkTls, checkWebhooks } from './network-rules.ts'
 import { configFields, SCHEMA, valueAt, valueOfText, type ValidSettings } from './schema.ts'
-import { firstOfEach, sentencesOfIssue, warningsOfVariable } from './sentences.ts'
+import { firstOfEach, describeIssue, warningsOfVariable } from './messages.ts'
 import { isNetwork, parseSeed, readSecrets, type Seed } from './values.ts'
 import { SynodError } from '../../base/errors.ts'
 import type { LevelRange } from '../../base/feature-level.ts'
@@ -117,7 +117,7 @@ export function loadAdminSettings(input: ConfigInput): Pick<BrokerConfig, 'publi
 }
 
 function sentencesOf({ issues }: ZodError, raw: unknown): string[] {
-  return firstOfEach(issues).flatMap((issue) => sentencesOfIssue(issue, raw))
+  return firstOfEach(issues).flatMap((issue) => describeIssue(issue, raw))
 }
 
 /** Merges the file, the environment and the flags, without validating the values. */

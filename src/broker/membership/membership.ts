@@ -14,7 +14,7 @@ import {
   type Hello,
   type PeerAddress,
   isSameAddress,
-  type PeerPlace,
+  type PeerLocation,
 } from '../../replication/transport/transport.ts'
 import type { Metadata } from '../../services/metadata/machine/metadata.ts'
 
@@ -78,8 +78,8 @@ export class Membership {
   }
 
   /** Why this broker cannot bootstrap or join a cluster yet. */
-  get obstacle(): string | undefined {
-    return this.#bootstrap.obstacle
+  get blocker(): string | undefined {
+    return this.#bootstrap.blocker
   }
 
   #status() {
@@ -189,8 +189,8 @@ export class PeerAddresses {
   }
 
   /** The addresses of all peers. `voters`, those of the metadata group, are needed because seeds vote before they are registered. */
-  peers(metadata: Metadata, voters: readonly ReplicaId[]): ReadonlyMap<BrokerId, PeerPlace> {
-    const peers = new Map<BrokerId, PeerPlace>(this.#seeds)
+  peers(metadata: Metadata, voters: readonly ReplicaId[]): ReadonlyMap<BrokerId, PeerLocation> {
+    const peers = new Map<BrokerId, PeerLocation>(this.#seeds)
     for (const { id, internalHost: host, internalPort: port } of metadata.brokers())
       peers.set(id, { host, port, otherwise: this.#seeds.get(id) })
     for (const [id, address] of this.#announced) {

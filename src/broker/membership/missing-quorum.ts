@@ -43,7 +43,7 @@ export function missingQuorumReason({ self, configuration, leader, isVoter, view
  * Why this broker cannot store records, if it cannot, judged by its links to peers and by their disks. A missing controller is no reason:
  * writes continue during its election, and a load balancer would otherwise drop all brokers at once.
  */
-export function writeObstacle({
+export function writeBlocker({
   self,
   configuration: { voters },
   view,
@@ -62,9 +62,9 @@ export function writeObstacle({
     return `This broker cannot store records: it needs ${needed} of the brokers ${ids}, but ${unavailable.join(', and ')}. Check these brokers and the network.`
   }
   // A full disk matters only if no reachable peer has space: this broker still votes, and forwards writes to a leader that has some.
-  const hasRoom =
+  const hasSpace =
     !view.selfFull || [...view.peers.values()].some((peer) => peer.links.has(self) && !peer.full)
-  return hasRoom
+  return hasSpace
     ? undefined
     : 'This broker cannot store records: its disk is nearly full, and it reaches no broker that has room. Free some space, or lower the retention of a topic.'
 }

@@ -1,5 +1,5 @@
 import type { Conditions } from '../../base/observability/conditions.ts'
-import type { DiskRoom } from '../../replication/routing/disk-room.ts'
+import type { DiskReservations } from '../../replication/routing/disk-reservations.ts'
 import type { LogStore } from '../../replication/storage/log-store.ts'
 import type { Clock } from '../../base/time/clock.ts'
 import { Ticker } from '../../base/time/ticker.ts'
@@ -10,7 +10,7 @@ const INTERVAL_MS = 2_000
 interface Parts {
   readonly store: Pick<LogStore, 'space'>
   readonly clock: Pick<Clock, 'later'>
-  readonly diskRoom: Pick<DiskRoom, 'isNeeded'>
+  readonly reservations: Pick<DiskReservations, 'isNeeded'>
   readonly fullDisk: { update(isFull: boolean): void }
   readonly conditions: Conditions
 }
@@ -39,12 +39,12 @@ export class DiskMonitor {
 
   /** Reads the free disk space. If that fails, the previous values are kept; a write that then fails stops the broker anyway. */
   async #check(): Promise<void> {
-    const { store, diskRoom, fullDisk, conditions } = this.#parts
+    const { store, reservations, fullDisk, conditions } = this.#parts
     try {
       const space = await store.space()
       this.freeBytes = space.freeBytes
       this.sizeBytes = space.sizeBytes
-      this.isFull = space.full || diskRoom.isNeeded(space)
+      this.isFull = space.full || reservations.isNeeded(space)
       conditions.end('disk-space-unknown')
       if (!this.#ticker.isStopped) fullDisk.update(this.isFull)
     } catch (error) {

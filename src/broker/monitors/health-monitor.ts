@@ -64,7 +64,7 @@ export class HealthMonitor {
         : 'This broker reaches no controller, so it cannot change topics, keys or brokers.',
       { holdMs: HOLD_MS },
     )
-    const { withoutLeader, belowMinInSync, underReplicated } = takeCensus(this.#node)
+    const { withoutLeader, belowMinInSync, underReplicated } = partitionHealth(this.#node)
     this.#setPartitions('partitions-without-leader', withoutLeader, 'no leader that this broker reaches')
     this.#setPartitions('partitions-below-min-in-sync', belowMinInSync, 'too few replicas in sync to write')
     this.#setPartitions('partitions-under-replicated', underReplicated, 'a replica that is not in sync')
@@ -137,7 +137,7 @@ export class HealthMonitor {
 }
 
 /** The partitions in trouble, as far as one broker can tell. It includes those of internal topics. */
-export interface PartitionCensus {
+export interface PartitionHealth {
   /** Partitions whose leader this broker cannot reach. Several brokers may list the same partition. */
   readonly withoutLeader: GroupId[]
   /** Partitions that this broker leads, and that have a replica out of sync. `belowMinInSync` is a subset of these. */
@@ -147,12 +147,12 @@ export interface PartitionCensus {
   unknownReplicaCount: number
 }
 
-type CensusParts = Pick<Node<Metadata>, 'registry' | 'router' | 'metadata' | 'peers'>
+type HealthParts = Pick<Node<Metadata>, 'registry' | 'router' | 'metadata' | 'peers'>
 
 /** Finds the partitions in trouble, without sending a message or changing a replica. */
-export function takeCensus(node: CensusParts): PartitionCensus {
+export function partitionHealth(node: HealthParts): PartitionHealth {
   const { registry, router, metadata } = node
-  const census: PartitionCensus = {
+  const partitions: PartitionHealth = {
     withoutLeader: abandoned(node),
     underReplicated: [],
     belowMinInSync: [],
@@ -161,7 +161,7 @@ export function takeCensus(node: CensusParts): PartitionCensus {
   for (const { replica } of registry.partitions()) {
     const { group, paxos } = replica
     if (!replica.isLeader) {
-      if (paxos.isVoter && !router.reachesLeader(group)) census.withoutLeader.push(group)
+      if (paxos.isVoter && !router.reachesLeader(group)) partitions.withoutLeader.push(group)
       continue
     }
     const voterCount = paxos.configuration.voters.length
@@ -169,17 +169,17 @@ export function takeCensus(node: CensusParts): PartitionCensus {
     const placed = metadata.partition(group)
     const wantedCount = Math.max(voterCount, placed === undefined ? 0 : replicationFactorOf(placed.placement))
     const isBelow = inSyncCount < inSyncNeeded(voterCount, placed?.topic.config.minInSync)
-    if (isBelow) census.belowMinInSync.push(group)
+    if (isBelow) partitions.belowMinInSync.push(group)
     if (inSyncCount === wantedCount && !isBelow) continue
-    census.underReplicated.push(group)
+    partitions.underReplicated.push(group)
     const laggingCount = bitCount(paxos.voterBits('beyond-max-lag') & paxos.voterBits('alive'))
-    census.unknownReplicaCount += voterCount - inSyncCount - laggingCount
+    partitions.unknownReplicaCount += voterCount - inSyncCount - laggingCount
   }
-  return census
+  return partitions
 }
 
 /** Partitions hosted on other brokers that have lost their majority. Every broker reports them, as all their replicas may be down. */
-function abandoned({ registry, metadata, peers }: CensusParts): GroupId[] {
+function abandoned({ registry, metadata, peers }: HealthParts): GroupId[] {
   const down = metadata
     .brokers()
     .map(({ id }) => id)

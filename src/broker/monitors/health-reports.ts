@@ -14,7 +14,7 @@ import { isCallFailure } from '../../replication/routing/call-table.ts'
 import { secretFingerprint } from '../secrets.ts'
 
 /** How long to retry a health request: long enough for a connection that is blocked by a dropped large packet to be reopened. */
-const PATIENCE_MS = 4_500
+const RETRY_FOR_MS = 4_500
 const RETRY_MS = 100
 /**
  * The timeout of the probe that tests a link with a large request. A dropped packet blocks the connection, which is reopened after a period
@@ -79,12 +79,12 @@ export class HealthReports {
     // Fetch the health reports before probing the links, because a large probe can block a faulty connection.
     const direct = await Promise.all(ids.map((id) => this.#ask(id, id)))
     const relay = ids.find((id, at) => id !== self.broker && direct[at] !== undefined)
-    const context = { timeoutMs: PATIENCE_MS + 2 * LARGE_TIMEOUT_MS }
+    const context = { timeoutMs: RETRY_FOR_MS + 2 * LARGE_TIMEOUT_MS }
     return Promise.all(
       ids.map(async (id, at): Promise<BrokerHealth> => {
         const report = direct[at]
         if (report === undefined) {
-          const relayed = relay === undefined ? undefined : await this.#ask(relay, id, 2 * PATIENCE_MS)
+          const relayed = relay === undefined ? undefined : await this.#ask(relay, id, 2 * RETRY_FOR_MS)
           return { id, report: relayed, failedProbes: undefined }
         }
         return { id, report, failedProbes: await router.calls.ask(id, this.#probesCall, undefined, context) }
@@ -108,7 +108,7 @@ export class HealthReports {
   }
 
   /** Asks broker `asked` for the health report of `about`. Undefined if it does not respond, is starting, or runs too old a version. */
-  async #ask(asked: BrokerId, about: BrokerId, withinMs = PATIENCE_MS): Promise<HealthReport | undefined> {
+  async #ask(asked: BrokerId, about: BrokerId, withinMs = RETRY_FOR_MS): Promise<HealthReport | undefined> {
     const { calls } = this.#parts.router
     return this.#persist(asked, withinMs, (timeoutMs) =>
       calls.at(asked, this.#reportCall, about, { group: CONTROLLER_GROUP, timeoutMs }),
@@ -171,7 +171,7 @@ export class HealthReports {
     }
     let outcome: FailedProbe['outcome'] = 'no-response'
     try {
-      await this.#persist(peer, PATIENCE_MS, (timeoutMs) => echo(0, timeoutMs))
+      await this.#persist(peer, RETRY_FOR_MS, (timeoutMs) => echo(0, timeoutMs))
       outcome = 'drops-large'
       await echo(LARGE_BYTES, LARGE_TIMEOUT_MS)
       return []

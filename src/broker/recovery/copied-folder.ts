@@ -2,7 +2,7 @@ import { inParts } from '../../base/collections.ts'
 import { SynodError } from '../../base/errors.ts'
 import { majority } from '../../base/majority.ts'
 import { sleep } from '../../base/time/clock.ts'
-import type { Chore } from '../../base/time/chore.ts'
+import type { BackgroundTask } from '../../base/time/background-task.ts'
 import type { Topic } from '../../base/topic.ts'
 import type { Node } from '../../replication/node.ts'
 import type { ConsumerGroups } from '../../services/groups/port/groups.ts'
@@ -50,7 +50,7 @@ export class CopiedFolder {
   readonly #done = new Set<string>()
   #note: FolderNote | undefined
   #state: FolderState = 'new'
-  #chore: Chore | undefined
+  #task: BackgroundTask | undefined
 
   constructor(node: Node<Metadata>) {
     this.#node = node
@@ -72,7 +72,7 @@ export class CopiedFolder {
 
   /** Starts answering peers' queries about this folder. If it is a copy, also sets up the task that opens new terms where needed. */
   start(uses: Uses): void {
-    const { router, chores, metadata, self } = this.#node
+    const { router, tasks, metadata, self } = this.#node
     const call = router.calls.define<null, FolderState>({
       name: 'folder-state',
       effect: 'read-only',
@@ -99,7 +99,7 @@ export class CopiedFolder {
     }
     const subject = () => 'The new term for a data folder that was put back'
     if (copySinceMsOf(this.#state) !== Infinity)
-      this.#chore = chores.add({ subject, run, pauseMs: { min: 200, max: 5_000 } })
+      this.#task = tasks.add({ subject, run, pauseMs: { min: 200, max: 5_000 } })
   }
 
   /** If the folder is a copy, waits up to `START_MS` while the topics get new terms. Call it once the metadata is up to date. */
@@ -107,12 +107,12 @@ export class CopiedFolder {
     const { clock, wallMs } = this.#node
     if (this.#state === 'new') this.#state = { knowsSinceMs: wallMs() }
     const endMs = clock.nowMs() + START_MS
-    this.#chore?.wake()
-    while (this.#chore?.isBusy === true && clock.nowMs() < endMs) await sleep(clock, POLL_MS)
+    this.#task?.wake()
+    while (this.#task?.isBusy === true && clock.nowMs() < endMs) await sleep(clock, POLL_MS)
   }
 
   stop(): void {
-    this.#chore?.stop()
+    this.#task?.stop()
   }
 
   /** Opens a new term in each topic, backdated to the first start on the copy (`sinceMs`), as records may have been appended since. */

@@ -1,5 +1,5 @@
 import type { Metadata } from '../../services/metadata/machine/metadata.ts'
-import { votersOnRecord } from '../../services/metadata/operations/operation-steps.ts'
+import { recordedVoters } from '../../services/metadata/operations/operation-steps.ts'
 import { Rules, type LogExtent } from '../../consensus/paxos/rules.ts'
 import {
   CONTROLLER_GROUP,
@@ -61,7 +61,7 @@ export function planRecovery(metadata: Metadata, survey: Survivors): RecoveryPla
     for (const replica of replicas) if (!isAlive(replica)) lost.set(replica.store, replica.broker)
   }
   for (const { id: broker, store } of metadata.brokers())
-    noteLost([store as StoreId, metadata.presentStore(broker)!].map((each) => ({ broker, store: each })))
+    noteLost([store as StoreId, metadata.currentStore(broker)!].map((each) => ({ broker, store: each })))
 
   const rescueOf = (group: GroupId, recorded?: Pick<Copy, 'configuration' | 'voters'>) => {
     const copies = survey.copies.get(group) ?? []
@@ -83,7 +83,7 @@ export function planRecovery(metadata: Metadata, survey: Survivors): RecoveryPla
   for (const topic of metadata.topics()) {
     for (const placement of topic.partitions) {
       const { group, configuration, replicas } = placement
-      const rescue = rescueOf(group, { configuration, voters: votersOnRecord(placement, replicas, metadata) })
+      const rescue = rescueOf(group, { configuration, voters: recordedVoters(placement, replicas, metadata) })
       if (rescue !== undefined) partitions.push(rescue)
     }
   }

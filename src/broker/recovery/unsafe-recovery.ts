@@ -22,14 +22,14 @@ import {
   type RecoveryPlan,
   type Rescue,
 } from './recovery-plan.ts'
-import { peerAddresses, respondingBrokers, type AskHello } from './roll-call.ts'
+import { peerAddresses, respondingBrokers, type AskHello } from './peer-probe.ts'
 import { GROUPS_MAX, SurvivorCalls } from './survivor-calls.ts'
 
 /** How long one step is retried. Survivors may be starting, or electing leaders. */
 const STEP_MS = 20_000
 const RETRY_MS = 100
 const TOPICS_AT_ONCE = 20
-const ROLL_CALL_PAUSE_MS = 500
+const PROBE_PAUSE_MS = 500
 
 interface Given {
   readonly config: BrokerConfig
@@ -94,9 +94,9 @@ class UnsafeRecovery {
   async #rollCall(): Promise<readonly ReplicaId[]> {
     const { node, config, askHello } = this.#parts
     const { metadata, store, clock, self, registry, heartbeats, voteEligibility } = node
-    if (voteEligibility.hasLostWrites || metadata.presentStore(self.broker) !== self.store)
+    if (voteEligibility.hasLostWrites || metadata.currentStore(self.broker) !== self.store)
       throw refusal(`Broker ${self.broker} has lost its store.`, 'Ask a broker that has kept its data.')
-    const pause = () => sleep(clock, ROLL_CALL_PAUSE_MS)
+    const pause = () => sleep(clock, PROBE_PAUSE_MS)
     const found = await respondingBrokers(
       peerAddresses(metadata, config),
       store.identity.clusterId,

@@ -4,7 +4,7 @@ import { allItems, dataOf, type ClusterClient } from '../client/cluster-client.t
 import { isProblemWith, withHint } from '../client/errors.ts'
 import { namesText } from '../process/text.ts'
 import type { SavedAccess } from './format.ts'
-import { isObjection, unlessRefused, type RestoringJob } from './job.ts'
+import { isContentRejected, unlessRefused, type RestoringJob } from './job.ts'
 
 export const NO_ACCESS: SavedAccess = { keys: [], issuers: [] }
 
@@ -38,7 +38,7 @@ export async function restoreAccess(job: RestoringJob, { keys, issuers }: SavedA
     }
     for (const items of inRequests(keys))
       await post(items).catch(async (error: unknown) => {
-        if (!isObjection(error)) throw error
+        if (!isContentRejected(error)) throw error
         // One rejected key fails the whole request, so retry the keys one by one.
         for (const key of items) await unlessRefused(job, { kind: 'key', name: key.name }, post([key]))
       })

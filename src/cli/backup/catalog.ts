@@ -45,7 +45,7 @@ export interface Catalog {
   readonly damaged: readonly string[]
 }
 
-export interface BackupWish {
+export interface BackupQuery {
   /** An id or its beginning, such as a date; or `yesterday`. */
   readonly backup?: string | undefined
   readonly until?: string | undefined
@@ -123,9 +123,9 @@ export function noBackupError({ target }: BackupStore): CommandError {
 export async function chooseBackup(
   store: BackupStore,
   catalog: Catalog,
-  wish: BackupWish,
+  query: BackupQuery,
 ): Promise<Manifest> {
-  const { backup = '', until, topics: patterns } = wish
+  const { backup = '', until, topics: patterns } = query
   if (catalog.backups.length + catalog.damaged.length === 0) throw noBackupError(store)
   const start = backup === 'yesterday' ? new Date(Date.now() - DAY_MS).toISOString().slice(0, 10) : backup
   const named = catalog.backups.filter(({ id }) => id.startsWith(start))

@@ -56,7 +56,7 @@ export async function createBackup(job: BackupJob, options: BackupOptions): Prom
       selection,
       earlier: await latestPartitions(job, source.id, options.full === true),
       defaultFactor: Math.min(REPLICATION_FACTOR_DEFAULT, source.brokerCount),
-      patienceMs: Math.max(1, options.retrySeconds ?? RETRY_SECONDS) * 1_000,
+      markerTimeoutMs: Math.max(1, options.retrySeconds ?? RETRY_SECONDS) * 1_000,
     })
     const omitted = [...cut.omitted]
     const topics = cut.topics.filter((topic) => {

@@ -24,7 +24,7 @@ export interface CutJob extends SavingJob {
   readonly defaultFactor: number
 }
 
-interface Place {
+interface Source {
   readonly topic: LiveTopic
   readonly saver: PartitionSaver
 }
@@ -110,15 +110,15 @@ class Cut {
     const workers = await this.#ofEach(await this.#topics(), saveWorkers)
     const known = await this.#topics()
     const schedules = await this.#ofEach(known, saveSchedules)
-    for (const places of this.#inTurns(known, isFirst).toReversed())
-      await this.#each(places, LOOKUPS_MAX, (saver) => saver.beforeCut())
+    for (const sources of this.#inTurns(known, isFirst).toReversed())
+      await this.#each(sources, LOOKUPS_MAX, (saver) => saver.beforeCut())
     const isDecided = await readDecided(job.cluster)
     const live = await this.#topics()
     const turns = this.#inTurns(live, isFirst)
     job.reporter.begin(turns.flat().reduce((sum, { saver }) => sum + saver.offsetCount, 0))
-    for (const places of turns) {
-      await this.#each(places, LOOKUPS_MAX, (saver) => saver.afterCut(isDecided))
-      const urgentFirst = places.toSorted((a, b) => Number(b.saver.isUrgent) - Number(a.saver.isUrgent))
+    for (const sources of turns) {
+      await this.#each(sources, LOOKUPS_MAX, (saver) => saver.afterCut(isDecided))
+      const urgentFirst = sources.toSorted((a, b) => Number(b.saver.isUrgent) - Number(a.saver.isUrgent))
       await this.#each(urgentFirst, BLOCKS_AT_ONCE, (saver) => saver.save())
     }
     // Compare topic ids at the end. Requests use the topic's name, so they also succeed if it was deleted and created again.
@@ -158,8 +158,8 @@ class Cut {
   }
 
   /** Splits the partitions into batches to read in order. When a snapshot is retried, those that compaction could change come first. */
-  #inTurns(topics: readonly LiveTopic[], isFirst: boolean): Place[][] {
-    const places = topics.flatMap((topic) => {
+  #inTurns(topics: readonly LiveTopic[], isFirst: boolean): Source[][] {
+    const sources = topics.flatMap((topic) => {
       const savers = this.#savers.get(topic.id) ?? []
       const earlier = this.#job.earlier.get(topic.id)
       while (savers.length < topic.partitionCount)
@@ -168,8 +168,8 @@ class Cut {
       return savers.map((saver) => ({ topic, saver }))
     })
     return isFirst
-      ? [places]
-      : [true, false].map((wanted) => places.filter(({ saver }) => saver.isUrgent === wanted))
+      ? [sources]
+      : [true, false].map((wanted) => sources.filter(({ saver }) => saver.isUrgent === wanted))
   }
 
   async #ofEach<List>(topics: readonly LiveTopic[], save: (job: SavingJob, topic: string) => Promise<List>) {
@@ -179,8 +179,8 @@ class Cut {
     return new Map(topics.map(({ id }, index) => [id, lists[index]]))
   }
 
-  async #each(places: readonly Place[], countMax: number, step: (saver: PartitionSaver) => Promise<void>) {
-    await mapConcurrently(places, countMax, ({ topic, saver }) =>
+  async #each(sources: readonly Source[], countMax: number, step: (saver: PartitionSaver) => Promise<void>) {
+    await mapConcurrently(sources, countMax, ({ topic, saver }) =>
       this.#unlessDeleted(topic, () => step(saver)),
     )
   }

@@ -27,11 +27,11 @@ export interface SavingJob extends BackupJob {
   readonly writer: BlockWriter
   readonly createdAt: string
   /** How long the backup waits for a partition to learn the outcome of a transaction. */
-  readonly patienceMs: number
+  readonly markerTimeoutMs: number
 }
 
 /** An item of a backup that the restore skips without failing. */
-export interface LeftOut {
+export interface SkippedItem {
   readonly kind: 'group' | 'schedule' | 'webhook' | 'key' | 'issuer'
   readonly name: string
   /** The item's topic, under its name in the cluster. */
@@ -41,7 +41,7 @@ export interface LeftOut {
 
 /** The dependencies of a restore. */
 export interface RestoringJob extends BackupJob {
-  readonly reporter: BackupReporter & { leaveOut(item: LeftOut): void }
+  readonly reporter: BackupReporter & { leaveOut(item: SkippedItem): void }
   /** Whether restored schedules keep the API keys that owned them. Otherwise they belong to the user who runs the restore. */
   readonly keepsOwners: boolean
 }
@@ -50,7 +50,7 @@ export interface RestoringJob extends BackupJob {
 const NOT_ABOUT_ITEM = /^(?:topic-|too-many-schedules$|unexpected-response$)/
 
 /** Whether the cluster rejected the content of a request. Missing rights and temporary failures do not count. */
-export function isObjection(error: unknown): error is ProblemError {
+export function isContentRejected(error: unknown): error is ProblemError {
   if (!(error instanceof ProblemError)) return false
   const { code, status, retryable } = error.problem
   return !retryable && status < 500 && status !== 401 && status !== 403 && !NOT_ABOUT_ITEM.test(code)
@@ -59,14 +59,14 @@ export function isObjection(error: unknown): error is ProblemError {
 /** Skips and reports an item that the cluster rejects, so that the records are still restored. Any other error is thrown. */
 export async function unlessRefused(
   { reporter }: RestoringJob,
-  item: Omit<LeftOut, 'reason'>,
+  item: Omit<SkippedItem, 'reason'>,
   request: Promise<unknown>,
 ): Promise<boolean> {
   try {
     await request
     return true
   } catch (error) {
-    if (!isObjection(error)) throw error
+    if (!isContentRejected(error)) throw error
     reporter.leaveOut({ ...item, reason: error.message })
     return false
   }

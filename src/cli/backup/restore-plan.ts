@@ -26,7 +26,7 @@ import {
 import { BLOCKS_AT_ONCE, type BackupJob } from './job.ts'
 import { topicsUntil } from './until.ts'
 
-export interface RestoreWishes {
+export interface RestoreSpec {
   /** Patterns of the names in the backup. Undefined for all. */
   readonly topics?: readonly string[] | undefined
   readonly rename?: ReadonlyMap<string, string> | undefined
@@ -65,13 +65,9 @@ export interface RestorePlan {
 const RESTORE_ORIGIN = /^restore (--backup [\w-]+(?: --until [\w:.+-]+)?) \(/
 const TAKEN_HINT = 'A restore never overwrites a topic. Delete it first, or add --rename OLD=NEW.'
 
-export async function planRestore(
-  job: BackupJob,
-  backup: Manifest,
-  wishes: RestoreWishes,
-): Promise<RestorePlan> {
-  const { until, schedules = true, rename = new Map<string, string>() } = wishes
-  const chosen = backup.topics.filter(({ name }) => isTopicChosen(name, wishes.topics))
+export async function planRestore(job: BackupJob, backup: Manifest, spec: RestoreSpec): Promise<RestorePlan> {
+  const { until, schedules = true, rename = new Map<string, string>() } = spec
+  const chosen = backup.topics.filter(({ name }) => isTopicChosen(name, spec.topics))
   const saved = (until === undefined ? chosen : await topicsUntil(job, backup, chosen, until)).map((topic) =>
     schedules ? topic : { ...topic, lists: { ...topic.lists, schedules: [] } },
   )
@@ -87,7 +83,7 @@ export async function planRestore(
   const states = statesOf(wanted, existing, until)
   const planned = new Set(saved.filter((_, index) => states[index] !== 'taken').map(({ name }) => name))
   const { brokerCount } = await dataOf(job.cluster.api.GET('/v1/cluster'))
-  if ((wishes.replicationFactor ?? 0) > brokerCount)
+  if ((spec.replicationFactor ?? 0) > brokerCount)
     throw new CommandError(EXIT.usage, `The cluster has only ${plural(brokerCount, 'broker')}.`, {
       hint: 'Lower --replication-factor, or leave it out.',
     })
@@ -98,10 +94,10 @@ export async function planRestore(
   checkRetention(
     saved.filter((_, index) => errors[index] === undefined),
     backup,
-    wishes,
+    spec,
   )
   const topics = saved.map((topic, index) => {
-    const wanted = wishes.replicationFactor ?? topic.replicationFactor ?? REPLICATION_FACTOR_DEFAULT
+    const wanted = spec.replicationFactor ?? topic.replicationFactor ?? REPLICATION_FACTOR_DEFAULT
     const replicationFactor = Math.min(wanted, brokerCount)
     const { minInSync, retentionMs } = topic.config
     const config = {
@@ -110,7 +106,7 @@ export async function planRestore(
         minInSync !== null && minInSync >= majority(replicationFactor)
           ? Math.min(minInSync, replicationFactor)
           : null,
-      retentionMs: wishes.retention === 'off' ? null : retentionMs,
+      retentionMs: spec.retention === 'off' ? null : retentionMs,
     }
     const [state, error] = [states[index]!, errors[index]]
     const isDue = state !== 'finished' && error === undefined
@@ -127,7 +123,7 @@ export async function planRestore(
       state,
     }
   })
-  warnOfDifferences(job, topics, backup, wishes)
+  warnOfDifferences(job, topics, backup, spec)
   return { options, until, topics }
 }
 
@@ -241,8 +237,8 @@ export function retentionMsOf({ cleanup, retentionMs }: Schemas['TopicConfig']):
   return cleanup.endsWith('delete') ? (retentionMs ?? Infinity) : Infinity
 }
 
-function checkRetention(saved: readonly SavedTopic[], { createdAt }: Manifest, wishes: RestoreWishes): void {
-  const { until = createdAt, retention } = wishes
+function checkRetention(saved: readonly SavedTopic[], { createdAt }: Manifest, spec: RestoreSpec): void {
+  const { until = createdAt, retention } = spec
   const ageMs = Date.now() - Math.min(Date.parse(createdAt), Date.parse(until))
   const expired = saved.filter(
     (topic) => retentionMsOf(topic.config) < ageMs && contentsOf(topic).recordCount > 0,
@@ -260,7 +256,7 @@ function warnOfDifferences(
   { reporter }: BackupJob,
   topics: readonly PlannedTopic[],
   { createdAt }: Manifest,
-  { until, replicationFactor: chosen }: RestoreWishes,
+  { until, replicationFactor: chosen }: RestoreSpec,
 ): void {
   const warn = (isAffected: (topic: PlannedTopic) => boolean, sentence: (names: string) => string): void => {
     const names = topics.filter(isAffected).map(({ name }) => name)

@@ -114,7 +114,7 @@ export class PartitionSaver {
     this.#isDecided = isDecided
     this.fault = undefined
     this.#sinceMs ??= performance.now()
-    for (const deadlineMs = performance.now() + this.#job.patienceMs; ; await sleep(MARKER_POLL_MS)) {
+    for (const deadlineMs = performance.now() + this.#job.markerTimeoutMs; ; await sleep(MARKER_POLL_MS)) {
       const { open } = await this.#lookAgain()
       const awaited = open.find(({ producerId, serial }) => isDecided(producerId, serial))
       if (awaited === undefined) return
@@ -279,7 +279,7 @@ export class PartitionSaver {
 
   /** The error for a transaction whose marker has not arrived. It includes the transactional id, if the caller may see it. */
   async #unmarkedError(transaction: TransactionRef): Promise<CommandError> {
-    const { cluster, patienceMs } = this.#job
+    const { cluster, markerTimeoutMs } = this.#job
     const name = transactionName(transaction)
     const query = { topic: this.#path.topic, limit: 1_000 }
     const listed = await dataOf(cluster.api.GET('/v1/transactions', { params: { query } })).catch(
@@ -288,7 +288,7 @@ export class PartitionSaver {
     const id = listed?.items.find((each) => each.name === name)?.transactionalId
     return new CommandError(
       EXIT.tryAgain,
-      `The transaction ${name}${id === undefined ? '' : ` of ${printable(id)}`} has ended, but ${this.name} has not learned how within ${durationText(patienceMs)}. The backup would hold only a part of it, so none was taken.`,
+      `The transaction ${name}${id === undefined ? '' : ` of ${printable(id)}`} has ended, but ${this.name} has not learned how within ${durationText(markerTimeoutMs)}. The backup would hold only a part of it, so none was taken.`,
       {
         hint: '`synod doctor` shows what is wrong with the cluster. When the transaction is gone, take the backup again.',
       },

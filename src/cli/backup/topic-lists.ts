@@ -166,11 +166,11 @@ async function* pagesOf<Kind extends ListName>(
   { saved }: PlannedTopic,
   kind: Kind,
 ): AsyncGenerator<ListItems[Kind][]> {
-  const lastPlaces = new Map<string, number>()
-  let place = 0
+  const lastIndexes = new Map<string, number>()
+  let index = 0
   for (const block of saved.lists[kind])
-    for (const { name } of await readList(store, kind, block)) lastPlaces.set(name, place++)
-  place = 0
+    for (const { name } of await readList(store, kind, block)) lastIndexes.set(name, index++)
+  index = 0
   for (const block of saved.lists[kind])
-    yield (await readList(store, kind, block)).filter(({ name }) => lastPlaces.get(name) === place++)
+    yield (await readList(store, kind, block)).filter(({ name }) => lastIndexes.get(name) === index++)
 }

@@ -12,7 +12,7 @@ import { COPY_TYPE } from '../../services/log/port/copy.ts'
 import { CommandError } from '../process/errors.ts'
 import type { ClientCredentials } from './credentials.ts'
 import { explainFailure, UnreachableError } from './errors.ts'
-import { Patience, type RetryPolicy } from './patience.ts'
+import { RetryBudget, type RetryPolicy } from './retry.ts'
 
 export interface CallSettings extends Pick<SendOptions, 'tryMs' | 'signal' | 'isRepeatable'> {
   /** Without a retry policy, a call tries each broker once. */
@@ -83,7 +83,7 @@ export class ClusterClient {
 
   get #client(): SynodClient {
     const { key, tls } = this.credentials
-    // Silence the library's warnings, because the command's retry logic (`Patience`) already prints the failures.
+    // Silence the library's warnings, because the command's retry logic (`RetryBudget`) already prints the failures.
     return (this.#shared.client ??= createSynodClient(this.urls, { key, tls: tls(), onWarning: () => {} }))
   }
 
@@ -108,13 +108,13 @@ export class ClusterClient {
   #beginCall(): { readonly callOptions: SendOptions; readonly explain: (error: unknown) => unknown } {
     const { retry = NO_RETRY, ...settings } = this.#settings
     const brokerCount = this.urls.length
-    const patience = new Patience(retry)
+    const budget = new RetryBudget(retry)
     const recent: (SynodProblem | NoResponse)[] = []
     const shouldRetry: SendOptions['shouldRetry'] = (error, pauseMs) => {
       const isLimited = error instanceof SynodProblem && error.code === 'rate-limited'
       const isFailover = recent.push(error) < brokerCount && !isLimited
       if (recent.length > brokerCount) recent.shift()
-      return isFailover || patience.allows(explainFailure(error, recent), pauseMs)
+      return isFailover || budget.allows(explainFailure(error, recent), pauseMs)
     }
     const tryMs = brokerCount === 1 ? TRY_MS.alone : TRY_MS.withOthers
     return {

@@ -29,8 +29,8 @@ export class UnreachableError extends CommandError {
   constructor(failures: readonly NoResponse[]) {
     const last = failures.at(-1)!
     const reasons = new Map(failures.map((each) => [each.url, silenceReason(each)]))
-    const places = [...reasons].map(([url, reason]) => `${url}: ${reason}`).join('; ')
-    super(EXIT.unavailable, `No broker responds at ${places}.`, { hint: silenceHint(last), cause: last })
+    const details = [...reasons].map(([url, reason]) => `${url}: ${reason}`).join('; ')
+    super(EXIT.unavailable, `No broker responds at ${details}.`, { hint: silenceHint(last), cause: last })
     this.mayHaveArrived = last.mayHaveArrived
   }
 }
@@ -56,7 +56,7 @@ export function isProblemWith(error: unknown, ...codes: readonly string[]): erro
   return error instanceof ProblemError && codes.includes(error.problem.code)
 }
 
-export function isUnauthenticated(error: unknown): boolean {
+export function isAuthFailure(error: unknown): boolean {
   return isProblemWith(error, 'unauthenticated', 'token-expired')
 }
 

@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
 import { checkStop, stopCheckText } from '../client/calls.ts'
 import { dataOf } from '../client/cluster-client.ts'
-import { keepTrying } from '../client/patience.ts'
+import { withRetries } from '../client/retry.ts'
 import { parseWhole } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import type { Output } from '../process/output.ts'
@@ -24,7 +24,7 @@ export function addBroker(program: Command, output: Output): void {
       .argument('<broker>', 'broker id', parseWhole)
       .option('--wait', 'wait until they would'),
   ).action((id: number, options: WaitOptions) =>
-    keepTrying({ seconds: options.wait === true ? Infinity : 0, note: output.note }, () =>
+    withRetries({ seconds: options.wait === true ? Infinity : 0, note: output.note }, () =>
       stopCheck(id, options, output),
     ),
   )

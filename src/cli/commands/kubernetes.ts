@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs'
 import type { Command } from 'commander'
-import { keepTrying } from '../client/patience.ts'
+import { withRetries } from '../client/retry.ts'
 import { callKubernetes } from '../kubernetes/api.ts'
 import { Rollout } from '../kubernetes/rollout.ts'
 import type { Output } from '../process/output.ts'
@@ -30,7 +30,7 @@ export function addKubernetes(program: Command, output: Output): void {
     .argument('<file>', 'where to write the zone')
     .action(async (node: string, file: string) => {
       const read = () => callKubernetes<NodeJson>('GET', `/api/v1/nodes/${node}`)
-      const zone = (await keepTrying({ seconds: RETRY_SECONDS, note: output.note }, read)).metadata.labels?.[
+      const zone = (await withRetries({ seconds: RETRY_SECONDS, note: output.note }, read)).metadata.labels?.[
         ZONE_LABEL
       ]
       if (zone === undefined)

@@ -188,8 +188,8 @@ function report(topic: string, stored: Stored, options: ProduceOptions, output: 
     output.line(JSON.stringify({ topic, recordCount: stored.recordCount, partitions }))
     return
   }
-  const places = ranges.map(([partition, { first, last }]) => `partition ${partition}: ${first} to ${last}`)
+  const spans = ranges.map(([partition, { first, last }]) => `partition ${partition}: ${first} to ${last}`)
   output.line(
-    `Stored ${plural(stored.recordCount, 'record')} in ${topic}${places.length > 0 ? ` (${places.join('; ')})` : ''}.`,
+    `Stored ${plural(stored.recordCount, 'record')} in ${topic}${spans.length > 0 ? ` (${spans.join('; ')})` : ''}.`,
   )
 }

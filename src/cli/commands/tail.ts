@@ -14,7 +14,7 @@ import {
 } from '../client/calls.ts'
 import { dataOf, type ClusterClient } from '../client/cluster-client.ts'
 import { explainFailure, isProblemWith } from '../client/errors.ts'
-import { keepTrying } from '../client/patience.ts'
+import { withRetries } from '../client/retry.ts'
 import { chosenSelection, withSelectionOptions, type SelectionOptions } from '../client/selection.ts'
 import { parseOffsets, parseWhole } from '../process/arguments.ts'
 import { codeOf, CommandError, EXIT } from '../process/errors.ts'
@@ -133,7 +133,7 @@ export async function tail(name: string, options: TailOptions, output: Output): 
     const hint = 'Run the command again to read the present records.'
     history = historyOf(await checkSameHistory(cluster, name, history, next, hint))
   }
-  await keepTrying({ seconds: Infinity, note: output.note }, async (onProgress) => {
+  await withRetries({ seconds: Infinity, note: output.note }, async (onProgress) => {
     const from = next.size === 0 ? start : [...next].map((pair) => pair.join('@')).join(',')
     for await (const records of cluster.stream(name, { from, partition, follow, onOpen })) {
       for (const { record } of records) next.set(record.partition, record.offset + 1)

@@ -3,7 +3,7 @@ import { majority } from '../../base/majority.ts'
 import { readCluster } from '../client/calls.ts'
 import { ClusterClient } from '../client/cluster-client.ts'
 import { NO_CREDENTIALS } from '../client/credentials.ts'
-import { isUnauthenticated } from '../client/errors.ts'
+import { isAuthFailure } from '../client/errors.ts'
 import { probeReadiness } from '../client/probe.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 
@@ -94,7 +94,7 @@ async function readFromAny(
   const cluster = new ClusterClient(urls, { ...NO_CREDENTIALS, key: () => key }).with({
     tryMs: POLL_TIMEOUT_MS,
   })
-  return readCluster(cluster).catch((error: unknown) => (isUnauthenticated(error) ? 'refused' : undefined))
+  return readCluster(cluster).catch((error: unknown) => (isAuthFailure(error) ? 'refused' : undefined))
 }
 
 interface SlowStartOptions {

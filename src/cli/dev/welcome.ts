@@ -8,7 +8,7 @@ import { isWellFormedKey } from '../../services/access/keys.ts'
 import { clusterSecretToken } from '../../services/access/tokens.ts'
 import { ClusterClient, dataOf } from '../client/cluster-client.ts'
 import { NO_CREDENTIALS, type ClientCredentials } from '../client/credentials.ts'
-import { isUnauthenticated } from '../client/errors.ts'
+import { isAuthFailure } from '../client/errors.ts'
 import { outColors } from '../process/output.ts'
 import type { RunningProcess } from '../supervisor/supervisor.ts'
 
@@ -49,7 +49,7 @@ export async function prepareAccess({
       return { access: 'admin-key', key: saved }
     }
   } catch (error) {
-    if (!isUnauthenticated(error)) throw error
+    if (!isAuthFailure(error)) throw error
   }
   if (isLoopback(host)) {
     const { isOpen } = await dataOf(apiWith(() => undefined).GET('/v1/whoami'))

@@ -176,21 +176,22 @@ export async function checkPort(
   broker: string | undefined,
 ): Promise<Finding> {
   if (port === 0) return ok('ports', `${name} is any free port.`)
-  const place = `${host}:${port}`
+  const address = `${host}:${port}`
   try {
-    if (await isPortFree(port, host)) return ok('ports', `${name} ${place} is free.`)
+    if (await isPortFree(port, host)) return ok('ports', `${name} ${address} is free.`)
   } catch (error) {
     const reason = messageOf(error)
     return problem(
       'ports',
-      `Cannot listen on ${name} ${place}: ${reason}.`,
+      `Cannot listen on ${name} ${address}: ${reason}.`,
       'Use an address of this machine.',
     )
   }
-  if (broker !== undefined) return ok('ports', `${name} ${place} is in use, and broker ${broker} runs here.`)
+  if (broker !== undefined)
+    return ok('ports', `${name} ${address} is in use, and broker ${broker} runs here.`)
   return problem(
     'ports',
-    `${name} ${place} is taken or needs privileges.`,
+    `${name} ${address} is taken or needs privileges.`,
     'Stop the process that listens there, or use another port. If it is this broker, it does not respond and may be paused.',
   )
 }

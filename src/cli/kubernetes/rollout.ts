@@ -151,11 +151,11 @@ async function askBrokers(
       const asked = cluster.at([url]).with({ tryMs: ASK_TIMEOUT_MS })
       const { id, controller, brokers } = await readCluster(asked)
       const running = brokers.filter(({ state }) => state !== 'dead').map((broker) => Number(broker.id))
-      const obstacleToStop = async (broker: number) => {
+      const stopBlocker = async (broker: number) => {
         const check = await checkStop(asked, broker)
         return check.safe ? undefined : stopCheckText(broker, check)
       }
-      if (controller !== undefined) return { clusterId: id, running, obstacleToStop }
+      if (controller !== undefined) return { clusterId: id, running, stopBlocker }
       reasons.push(`${name}: It reaches no majority.`)
     } catch (error) {
       reasons.push(`${name}: ${messageOf(error)}`)
@@ -186,7 +186,7 @@ interface BrokersReport {
   /** The ids of the brokers that are not dead. */
   readonly running: readonly number[]
   /** Why the broker must not stop now, or undefined if it may. */
-  obstacleToStop(broker: number): Promise<string | undefined>
+  stopBlocker(broker: number): Promise<string | undefined>
 }
 
 type Step<Pod> =
@@ -232,6 +232,6 @@ export async function nextStep<Pod extends BrokerPod>(
   const pod = broken[0] ?? outdated[0]
   if (pod === undefined) return { kind: 'done' }
   if (replicas < REPLICAS_TO_SPARE_ONE) return restart(pod, 'with so few brokers, writes pause in any case')
-  const obstacle = await view.obstacleToStop(pod.broker)
-  return obstacle === undefined ? restart(pod, 'writes continue without it') : wait(obstacle)
+  const blocker = await view.stopBlocker(pod.broker)
+  return blocker === undefined ? restart(pod, 'writes continue without it') : wait(blocker)
 }

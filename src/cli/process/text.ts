@@ -63,12 +63,12 @@ export function recordText(line: string): string {
 
 function plainText(line: string): string {
   const record = JSON.parse(line) as SynodRecord
-  const place = `${record.partition}@${record.offset}`
+  const position = `${record.partition}@${record.offset}`
   const keyText = record.keyBase64 === undefined ? record.key : `base64:${record.keyBase64}`
   const key =
     typeof keyText === 'string' ? `${/^$|^"|\s/.test(keyText) ? JSON.stringify(keyText) : keyText} ` : ''
-  if (record.text !== undefined) return `${place} ${key}${record.text}`
-  if (record.base64 !== undefined) return `${place} ${key}base64:${record.base64}`
-  if (record.value === undefined) return `${place} ${key}(tombstone)`
-  return `${place} ${key}${memberSources(line).get('value')}`
+  if (record.text !== undefined) return `${position} ${key}${record.text}`
+  if (record.base64 !== undefined) return `${position} ${key}base64:${record.base64}`
+  if (record.value === undefined) return `${position} ${key}(tombstone)`
+  return `${position} ${key}${memberSources(line).get('value')}`
 }

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { createServer, type Server, type Socket } from 'node:net'
 import { BACKLOG, TCP_OPTIONS } from '../../base/listener/listener.ts'
 import { FairQueue } from '../../base/pools/fair-queue.ts'
-import { plainAddress, strangerAt } from '../../base/pools/holder.ts'
+import { plainAddress, anonymousHolder } from '../../base/pools/holder.ts'
 import { Pool, type Claim } from '../../base/pools/pool.ts'
 import { connectionsWithin, openFilesMax } from '../../broker/config/open-files.ts'
 import { SILENT_MS, type ToBroker, type ToSupervisor } from './messages.ts'
@@ -29,12 +29,12 @@ export class SharedPort {
   readonly #workers: Map<string, Worker | undefined>
   /** Connections not yet offered to a broker. Client addresses take turns, and a full queue drops from the address with the most. */
   readonly #waiting = new FairQueue<{ readonly socket: Socket; readonly claim: Claim }>()
-  readonly #places: Pool
+  readonly #pool: Pool
 
   /** The default capacity leaves enough file descriptors free to restart a broker. */
   constructor(ids: readonly string[], capacity = Math.min(BACKLOG, connectionsWithin(openFilesMax()))) {
     this.#workers = new Map(ids.map((id) => [id, undefined]))
-    this.#places = new Pool({ name: 'waiting', unit: 'waiting connections', capacity, loser: 'oldest' })
+    this.#pool = new Pool({ name: 'waiting', unit: 'waiting connections', capacity, loser: 'oldest' })
     this.#server = createServer({ ...TCP_OPTIONS, pauseOnConnect: true }, (socket) => {
       this.#enqueue(socket.on('error', () => socket.destroy()))
       this.#distribute()
@@ -83,12 +83,12 @@ export class SharedPort {
   #enqueue(socket: Socket): void {
     // A connection that was reset has no address.
     if (socket.remoteAddress === undefined) return void socket.destroy()
-    const holder = strangerAt(plainAddress(socket.remoteAddress))
+    const holder = anonymousHolder(plainAddress(socket.remoteAddress))
     const drop = (): void => {
       this.#waiting.delete(entry)
       socket.destroy()
     }
-    const entry = { socket, claim: this.#places.claim(holder, drop) }
+    const entry = { socket, claim: this.#pool.claim(holder, drop) }
     if (entry.claim.take(1)) this.#waiting.add(holder.caller, entry)
     else drop()
   }

@@ -5,7 +5,7 @@ import type { RecordLine } from 'synod-client'
 import { plural } from '../../base/display/words.ts'
 import { checkSameHistory, getTopic, historyOf, fetchPartitionPage, resolveOffset } from '../client/calls.ts'
 import type { ClusterClient } from '../client/cluster-client.ts'
-import { keepTrying } from '../client/patience.ts'
+import { withRetries } from '../client/retry.ts'
 import { chosenSelection, type SelectionOptions } from '../client/selection.ts'
 import { parseOffsets } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
@@ -123,7 +123,7 @@ async function copy(
   }
   try {
     for (const range of ranges)
-      await keepTrying({ seconds: options.retrySeconds, note: output.note }, (onProgress) =>
+      await withRetries({ seconds: options.retrySeconds, note: output.note }, (onProgress) =>
         copyRange(range, onProgress),
       )
     return recordCount

@@ -177,9 +177,9 @@ function idOfChosen(id: string, { partitionCount, isRepartitioned }: ImportPlace
 function atLines(error: unknown, records: readonly ImportedRecord[], again: string): unknown {
   if (!(error instanceof CommandError)) return error
   const [first, last] = [records[0]?.lineNumber, records.at(-1)?.lineNumber]
-  const place = first === last ? `line ${first}` : `lines between ${first} and ${last}`
+  const location = first === last ? `line ${first}` : `lines between ${first} and ${last}`
   const hint = error.exitCode === EXIT.refused ? error.hint : again
-  return new CommandError(error.exitCode, `${error.message} (${place})`, { hint, cause: error })
+  return new CommandError(error.exitCode, `${error.message} (${location})`, { hint, cause: error })
 }
 
 function report(

@@ -11,7 +11,7 @@ import {
 import { delimiter, join } from 'node:path'
 import { sh } from '../../base/codec/shell-word.ts'
 import { codeOf, CommandError, EXIT, messageOf } from '../process/errors.ts'
-import type { CommandEnding } from './command-process.ts'
+import type { CommandExit } from './command-process.ts'
 
 const SHELL_COMPLAINT = /: ([^\s:]+): (?:(?:command )?not found|Permission denied|No such file or directory)$/
 const START_HINTS: Readonly<Record<string, string>> = {
@@ -53,7 +53,7 @@ export function setupProblem(program: string): CommandError | undefined {
  */
 export function innerProblem(
   args: readonly string[],
-  { code, stderr }: CommandEnding,
+  { code, stderr }: CommandExit,
 ): CommandError | undefined {
   const name = code === 126 || code === 127 ? SHELL_COMPLAINT.exec(stderr.trimEnd())?.[1] : undefined
   const isNamed = name !== undefined && args.some((arg) => arg.split(/[\s;|&()'"]/).includes(name))

@@ -6,7 +6,7 @@ import type { Readable, Writable } from 'node:stream'
 import { StringDecoder } from 'node:string_decoder'
 import { setImmediate as nextTurn, setTimeout as delay } from 'node:timers/promises'
 import type { CommandPipes } from './pipes.ts'
-import type { Outlet } from './worker-output.ts'
+import type { OutputStream } from './worker-output.ts'
 
 /** The time between SIGTERM and SIGKILL. */
 const GRACE_MS = 2_000
@@ -27,15 +27,15 @@ export interface Launch {
   readonly pipes: CommandPipes | undefined
   readonly guard: Guard
   /** Where the command's standard output is forwarded. If undefined, the command writes directly to the worker's terminal. */
-  readonly out: Outlet | undefined
-  readonly err: Outlet
+  readonly out: OutputStream | undefined
+  readonly err: OutputStream
   /** Whether the command's standard output is its result, so that a record is not done unless that output could be written. */
   readonly isOutputNeeded: boolean
   /** Receives the result lines that the command writes to descriptor 3, after its earlier standard output has been forwarded. */
   readonly onAnswers: (lines: string) => void
 }
 
-export interface CommandEnding {
+export interface CommandExit {
   readonly code: number | null
   readonly signal: NodeJS.Signals | null
   /** The end of standard error. */
@@ -48,7 +48,7 @@ export interface CommandEnding {
 /** One run of a command, with all processes that it starts. */
 export class CommandProcess {
   /** Rejects if the command cannot be started. */
-  readonly ended: Promise<CommandEnding>
+  readonly ended: Promise<CommandExit>
   readonly #watch: GuardedRun
   #pid: number | undefined
   #hasExited = false
@@ -81,7 +81,7 @@ export class CommandProcess {
     this.#watch.kill()
   }
 
-  async #run(launch: Launch, runId: string): Promise<CommandEnding> {
+  async #run(launch: Launch, runId: string): Promise<CommandExit> {
     const { pipes, out, err, isOutputNeeded, onAnswers } = launch
     const child = await this.#spawn(launch, runId).catch((error: unknown) => {
       for (const socket of pipes?.ours ?? []) socket.destroy()

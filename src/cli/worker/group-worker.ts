@@ -17,7 +17,7 @@ import { GROUP_MODES } from '../../services/groups/port/settings.ts'
 import { getGroup, getTopic, readCluster, type NamedGroup } from '../client/calls.ts'
 import { dataOf, type ClusterClient } from '../client/cluster-client.ts'
 import { isDowngrade, type ClientCredentials } from '../client/credentials.ts'
-import { explainFailure, isProblemWith, isUnauthenticated, withHint } from '../client/errors.ts'
+import { explainFailure, isProblemWith, isAuthFailure, withHint } from '../client/errors.ts'
 import { POSITIONS } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import type { WorkerOutput } from './worker-output.ts'
@@ -143,7 +143,7 @@ export function sessionClient(
 async function brokerUrls(cluster: ClusterClient): Promise<string[]> {
   const { id, brokers } = await readCluster(cluster).catch((error: unknown) => {
     // An anonymous caller may not list the brokers.
-    if (isUnauthenticated(error)) return { id: '', brokers: [] }
+    if (isAuthFailure(error)) return { id: '', brokers: [] }
     throw error
   })
   const probes = brokers

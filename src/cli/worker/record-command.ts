@@ -4,7 +4,7 @@ import type { GroupBatch, GroupRecord } from 'synod-client'
 import { codeOf, CommandError, EXIT } from '../process/errors.ts'
 import { innerProblem, setupProblem, startProblem } from './command-check.ts'
 import { batchInput, recordId, inheritedVariables, recordInput } from './command-input.ts'
-import { CommandProcess, Guard, type CommandEnding } from './command-process.ts'
+import { CommandProcess, Guard, type CommandExit } from './command-process.ts'
 import { Pipes } from './pipes.ts'
 import { BatchResults, exitResult, givenBack, STOPPING, type Report, type Result } from './record-results.ts'
 import type { WorkerOutput, WorkerStop } from './worker-output.ts'
@@ -69,7 +69,7 @@ export class RecordCommand {
     const batch = new BatchResults(records, this.#stop.signal, report)
     const { variables, input } =
       this.#options.batch === undefined ? recordInput(records[0] as GroupRecord) : batchInput(records)
-    let ending: CommandEnding
+    let ending: CommandExit
     try {
       ending = await this.#execute(batch, { ...this.#inherited, ...variables, SYNOD_URL: brokerUrl }, input)
     } catch (error) {
@@ -91,7 +91,7 @@ export class RecordCommand {
     batch: BatchResults,
     env: NodeJS.ProcessEnv,
     input: Uint8Array | string,
-  ): Promise<CommandEnding> {
+  ): Promise<CommandExit> {
     const { records } = batch
     const { out, err, limits } = this.#output
     const isJson = this.#options.json === true
@@ -137,7 +137,7 @@ export class RecordCommand {
   }
 
   /** A failure counts against the records only if the worker itself did not cause it. */
-  async #exitResult(ending: CommandEnding, recordCount: number): Promise<Result> {
+  async #exitResult(ending: CommandExit, recordCount: number): Promise<Result> {
     const result = exitResult(ending, recordCount)
     if (result.outcome !== 'failed') return result
     const problem = setupProblem(this.#program) ?? innerProblem(this.#words, ending)
@@ -154,7 +154,7 @@ export class RecordCommand {
 
 /** Whether two batches share a record or, in an ordered group (where `fence` is set), a partition. */
 function overlaps(some: GroupBatch, others: GroupBatch): boolean {
-  const placeOf = (record: GroupRecord) => (record.fence === undefined ? recordId(record) : record.partition)
-  const places = new Set(some.map(placeOf))
-  return others.some((record) => places.has(placeOf(record)))
+  const unitOf = (record: GroupRecord) => (record.fence === undefined ? recordId(record) : record.partition)
+  const units = new Set(some.map(unitOf))
+  return others.some((record) => units.has(unitOf(record)))
 }

@@ -5,7 +5,7 @@ import { durationText, parseDuration } from '../../base/time/duration.ts'
 import { EXIT } from '../process/errors.ts'
 import { printable } from '../process/text.ts'
 import { recordId } from './command-input.ts'
-import type { CommandEnding } from './command-process.ts'
+import type { CommandExit } from './command-process.ts'
 
 export interface Result {
   readonly outcome: 'done' | 'failed' | 'parked' | 'released' | 'lost'
@@ -27,7 +27,7 @@ const TRAILER =
 const PANIC = /^(?:panic|fatal error): /
 
 /** Turns a command's exit status into the result for all records that it has not reported on descriptor 3. */
-export function exitResult({ code, signal, stderr }: CommandEnding, recordCount: number): Result {
+export function exitResult({ code, signal, stderr }: CommandExit, recordCount: number): Result {
   if (code === 0) return { outcome: 'done' }
   const ending = signal === null ? `exit code ${code}` : `killed by ${signal}`
   const message = messageIn(stderr)

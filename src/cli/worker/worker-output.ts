@@ -24,7 +24,7 @@ export class WorkerStop {
 
 const TICK_MS = 100
 /** How long a stopping worker waits if the program that reads its output has stalled. */
-const STOP_PATIENCE_MS = 5_000
+const STOP_TIMEOUT_MS = 5_000
 const CAUSES: Readonly<Record<string, string>> = {
   EPIPE: 'its reader has ended',
   ECONNRESET: 'its reader has ended',
@@ -34,22 +34,22 @@ const CAUSES: Readonly<Record<string, string>> = {
 
 /** Standard output and standard error of a worker. If one cannot be written, the worker stops. */
 export class WorkerOutput {
-  readonly out: Outlet
-  readonly err: Outlet
+  readonly out: OutputStream
+  readonly err: OutputStream
   /** The group's limits as last seen. Stalled output stops the worker at half of `timeoutMs`, before records begin to time out. */
   limits: Pick<GroupConfig, 'timeoutMs' | 'attemptsMax'> = { timeoutMs: null, attemptsMax: null }
 
   constructor(stop: WorkerStop) {
     const onBroken = (trouble: CommandError): void => stop.request(trouble)
-    this.out = new Outlet(process.stdout, 'standard output', onBroken)
-    this.err = new Outlet(process.stderr, 'standard error', onBroken)
+    this.out = new OutputStream(process.stdout, 'standard output', onBroken)
+    this.err = new OutputStream(process.stderr, 'standard error', onBroken)
     setInterval(() => {
-      const patienceMs = Math.min(
+      const timeoutMs = Math.min(
         (this.limits.timeoutMs ?? Infinity) / 2,
-        stop.signal.aborted ? STOP_PATIENCE_MS : Infinity,
+        stop.signal.aborted ? STOP_TIMEOUT_MS : Infinity,
       )
-      this.out.tick(patienceMs)
-      this.err.tick(patienceMs)
+      this.out.tick(timeoutMs)
+      this.err.tick(timeoutMs)
     }, TICK_MS).unref()
   }
 
@@ -67,7 +67,7 @@ export class WorkerOutput {
   }
 }
 
-export class Outlet {
+export class OutputStream {
   lastWrite = Promise.resolve(true)
   readonly #stream: NodeJS.WriteStream & { readonly fd: number }
   readonly #name: string
@@ -112,11 +112,11 @@ export class Outlet {
     return this.lastWrite
   }
 
-  /** Fails the output if writes have been blocked for `patienceMs`. It counts timer calls, so time spent suspended does not count. */
-  tick(patienceMs: number): void {
+  /** Fails the output if writes have been blocked for `timeoutMs`. It counts timer calls, so time spent suspended does not count. */
+  tick(timeoutMs: number): void {
     if (this.#pending.size === 0) return
-    if (this.#stalledMs >= patienceMs)
-      this.#break(`its reader has taken nothing for ${durationText(patienceMs)}`)
+    if (this.#stalledMs >= timeoutMs)
+      this.#break(`its reader has taken nothing for ${durationText(timeoutMs)}`)
     this.#stalledMs += TICK_MS
   }
 

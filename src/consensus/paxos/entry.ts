@@ -6,7 +6,7 @@ import type { Checksum, Entry, EntryKind } from './state.ts'
 export const FIRST_CHAIN = 0
 
 /** The fields of an entry that its chain value covers. */
-export interface ChainedFacts {
+export interface ChainedFields {
   readonly slot: Slot
   readonly origin: Ballot
   readonly kind: EntryKind
@@ -18,7 +18,7 @@ const scratch = new Uint8Array(31)
 const view = new DataView(scratch.buffer)
 
 /** crc32 over (chain before, slot, origin, kind, recordCount, crc of the body), big-endian, 31 bytes (docs/protocol.md#ballots). */
-export function chainOf(chainBefore: number, facts: ChainedFacts, checksum: Checksum): number {
+export function chainOf(chainBefore: number, facts: ChainedFields, checksum: Checksum): number {
   view.setUint32(0, chainBefore)
   view.setUint32(4, Math.floor(facts.slot / 2 ** 32))
   view.setUint32(8, facts.slot >>> 0)
@@ -33,7 +33,7 @@ export function chainOf(chainBefore: number, facts: ChainedFacts, checksum: Chec
 
 export function chainEntry(
   chainBefore: number,
-  facts: ChainedFacts,
+  facts: ChainedFields,
   body: Uint8Array,
   checksum: Checksum,
 ): Entry {

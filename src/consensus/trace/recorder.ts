@@ -2,7 +2,7 @@ import { formatBallot, NO_BALLOT, sameBallot, type Ballot } from '../paxos/ballo
 import type { Effect, PaxosEvent } from '../paxos/effects.ts'
 import type { Message } from '../paxos/messages.ts'
 import type { Entry } from '../paxos/state.ts'
-import type { OriginRun } from './recent-past.ts'
+import type { OriginRun } from './recent-history.ts'
 import { Archive, QUIET_MS, type Chapter } from './archive.ts'
 import { EVENT_NUMBERS, pack, unpack } from './packed.ts'
 import { RING_EVENTS } from './ring.ts'

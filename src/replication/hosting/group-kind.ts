@@ -80,5 +80,5 @@ export interface Placements {
   groupStatus(group: GroupId): 'placed' | 'deleted' | 'unknown'
   broker(id: BrokerId): Member | undefined
   /** The store that the broker runs on. It differs from the registered one while that is being replaced. */
-  presentStore(id: BrokerId): StoreId | undefined
+  currentStore(id: BrokerId): StoreId | undefined
 }

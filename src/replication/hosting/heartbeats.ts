@@ -267,7 +267,7 @@ export class Peers {
 
   /** Whether the broker is alive and not fenced. A broker on a new store counts, because it is about to get its votes back. */
   readonly isVoting = (broker: BrokerId): boolean =>
-    broker === this.#self || this.#heartbeats.votesWith(broker, this.#metadata.presentStore(broker))
+    broker === this.#self || this.#heartbeats.votesWith(broker, this.#metadata.currentStore(broker))
 
   /** Like `isVoting`, but the broker must run on the store that the metadata lists for it. Only that store votes in a new partition. */
   readonly isVotingAsRegistered = (broker: BrokerId): boolean => {

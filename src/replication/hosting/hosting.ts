@@ -249,7 +249,7 @@ export class Hosting {
     const isFirstVoter = configuration === 1 && replicas.includes(self.broker) && !this.#hasRetired(placement)
     // All initial voters must write the same configuration, so they use the store ids that are registered in the metadata.
     const voters = withStores(replicas, (id) =>
-      isFirstVoter ? metadata.broker(id)?.store : metadata.presentStore(id),
+      isFirstVoter ? metadata.broker(id)?.store : metadata.currentStore(id),
     )
     const first = { number: isFirstVoter ? 1 : 0, voters, learners: [], fromSlot: NO_SLOT }
     const state = initialState(first, host.store.retiredAt(group))
@@ -292,7 +292,7 @@ export class Hosting {
    */
   #setLearners({ group, replicas, learners, configuration }: PartitionPlacement): void {
     const { registry, metadata } = this.#options
-    const assigned = withStores([...new Set([...replicas, ...learners])], (id) => metadata.presentStore(id))
+    const assigned = withStores([...new Set([...replicas, ...learners])], (id) => metadata.currentStore(id))
     registry.partition(group)?.replica.setLearners(assigned, configuration)
   }
 }

@@ -2,7 +2,7 @@ import type { Moment } from '../../consensus/paxos/effects.ts'
 import type { Message } from '../../consensus/paxos/messages.ts'
 import type { LogStore } from '../storage/log-store.ts'
 import { NO_SLOT, type GroupId } from '../../base/ids.ts'
-import type { Loop, TurnTaker } from './loop.ts'
+import type { Loop, LoopTask } from './loop.ts'
 import { SYNC_CHUNK_BYTES_MAX } from './serve.ts'
 
 /** The limit of bytes that wait for the disk, including requested chunks that have not arrived yet. */
@@ -22,7 +22,7 @@ const RESPONSE_MS_MAX = 500
  * network that is faster than the disk would overflow the journal's queue. All groups of a broker share one instance,
  * because they share one disk.
  */
-export class CatchUpPace implements TurnTaker {
+export class CatchUpPace implements LoopTask {
   readonly #store: Pick<LogStore, 'usage'>
   readonly #loop: Pick<Loop, 'clock' | 'wake'>
   /** The newest delayed request of each group. */
@@ -68,14 +68,14 @@ export class CatchUpPace implements TurnTaker {
   #sendWaiting(): void {
     const nowMs = this.#loop.clock.nowMs()
     for (const [group, send] of this.#waiting) {
-      if (!this.#hasRoom(nowMs)) return
+      if (!this.#hasCapacity(nowMs)) return
       this.#waiting.delete(group)
       this.#askedAtMs.set(group, nowMs)
       send()
     }
   }
 
-  #hasRoom(nowMs: number): boolean {
+  #hasCapacity(nowMs: number): boolean {
     for (const [group, atMs] of this.#askedAtMs) {
       if (nowMs - atMs < RESPONSE_MS_MAX) break
       this.#askedAtMs.delete(group)

@@ -3,7 +3,7 @@ import type { Moment } from '../../consensus/paxos/effects.ts'
 import type { Clock, Timer } from '../../base/time/clock.ts'
 
 /** Something that the loop runs. Both methods return the monotonic time of the next turn, or undefined to sleep until woken. */
-export interface TurnTaker {
+export interface LoopTask {
   /** Processes pending input. */
   takeTurn(moment: Moment): number | undefined
   /** Proposes queued values. Called after all turns, if the journal writer is idle. */
@@ -22,9 +22,9 @@ export const TURN_MS_MAX = 50
  */
 export class Loop {
   readonly clock: Clock
-  readonly #awake = new Set<TurnTaker>()
-  readonly #proposing = new Set<TurnTaker>()
-  readonly #deadlines = new DeadlineHeap<TurnTaker>()
+  readonly #awake = new Set<LoopTask>()
+  readonly #proposing = new Set<LoopTask>()
+  readonly #deadlines = new DeadlineHeap<LoopTask>()
   readonly #isWriterIdle: () => boolean
   #isTurnScheduled = false
   #isStopped = false
@@ -37,13 +37,13 @@ export class Loop {
     this.#isWriterIdle = isWriterIdle
   }
 
-  wake(taker: TurnTaker): void {
+  wake(taker: LoopTask): void {
     this.#awake.add(taker)
     this.#scheduleTurn()
   }
 
   /** Calls `offerProposals` once the writer is idle (group commit), and guarantees a turn by `deadlineMs`. */
-  wakeForProposals(taker: TurnTaker, deadlineMs: number): void {
+  wakeForProposals(taker: LoopTask, deadlineMs: number): void {
     this.#proposing.add(taker)
     if (this.#isWriterIdle()) return this.#scheduleTurn()
     if (deadlineMs >= (this.#deadlines.get(taker) ?? Infinity)) return
@@ -60,7 +60,7 @@ export class Loop {
     else if (this.#proposing.size > 0 || this.#awake.size > 0) this.#scheduleTurn()
   }
 
-  remove(taker: TurnTaker): void {
+  remove(taker: LoopTask): void {
     this.#awake.delete(taker)
     this.#proposing.delete(taker)
     this.#deadlines.delete(taker)
@@ -103,7 +103,7 @@ export class Loop {
     this.#setTimer()
   }
 
-  #setDeadline(taker: TurnTaker, deadlineMs: number | undefined): void {
+  #setDeadline(taker: LoopTask, deadlineMs: number | undefined): void {
     if (deadlineMs === undefined) this.#deadlines.delete(taker)
     else this.#deadlines.set(taker, deadlineMs)
   }

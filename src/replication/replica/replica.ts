@@ -14,7 +14,7 @@ import { notLeader } from '../errors.ts'
 import { Applier } from './applier.ts'
 import { LeaderRequests } from './leader-requests.ts'
 import { ReplicaOutbox } from './outbox.ts'
-import type { TurnTaker } from './loop.ts'
+import type { LoopTask } from './loop.ts'
 import { ENTRY_BYTES_MAX, entryTooLarge, Proposals, REFUSALS, type Waiting } from './proposals.ts'
 import { ReplicaHistory } from './replica-history.ts'
 import type { ReplicaHost, ReplicaListener, ReplicaOptions } from './replica-host.ts'
@@ -24,7 +24,7 @@ import { MachineFailure, type StateMachine } from './state-machine.ts'
 export const INBOX_MAX = 20_000
 
 /** Runs one Paxos group on this broker: steps the core and executes its effects as `paxos/effects.ts` requires. */
-export class Replica<Result> implements TurnTaker {
+export class Replica<Result> implements LoopTask {
   readonly group: GroupId
   readonly machine: StateMachine<Result>
   readonly paxos: Paxos

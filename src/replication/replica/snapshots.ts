@@ -1,7 +1,7 @@
 import type { Moment, PaxosEvent } from '../../consensus/paxos/effects.ts'
 import { encodeRows } from '../storage/index/checkpoint-rows.ts'
 import type { LogStore } from '../storage/log-store.ts'
-import type { Loop, TurnTaker } from './loop.ts'
+import type { Loop, LoopTask } from './loop.ts'
 import type { Row } from './state-machine.ts'
 
 type Checkpointed = Extract<PaxosEvent, { kind: 'checkpointed' }>
@@ -23,7 +23,7 @@ interface Job {
  * Encodes the state machine snapshots of all groups on a broker: one at a time, and one part per turn. A table of
  * 100,000 keys takes almost a second and 10 MB of journal, and many partitions often reach a checkpoint together.
  */
-export class Snapshots implements TurnTaker {
+export class Snapshots implements LoopTask {
   readonly #store: Pick<LogStore, 'usage'>
   readonly #loop: Pick<Loop, 'wake'>
   readonly #partBytesMax: number | undefined

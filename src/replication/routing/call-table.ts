@@ -12,7 +12,7 @@ import {
   type CallDefinition,
 } from './call.ts'
 import { LinkShares } from './link-shares.ts'
-import { passOn, RELAY, sendRelayed } from './relay.ts'
+import { relayRequest, RELAY, sendRelayed } from './relay.ts'
 import { Routes, type CallRoute } from './routes.ts'
 
 /** Without a group, the call is about the whole broker. */
@@ -140,8 +140,8 @@ export class CallTable {
   }
 
   /** Relays another broker's call. Fails at once if the next link is down, because sending would leave the outcome unknown. */
-  #passOn(request: PeerRequest, context: CallContext): Promise<Uint8Array> {
-    return passOn(request, async (route, holder, inner) => {
+  #relayRequest(request: PeerRequest, context: CallContext): Promise<Uint8Array> {
+    return relayRequest(request, async (route, holder, inner) => {
       if (!this.routes.isLinked(route.relays[0] ?? route.to)) throw new PeerUnreachable('The link is down.')
       return this.#send(route, inner, { ...context, holder })
     })
@@ -150,7 +150,7 @@ export class CallTable {
   /** Runs a call that another broker sent, or passes it on. */
   async serve(request: PeerRequest, timeoutMs: number, abort?: CallContext['abort']): Promise<Uint8Array> {
     const { kind, group, body } = request
-    if (kind === RELAY) return this.#passOn(request, { group, timeoutMs, abort })
+    if (kind === RELAY) return this.#relayRequest(request, { group, timeoutMs, abort })
     const call = this.#calls.get(kind)
     if (call === undefined) {
       throw new SynodError('malformed-request', `Broker ${this.self} does not know the request '${kind}'.`, {

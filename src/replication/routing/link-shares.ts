@@ -5,7 +5,7 @@ import type { BrokerId } from '../../base/ids.ts'
 import { withAbort } from './call.ts'
 
 /** A call uses one more unit of the per-peer call limit for every this many bytes, so that all calls fit the transport's queue. */
-const PLACE_BYTES = 6 * 1024
+const POOL_SLOT_BYTES = 6 * 1024
 /** Calls that start while a peer's usage is within this limit are never evicted for other clients, and so need no AbortController. */
 const PINNED_MAX = OUTSTANDING_REQUESTS_MAX / 8
 
@@ -27,9 +27,9 @@ export class LinkShares {
     send: (signal: AbortSignal | undefined) => Promise<Reply>,
   ): Promise<Reply> {
     const pool = this.#poolOf(peer)
-    const places = 1 + Math.floor(call.byteLength / PLACE_BYTES)
-    const abort = pool.used + places <= PINNED_MAX ? undefined : new AbortController()
-    const claim = pool.take(call.holder, places, abort && ((error) => abort.abort(error)))
+    const cost = 1 + Math.floor(call.byteLength / POOL_SLOT_BYTES)
+    const abort = pool.used + cost <= PINNED_MAX ? undefined : new AbortController()
+    const claim = pool.take(call.holder, cost, abort && ((error) => abort.abort(error)))
     try {
       return await (abort === undefined ? send(call.signal) : withAbort(abort, [call.signal], send))
     } finally {

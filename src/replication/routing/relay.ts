@@ -53,7 +53,7 @@ function outcomeOf(reply: Uint8Array) {
 }
 
 /** Passes a request on without reading it. It never retries, because only the sender knows whether that is safe. */
-export async function passOn(
+export async function relayRequest(
   { group, body: envelope }: PeerRequest,
   send: (route: CallRoute, holder: Holder, request: PeerRequest) => Promise<Uint8Array>,
 ): Promise<Uint8Array> {

@@ -49,7 +49,7 @@ const DECIDED: ReadonlySet<ErrorCode> = new Set([
 ])
 
 /** What a call waits for before its next attempt. Only ordered calls wait for other calls. */
-type Obstacle = 'leader' | 'turn' | 'earlier-replies'
+type Blocker = 'leader' | 'turn' | 'earlier-replies'
 
 /** The state of one call across its attempts. */
 interface Search {
@@ -222,7 +222,7 @@ export class Router {
     return { routed, effect, ticket, tried: undefined, endMs, giveUpMs, lost: undefined, refusal: undefined }
   }
 
-  #nextRoute(search: Search, nowMs: number): CallRoute | Obstacle {
+  #nextRoute(search: Search, nowMs: number): CallRoute | Blocker {
     const { ticket } = search
     if (ticket !== undefined && !this.#order.isNext(ticket)) return 'turn'
     const target = this.#target(search)
@@ -232,11 +232,11 @@ export class Router {
   }
 
   /** Waits for a leader, or for earlier ordered calls, before the next attempt. Throws if the call has no time left. */
-  #waitFor(obstacle: Obstacle, search: Search): Promise<unknown> {
+  #waitFor(blocker: Blocker, search: Search): Promise<unknown> {
     const leftMs = Math.min(search.giveUpMs, search.endMs) - this.#clock.nowMs()
     if (leftMs <= 0 || this.#isStopped(search.routed)) throw this.#finalError(search)
-    const waitMs = obstacle === 'turn' ? leftMs : Math.min(leftMs, RETRY_MS)
-    return obstacle === 'leader' || search.ticket === undefined
+    const waitMs = blocker === 'turn' ? leftMs : Math.min(leftMs, RETRY_MS)
+    return blocker === 'leader' || search.ticket === undefined
       ? this.#registry.leaderChanges.next(search.routed.group, waitMs, this.#clock)
       : this.#order.turns.next(search.ticket, waitMs, this.#clock)
   }

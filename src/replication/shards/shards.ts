@@ -54,7 +54,7 @@ export class Shards<Coordinator> {
   }
 
   get pools(): Pool[] {
-    return [...this.#queues.values()].map(({ places }) => places)
+    return [...this.#queues.values()].map(({ pool }) => pool)
   }
 
   get #known(): readonly PartitionPlacement[] | undefined {

@@ -74,16 +74,16 @@ export function respondWithProblem(
 /** Collects a body of bounded size. */
 export class BodyChunks {
   readonly #chunks: Buffer[] = []
-  #roomBytes: number
+  #bytesLeft: number
 
   constructor(bytesMax: number) {
-    this.#roomBytes = bytesMax
+    this.#bytesLeft = bytesMax
   }
 
   /** Returns false, and drops the chunk, once the body is too large. */
   add(chunk: Buffer): boolean {
-    this.#roomBytes -= chunk.length
-    if (this.#roomBytes < 0) return false
+    this.#bytesLeft -= chunk.length
+    if (this.#bytesLeft < 0) return false
     // Merge the chunks when there are many, because a list of one-byte chunks would take hundreds of times their size.
     if (this.#chunks.push(chunk) > CHUNKS_MAX) this.#chunks.push(Buffer.concat(this.#chunks.splice(0)))
     return true

@@ -18,12 +18,12 @@ import { IncomingLanes } from './lanes/incoming-lanes.ts'
 import { DEFAULT_LANE_TUNING, type LaneContext, type LaneTuning } from './lanes/lane-context.ts'
 import { SECRET_BYTES_MIN, KEEPALIVE_MS } from './limits.ts'
 import { PeerLink } from './peer-link.ts'
-import { QuietLog } from './quiet-log.ts'
+import { ThrottledLog } from './throttled-log.ts'
 import type { Sockets } from './sockets.ts'
 import {
   PeerUnreachable,
   type PeerAddress,
-  type PeerPlace,
+  type PeerLocation,
   type PeerRequest,
   type Transport,
   type TransportHandlers,
@@ -55,7 +55,7 @@ export class HttpTransport implements Transport {
   readonly #counters = newCounters()
   readonly #context: LaneContext
   readonly #links = new Map<BrokerId, PeerLink>()
-  #peers: ReadonlyMap<BrokerId, PeerPlace> = new Map()
+  #peers: ReadonlyMap<BrokerId, PeerLocation> = new Map()
   #handlers: TransportHandlers | undefined
   #incoming: IncomingLanes | undefined
   #silenceChecks: Ticker | undefined
@@ -84,7 +84,7 @@ export class HttpTransport implements Transport {
       clock: options.clock,
       sockets: options.sockets,
       tuning: options.tuning ?? DEFAULT_LANE_TUNING,
-      log: new QuietLog(options.logger),
+      log: new ThrottledLog(options.logger),
       counters: this.#counters,
       clusterId: options.clusterId,
       ownAddress: () => options.ownAddress?.(this.port),
@@ -126,7 +126,7 @@ export class HttpTransport implements Transport {
     this.#connect()
   }
 
-  setPeers(peers: ReadonlyMap<BrokerId, PeerPlace>): void {
+  setPeers(peers: ReadonlyMap<BrokerId, PeerLocation>): void {
     this.#peers = new Map([...peers].filter(([broker]) => broker !== this.#options.self))
     if (this.#isStarted && !this.#isStopped) this.#connect()
   }
@@ -186,17 +186,17 @@ export class HttpTransport implements Transport {
   /** Opens and closes links to match the current peers. */
   #connect(): void {
     for (const [broker, link] of this.#links) {
-      const place = this.#peers.get(broker)
-      if (place === undefined) this.#incoming?.remove(broker)
-      else if (link.follow(place)) continue
+      const location = this.#peers.get(broker)
+      if (location === undefined) this.#incoming?.remove(broker)
+      else if (link.follow(location)) continue
       this.#disconnect(broker, link)
     }
-    for (const [broker, place] of this.#peers) {
+    for (const [broker, location] of this.#peers) {
       this.#incoming?.admit(broker)
       if (this.#links.has(broker)) continue
       const link = new PeerLink({
         peer: broker,
-        place,
+        location,
         context: this.#context,
         onHeard: () => this.#handlers?.onHeard(broker),
         onRefused: () => this.#handlers?.onRefused(broker),

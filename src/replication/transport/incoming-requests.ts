@@ -21,7 +21,7 @@ export interface IncomingRequestsOptions {
   readonly onRequest: TransportHandlers['onRequest']
   readonly context: Pick<LaneContext, 'clock' | 'log' | 'tuning'>
   /** Whether a large response fits in the queue without using the space reserved for small ones. */
-  hasRoomFor(byteLength: number): boolean
+  canFit(byteLength: number): boolean
   /** Sends a frame in the lane's HTTP response. */
   reply(frame: EncodedFrame): void
 }
@@ -99,7 +99,7 @@ export class IncomingRequests {
     try {
       const frame = encodeFrame(0, FRAME.RESPONSE, { id, body: response })
       const isLarge = frame.byteLength > SMALL_RESPONSE_BYTES_MAX
-      if (!isLarge || this.#options.hasRoomFor(frame.byteLength)) return this.#options.reply(frame)
+      if (!isLarge || this.#options.canFit(frame.byteLength)) return this.#options.reply(frame)
       const detail = 'Too many responses are queued for the requesting broker.'
       this.#replyError(id, overloaded(detail))
     } catch (error) {

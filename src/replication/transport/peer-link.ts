@@ -20,11 +20,11 @@ import type { SessionEnd } from './lanes/lane-session.ts'
 import { OutgoingLane } from './lanes/outgoing-lane.ts'
 import { LANES, SILENCE_MS_MAX, type LaneName } from './limits.ts'
 import { PendingRequests } from './pending-requests.ts'
-import { isSameAddress, type PeerAddress, type PeerPlace, type PeerRequest } from './transport.ts'
+import { isSameAddress, type PeerAddress, type PeerLocation, type PeerRequest } from './transport.ts'
 
 export interface PeerLinkOptions {
   readonly peer: BrokerId
-  readonly place: PeerPlace
+  readonly location: PeerLocation
   readonly context: LaneContext
   onHeard(): void
   onRefused(): void
@@ -49,7 +49,7 @@ export class PeerLink {
   readonly #lanes: Readonly<Record<LaneName, OutgoingLane>>
   readonly #requests: PendingRequests
   readonly #refusals = new RefusalWatch()
-  #place: PeerPlace
+  #location: PeerLocation
   /** Failed attempts to open the control lane. Losing an open connection does not count, so the next attempt uses the same address. */
   #failures = 0
   #isReached = false
@@ -60,7 +60,7 @@ export class PeerLink {
   #controlSentAtMs = 0
 
   constructor(options: PeerLinkOptions) {
-    this.#place = options.place
+    this.#location = options.location
     this.#options = options
     this.#clock = options.context.clock
     this.#lanes = {
@@ -75,13 +75,13 @@ export class PeerLink {
   /** The address that is currently connected or being dialled. */
   get address(): PeerAddress {
     const isFallback = this.#failures % FALLBACK_PERIOD === FALLBACK_PERIOD - 1
-    return isFallback && this.#place.otherwise !== undefined ? this.#place.otherwise : this.#place
+    return isFallback && this.#location.otherwise !== undefined ? this.#location.otherwise : this.#location
   }
 
   /** Updates the peer's addresses. Returns false if the current address changed, so the link must be replaced. */
-  follow(place: PeerPlace): boolean {
+  follow(location: PeerLocation): boolean {
     const before = this.address
-    this.#place = place
+    this.#location = location
     return isSameAddress(before, this.address)
   }
 

@@ -8,7 +8,7 @@ import type { OutgoingLane } from './lanes/outgoing-lane.ts'
 import { OPENING_WAIT_MS_MAX } from './limits.ts'
 import { PeerLost, PeerUnreachable, type PeerRequest } from './transport.ts'
 
-type RequestLane = Pick<OutgoingLane, 'state' | 'hasRoomFor' | 'offer' | 'withdraw'>
+type RequestLane = Pick<OutgoingLane, 'state' | 'canFit' | 'offer' | 'withdraw'>
 
 interface Pending {
   /** The request may have reached the peer. */
@@ -51,7 +51,7 @@ export class PendingRequests {
     if (this.#lane.state === 'failed' || this.#lane.state === 'closed') {
       return Promise.reject(new PeerUnreachable('No lane to the broker is open.'))
     }
-    if (this.#pending.size >= this.#tuning.requestsMax || !this.#lane.hasRoomFor(request.body.length)) {
+    if (this.#pending.size >= this.#tuning.requestsMax || !this.#lane.canFit(request.body.length)) {
       const detail = 'Too many requests to another broker are in flight.'
       return Promise.reject(overloaded(detail))
     }

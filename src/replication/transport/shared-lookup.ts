@@ -5,11 +5,11 @@ import { plainAddress } from '../../base/pools/holder.ts'
 type LookupCallback = Parameters<LookupFunction>[2]
 
 /** How long a query may take before the known addresses are used. That leaves a dial most of its one-second timeout. */
-const PATIENCE_MS = 200
+const FALLBACK_AFTER_MS = 200
 
 interface Query {
   readonly waiting: LookupCallback[]
-  /** The query has exceeded `PATIENCE_MS`, so later callers use the known addresses without waiting. */
+  /** The query has exceeded `FALLBACK_AFTER_MS`, so later callers use the known addresses without waiting. */
   isOverdue: boolean
 }
 
@@ -51,7 +51,7 @@ export class SharedLookup {
     const timer = setTimeout(() => {
       query.isOverdue = true
       this.#useKnown(host, options, query)
-    }, PATIENCE_MS).unref()
+    }, FALLBACK_AFTER_MS).unref()
     this.#resolve(host, options, (error, found, family) => {
       clearTimeout(timer)
       this.#queries.delete(key)

@@ -1,7 +1,7 @@
 import type { BrokerId } from '../../base/ids.ts'
 import type { Pool } from '../../base/pools/pool.ts'
 import type { TransportCounters } from './counters.ts'
-import type { QuietLog } from './quiet-log.ts'
+import type { ThrottledLog } from './throttled-log.ts'
 import type { PeerAddress } from './transport.ts'
 
 /**
@@ -24,7 +24,7 @@ export interface Sockets {
 export interface InternalServer {
   serve(connection: IncomingConnection): void
   /** Logs failures that happen before a request has arrived. */
-  readonly log: QuietLog
+  readonly log: ThrottledLog
   readonly counters: TransportCounters
 }
 

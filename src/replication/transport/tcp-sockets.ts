@@ -187,9 +187,9 @@ function incoming(
       if (host !== undefined && socket.remoteAddress !== undefined)
         brokerNames.heardFrom(host, socket.remoteAddress)
       // A peer has only one authenticated lane of each kind, so it is safe to exempt these connections from eviction.
-      const place = listener.placeOf(socket)
-      place.moveTo({ group: 'brokers', caller: String(peer), isAdmin: true })
-      place.pin()
+      const claim = listener.claimOf(socket)
+      claim.moveTo({ group: 'brokers', caller: String(peer), isAdmin: true })
+      claim.pin()
     },
   }
 }

@@ -12,7 +12,7 @@ export interface Transport {
   readonly port: number
   start(handlers: TransportHandlers): Promise<void>
   /** Sets the peers and their addresses. Removed peers are disconnected. */
-  setPeers(peers: ReadonlyMap<BrokerId, PeerPlace>): void
+  setPeers(peers: ReadonlyMap<BrokerId, PeerLocation>): void
   sendMessage(to: BrokerId, group: GroupId, message: Message): void
   sendHeartbeat(to: BrokerId, heartbeat: Heartbeat): void
   /** Sends applied positions for a consistency check. Like any message, it may be lost. */
@@ -35,7 +35,7 @@ export interface PeerAddress {
   readonly port: number
 }
 
-export interface PeerPlace extends PeerAddress {
+export interface PeerLocation extends PeerAddress {
   /** A fallback address that is tried occasionally while the main one fails. */
   readonly otherwise?: PeerAddress | undefined
 }

@@ -66,6 +66,6 @@ function randomText(length: number): string {
 
 function checksumOf(body: string): string {
   const sum = crc32(body)
-  const digit = (place: number) => BASE_62[Math.floor(sum / BASE_62.length ** place) % BASE_62.length]
+  const digit = (power: number) => BASE_62[Math.floor(sum / BASE_62.length ** power) % BASE_62.length]
   return Array.from({ length: CHECKSUM_LENGTH }, (_, index) => digit(CHECKSUM_LENGTH - 1 - index)).join('')
 }

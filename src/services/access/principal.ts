@@ -1,4 +1,4 @@
-import { ANONYMOUS_GROUP, networkOf, strangerAt, type Holder } from '../../base/pools/holder.ts'
+import { ANONYMOUS_GROUP, networkOf, anonymousHolder, type Holder } from '../../base/pools/holder.ts'
 import type { Grant } from './grants.ts'
 import type { CertificateIdentity, JwtIdentity } from './statement.ts'
 
@@ -69,14 +69,14 @@ export const UNKNOWN_CALLER: Principal = {
 }
 
 /** Whether the caller has neither credentials nor grants. Anyone can be such a caller, so it must be cheap to serve. */
-export function isStranger({ id, grants }: Principal): boolean {
+export function isUnauthenticated({ id, grants }: Principal): boolean {
   return id === ANONYMOUS && grants.length === 0
 }
 
 /** The identity that a principal's use of shared resources is accounted to. `address` separates callers that have no subject. */
 export function holderOf(principal: Principal, address: string): Holder {
   const { id, identity, issuer, grants } = principal
-  if (id === ANONYMOUS) return strangerAt(address)
+  if (id === ANONYMOUS) return anonymousHolder(address)
   const isAdmin = grants.includes('admin')
   if (issuer !== undefined) return { group: groupOf(principal), caller: id, isAdmin }
   const subject = identity.kind === 'token' ? identity.subject : undefined

@@ -1,25 +1,25 @@
 import { claimNameOf, isWordList } from './claim-values.ts'
 import { covers, GRANT } from './grants.ts'
 import { CERTIFICATE_CLAIMS, type IssuerSpec, type Rule } from './issuers.ts'
-import { PLACEHOLDER, whyUnfit } from './rules.ts'
+import { PLACEHOLDER, subjectProblem } from './rules.ts'
 
 /** What is wrong with a rule, as the rest of a sentence, and how to correct it. */
-export type Flaw = readonly [what: string, hint: string]
+export type RuleProblem = readonly [what: string, hint: string]
 
 /** Detects a nested claim written as JSONPath, or with dots as other products do for Keycloak. Other names may really contain dots. */
 const DOTTED_PATH = /^(?:\$\.|(?=(?:realm|resource)_access\.))(.*)$/s
 const BAD_POINTER = /\/\/|\/$|~(?![01])/
 
 /** Finds a mistake that keeps a rule from ever granting anything. `rule-outcomes.ts` explains failures that depend on the caller. */
-export function flawOf(rule: Rule, issuer: IssuerSpec): Flaw | undefined {
+export function ruleProblem(rule: Rule, issuer: IssuerSpec): RuleProblem | undefined {
   const { grants = [], within = [], limits = {} } = rule
   if (grants.length + within.length + Object.keys(limits).length === 0)
     return ['has no effect', 'Give it `grants`, `within` or `limits`.']
-  const flaw = claimFlaw(rule.claim, issuer) ?? valueFlaw(rule, issuer)
-  return flaw && [`cannot match: ${flaw[0]}`, flaw[1]]
+  const problem = claimProblem(rule.claim, issuer) ?? valueProblem(rule, issuer)
+  return problem && [`cannot match: ${problem[0]}`, problem[1]]
 }
 
-function claimFlaw(claim: string, { kind }: IssuerSpec): Flaw | undefined {
+function claimProblem(claim: string, { kind }: IssuerSpec): RuleProblem | undefined {
   if (kind === 'certificate' && !CERTIFICATE_CLAIMS.some((known) => known === claim))
     return [`certificates have no claim '${claim}'`, 'Use cn, uri or dns.']
   const dotted = DOTTED_PATH.exec(claim)?.[1]
@@ -33,7 +33,7 @@ function claimFlaw(claim: string, { kind }: IssuerSpec): Flaw | undefined {
   return undefined
 }
 
-function valueFlaw(rule: Rule, issuer: IssuerSpec): Flaw | undefined {
+function valueProblem(rule: Rule, issuer: IssuerSpec): RuleProblem | undefined {
   const { claim, value, within = [] } = rule
   if (value === undefined) return undefined
   const isPrefix = value.endsWith('*')
@@ -55,7 +55,7 @@ function valueFlaw(rule: Rule, issuer: IssuerSpec): Flaw | undefined {
   if (issuer.kind === 'certificate') return undefined
   if (claim === 'iss' && !(isPrefix ? issuer.issuer.startsWith(text) : issuer.issuer === text))
     return ['`iss` always equals `issuer`', 'Leave out `value` to match every caller.']
-  const why = claim === (issuer.subjectClaim ?? 'sub') && text !== '' ? whyUnfit(rule, text) : undefined
+  const why = claim === (issuer.subjectClaim ?? 'sub') && text !== '' ? subjectProblem(rule, text) : undefined
   if (why !== undefined)
     return [
       `a subject such as '${value}' cannot replace {sub}`,

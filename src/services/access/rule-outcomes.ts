@@ -2,7 +2,7 @@ import { suggestName } from '../../base/did-you-mean.ts'
 import { claimAt, claimNameOf, isObject, pathOf, valuesOf } from './claim-values.ts'
 import type { Issuer, Rule } from './issuers.ts'
 import type { Principal } from './principal.ts'
-import { grantsOf, isMatch, matchingValues, whyUnfit } from './rules.ts'
+import { grantsOf, isMatch, matchingValues, subjectProblem } from './rules.ts'
 import type { Claims, Scalar, Statement } from './statement.ts'
 
 export const RULE_OUTCOMES = [
@@ -50,7 +50,7 @@ export function explainRules({ identity }: Principal, issuers: readonly Issuer[]
 function whatItGives(rule: Rule, values: readonly Scalar[], { subject }: Statement): Finding {
   const grants = grantsOf(rule, values, subject)
   const gives = grants.length === 0 ? '' : `It gives ${listed(grants)}.`
-  const why = whyUnfit(rule, subject)
+  const why = subjectProblem(rule, subject)
   if (why !== undefined)
     return [
       'subject-unfit',

@@ -98,7 +98,7 @@ export function grantsOf(rule: Rule, values: readonly Scalar[], subject: string)
 }
 
 /** Why the subject cannot replace `{sub}` in some grant of the rule, as the rest of a sentence about the subject. */
-export function whyUnfit(rule: Rule, subject: string): string | undefined {
+export function subjectProblem(rule: Rule, subject: string): string | undefined {
   return templatesOf(rule)
     .map((grant) => whyUnfitFor(rule, grant, subject))
     .find((why) => why !== undefined)

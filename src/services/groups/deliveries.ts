@@ -20,7 +20,7 @@ import type { CoordinatorHost, GroupKey } from './coordinator/leadership.ts'
 import { decodeToken, encodeToken } from './delivery-token.ts'
 import { Inbox } from './inbox.ts'
 import { readLease, type LeaseContent } from './leased-records.ts'
-import type { SettleCommand, WhyEmpty } from './machine/commands.ts'
+import type { SettleCommand, EmptyReason } from './machine/commands.ts'
 import { toRuns } from './machine/runs.ts'
 import { groupKey, type ShardRouter } from './shard-router.ts'
 
@@ -197,7 +197,7 @@ export class Deliveries {
     const failure = error?.code === 'offset-trimmed' ? undefined : error
     // With an idempotency key, the client may have retried this fetch at another broker and received the same lease in full. So if the read
     // here was incomplete, the coordinator must release the remaining records only if it has seen no such retry.
-    const isPartial = failure !== undefined || !content.hasRoom || content.gaps.length > 0
+    const isPartial = failure !== undefined || !content.hasSpace || content.gaps.length > 0
     const unlessRepeated = (isPartial && options.idempotencyKey !== undefined) || undefined
     const base = { kind: 'settle', group: group.id, delivery: lease.delivery, unlessRepeated } as const
     const isReleased =
@@ -293,7 +293,7 @@ function settleCommand(
   }
 }
 
-function nothing(reply: Fetch['reply'], why: WhyEmpty = 'no-records'): Fetched {
+function nothing(reply: Fetch['reply'], why: EmptyReason = 'no-records'): Fetched {
   const leaseMs = reply?.group.leaseMs ?? 0
   return { delivery: undefined, leaseMs, records: [], why, lost: reply?.lost ?? [], isIsolated: false }
 }

@@ -64,10 +64,10 @@ export class GroupCreator {
       const counts = await Promise.all(
         all.map((shard) => shards.atShard(shard, count, topicId).catch(ignoreExpected)),
       )
-      const room = counts.reduce<number>((left, own = 0) => left - own, GROUP_LIMITS.groupsPerTopic)
-      if (room <= 0) for (const { reject } of queue.splice(0)) reject(tooManyGroups())
+      const headroom = counts.reduce<number>((left, own = 0) => left - own, GROUP_LIMITS.groupsPerTopic)
+      if (headroom <= 0) for (const { reject } of queue.splice(0)) reject(tooManyGroups())
       const creating = queue
-        .splice(0, Math.min(room, ROUND_CREATES_MAX))
+        .splice(0, Math.min(headroom, ROUND_CREATES_MAX))
         .map(({ command, resolve, reject }) =>
           shards.atShard(all[shardIndex(command.name, all.length)]!, create, command).then(resolve, reject),
         )

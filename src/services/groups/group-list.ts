@@ -77,10 +77,10 @@ async function worstGroups(coordinator: Coordinator, query: NameQuery) {
   const { after, limit } = query
   const all = await measured(coordinator, await matchingGroups(coordinator.leadership, query))
   const countOf = (level: string) => all.filter(({ verdict }) => verdict.level === level).length
-  const place = after?.state && { ...after, verdict: { state: after.state } }
+  const position = after?.state && { ...after, verdict: { state: after.state } }
   return {
     groups: all
-      .filter((group) => place === undefined || byState(group, place) > 0)
+      .filter((group) => position === undefined || byState(group, position) > 0)
       .sort(byState)
       .slice(0, limit),
     totals: { groups: all.length, problems: countOf('problem'), warnings: countOf('warning') },

@@ -1,6 +1,6 @@
 import {
   describeConsumers,
-  hearConsumer,
+  onConsumerBeat,
   lookUpConsumer,
   readShareProgress,
 } from './coordinator/kafka/consumer-requests.ts'
@@ -10,7 +10,7 @@ import type { ShardRouter } from './shard-router.ts'
 
 /** Serves the members of KIP-848 and of share groups at the client's broker. */
 export function kafkaConsumerCalls(shards: ShardRouter, groups: KafkaGroupCalls): KafkaConsumers {
-  const beat = shards.define('kafka.beat', 'idempotent', hearConsumer)
+  const beat = shards.define('kafka.beat', 'idempotent', onConsumerBeat)
   const lookUp = shards.define(
     'kafka.lookUp',
     'read-only',

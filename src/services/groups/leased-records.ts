@@ -24,7 +24,7 @@ export interface LeaseContent {
   /** Why a record could not be read. */
   error: SynodError | undefined
   /** False if reading stopped because the client had used up its share of the broker's memory (`FetchRequest.reserve` refused). */
-  hasRoom: boolean
+  hasSpace: boolean
 }
 
 interface Origin {
@@ -48,7 +48,7 @@ export async function readLease(
     unreadable: [],
     gaps: [],
     error: undefined,
-    hasRoom: true,
+    hasSpace: true,
   }
   const { records } = content
   const fence = group.mode === 'ordered' ? lease.delivery : undefined
@@ -86,8 +86,8 @@ export async function readLease(
           const term = otherTermAt(topic, partition, record.offset)
           records.push({ partition, batch, record, attempt, source, fence, term })
         }
-        content.hasRoom = reserve?.(bytes - bytesBefore) ?? true
-        isFull ||= bytes > bytesMax || !content.hasRoom
+        content.hasSpace = reserve?.(bytes - bytesBefore) ?? true
+        isFull ||= bytes > bytesMax || !content.hasSpace
       }
     } catch (error) {
       if (!(error instanceof SynodError)) throw error

@@ -159,7 +159,7 @@ export interface LoggedChange extends KeyedChange {
 }
 
 /** Whether this is an election reported by a follower. Such reports are a fallback, as the leader loses its own when it restarts. */
-export function isSecondHand(change: ClusterChange): boolean {
+export function isFromFollower(change: ClusterChange): boolean {
   return 'leadership' in change && change.leadership.seenBy !== change.leadership.leader
 }
 
@@ -178,7 +178,7 @@ export class ChangeLog {
   add({ key, change }: KeyedChange, isOwn: boolean): boolean {
     const shelf = 'partition' in change ? this.#ofPartitions : this.#others
     const known = shelf.byKey.get(key)
-    const isBetter = known !== undefined && isSecondHand(known.change) && !isSecondHand(change)
+    const isBetter = known !== undefined && isFromFollower(known.change) && !isFromFollower(change)
     if (known === undefined ? !isOwn && change.timeMs <= shelf.droppedThroughMs : !isBetter) return false
     shelf.put({ key, change, sequence: ++this.#sequence, isOwn: isOwn || known?.isOwn === true })
     return true

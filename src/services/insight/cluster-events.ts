@@ -14,7 +14,7 @@ import type {
 import type { Feed } from './port/feed.ts'
 import type { BrokerId } from '../../base/ids.ts'
 import { inSyncNeeded, majority } from '../../base/majority.ts'
-import { ChangeLog, isSecondHand, type KeyedChange, ChangeRecorder, type RecorderParts } from './changes.ts'
+import { ChangeLog, isFromFollower, type KeyedChange, ChangeRecorder, type RecorderParts } from './changes.ts'
 import { ClusterView, type Survey } from './cluster-view.ts'
 import { isInternalTopic, type Topic } from '../../base/topic.ts'
 import { PeerReports, POLL_MS, type ReportPosition, type PeerReport } from './peer-reports.ts'
@@ -124,8 +124,8 @@ export class ClusterEvents {
   ): ClusterChange[] {
     if (sequence === undefined) secondHand.clear()
     return this.#log.after(sequence ?? 0).flatMap(({ key, change }) => {
-      if (sequence !== undefined && (isSecondHand(change) || secondHand.delete(key))) return []
-      if (isSecondHand(change)) secondHand.add(key)
+      if (sequence !== undefined && (isFromFollower(change) || secondHand.delete(key))) return []
+      if (isFromFollower(change)) secondHand.add(key)
       if (change.type === 'operation') return seesOperations() ? change : []
       return 'topic' in change && !seesTopic(change.topic) ? [] : change
     })

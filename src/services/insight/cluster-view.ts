@@ -54,13 +54,13 @@ export interface LeaderClaim {
 }
 
 /** What one replica knows about its partition's records. A replica that is still copying them reports none. */
-export type ReplicaFigures = ReturnType<typeof parseFigures>
+export type ReplicaStats = ReturnType<typeof parseFigures>
 
 /** The replicas of the cluster, as their brokers have reported them. */
 export class ClusterView {
   readonly rowCount: number = 0
   readonly #claims = new Map<GroupId, LeaderClaim[]>()
-  readonly #figures = new Map<GroupId, ReplicaFigures[]>()
+  readonly #figures = new Map<GroupId, ReplicaStats[]>()
   readonly #silent = new Set<BrokerId>()
   readonly #presumedLeader: (group: GroupId) => BrokerId | undefined
 
@@ -100,12 +100,12 @@ export class ClusterView {
     return presumed !== undefined && this.#silent.has(presumed) ? presumed : undefined
   }
 
-  figures(group: GroupId): readonly ReplicaFigures[] {
+  figures(group: GroupId): readonly ReplicaStats[] {
     return this.#figures.get(group) ?? []
   }
 
   /** The leader's figures, or else those of the longest log. */
-  bestFigures(group: GroupId): ReplicaFigures | undefined {
+  bestFigures(group: GroupId): ReplicaStats | undefined {
     const [all, leader] = [this.figures(group), this.leader(group)]
     return (
       all.find(({ broker }) => broker === leader) ??

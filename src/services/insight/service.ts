@@ -9,9 +9,9 @@ import type { Topics } from '../metadata/port/topics.ts'
 import { ClusterEvents } from './cluster-events.ts'
 import { clusterStatus, describePartitions, paxosState } from './cluster-status.ts'
 import { Survey } from './cluster-view.ts'
-import type { DiskFigures } from './port/statistics.ts'
+import type { DiskStats } from './port/statistics.ts'
 import { clusterStatistics } from './statistics.ts'
-import { judgeStop } from './stop-checks.ts'
+import { assessStop } from './stop-checks.ts'
 import { Traces } from './traces.ts'
 
 interface Uses {
@@ -20,7 +20,7 @@ interface Uses {
 }
 
 /** Shows the state of the cluster, and changes nothing. */
-export function insightService(node: Node<Metadata>, { disk }: { readonly disk: DiskFigures }) {
+export function insightService(node: Node<Metadata>, { disk }: { readonly disk: DiskStats }) {
   return ({ metadataGroup, inspector }: Uses) => {
     const survey = new Survey(node)
     // Checks of whether a broker can safely stop have their own throttle. Behind other requests, their data would go stale.
@@ -49,7 +49,7 @@ export function insightService(node: Node<Metadata>, { disk }: { readonly disk: 
       },
       async checkStop(broker: BrokerId) {
         const view = await survey.leaders()
-        return stopChecks.run(() => judgeStop(broker, view, status.brokers(), node.metadata))
+        return stopChecks.run(() => assessStop(broker, view, status.brokers(), node.metadata))
       },
     }
     return {

@@ -8,11 +8,11 @@ import { jsonCodec, type Call } from '../../replication/routing/call.ts'
 import { Partition } from '../log/replica/partition.ts'
 import { addRun, latestRate, INTERVAL_MS, intervalAt, INTERVALS_MAX } from '../log/replica/rate-history.ts'
 import type { Metadata } from '../metadata/machine/metadata.ts'
-import { ASK_TIMEOUT_MS, type ClusterView, type ReplicaFigures, type Survey } from './cluster-view.ts'
+import { ASK_TIMEOUT_MS, type ClusterView, type ReplicaStats, type Survey } from './cluster-view.ts'
 import { HistogramReader } from './histogram.ts'
 import type {
   BrokerStats,
-  DiskFigures,
+  DiskStats,
   Rates,
   RatesQuery,
   Series,
@@ -20,7 +20,7 @@ import type {
   TopicStats,
 } from './port/statistics.ts'
 
-export function clusterStatistics(node: Node<Metadata>, survey: Survey, disk: DiskFigures): Statistics {
+export function clusterStatistics(node: Node<Metadata>, survey: Survey, disk: DiskStats): Statistics {
   const { calls } = node.router
   const throttle = new Throttle(node.clock)
   const rates = new RateReader(node)
@@ -53,7 +53,7 @@ export function clusterStatistics(node: Node<Metadata>, survey: Survey, disk: Di
   }
 }
 
-function ownStats({ self, registry, metadata, stages, wallMs }: Node, disk: DiskFigures): BrokerStats {
+function ownStats({ self, registry, metadata, stages, wallMs }: Node, disk: DiskStats): BrokerStats {
   const nowMs = wallMs()
   let recordsPerSecond = 0
   for (const partition of registry.partitions()) {
@@ -199,6 +199,6 @@ function findBusy(view: ClusterView, topics: readonly Topic[]) {
 }
 
 /** The best replica has counted the most records, which is usually the one that has run the longest. */
-function bestHistoryFirst(a: ReplicaFigures, b: ReplicaFigures): number {
+function bestHistoryFirst(a: ReplicaStats, b: ReplicaStats): number {
   return b.recentRecords - a.recentRecords || a.completeFromMs - b.completeFromMs
 }

@@ -11,7 +11,7 @@ const EXAMPLES_MAX = 10
  * Tells whether writes would continue without a broker and the others on its machine. `view` must be fresh, not cached. If several replicas
  * claim to lead a group, the worst answer counts, because a wrong "safe" would stop writes.
  */
-export function judgeStop(
+export function assessStop(
   broker: BrokerId,
   view: ClusterView,
   members: readonly MemberStatus[],
@@ -19,8 +19,8 @@ export function judgeStop(
 ): StopCheck {
   // Check each broker's health too: an idle partition's replica stays in sync even if its broker is draining or its disk hangs.
   const alive = members.filter(({ state }) => state === 'alive')
-  const withRoom = new Set(alive.flatMap(({ id, disk }) => (disk === 'ok' ? id : [])))
-  const remaining = new Set([...withRoom, ...alive.flatMap(({ id, disk }) => (disk === 'full' ? id : []))])
+  const withSpace = new Set(alive.flatMap(({ id, disk }) => (disk === 'ok' ? id : [])))
+  const remaining = new Set([...withSpace, ...alive.flatMap(({ id, disk }) => (disk === 'full' ? id : []))])
   const asked = members.find(({ id }) => id === broker)
   const siblings = members.filter((member) => asked !== undefined && machineOf(member) === machineOf(asked))
   const stopping = new Set([broker, ...siblings.map(({ id }) => id)])
@@ -31,9 +31,9 @@ export function judgeStop(
       if (!voters.some(isStopping)) return 'none'
       const left = inSync.filter((id) => remaining.has(id))
       // A broker with a full disk votes, but cannot accept records as a leader.
-      const isLastWithRoom =
-        voters.some((id) => isStopping(id) && withRoom.has(id)) && !left.some((id) => withRoom.has(id))
-      if (isLastWithRoom && group !== CONTROLLER_GROUP) return 'stops'
+      const isLastWithSpace =
+        voters.some((id) => isStopping(id) && withSpace.has(id)) && !left.some((id) => withSpace.has(id))
+      if (isLastWithSpace && group !== CONTROLLER_GROUP) return 'stops'
       const spare = left.length - inSyncNeeded(voters.length, minInSync)
       return spare < 0 ? 'stops' : spare === 0 ? 'no-spare' : 'spare'
     })

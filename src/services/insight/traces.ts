@@ -6,7 +6,7 @@ import { Collector, type TimedReport } from '../../consensus/trace/collector.ts'
 import type { Episode } from '../../consensus/trace/event.ts'
 import { withOutage } from '../../consensus/trace/outage.ts'
 import { type TraceRequest, LOG_END_SLOTS } from '../../consensus/trace/recorder.ts'
-import type { RecentPast, OriginRun } from '../../consensus/trace/recent-past.ts'
+import type { RecentHistory, OriginRun } from '../../consensus/trace/recent-history.ts'
 import type { BrokerId, GroupId } from '../../base/ids.ts'
 import type { Node } from '../../replication/node.ts'
 import { jsonCodec, type Call } from '../../replication/routing/call.ts'
@@ -19,7 +19,7 @@ const POLL_MS = 500
 export class Traces {
   readonly #node: Node
   readonly #report: Call<TraceRequest, TimedReport | null>
-  readonly #past: Call<null, RecentPast>
+  readonly #past: Call<null, RecentHistory>
   readonly #throttle: Throttle
 
   constructor(node: Node) {
@@ -50,7 +50,7 @@ export class Traces {
   }
 
   /** The latest elections, and the ballots of the latest slots, as far as the live replicas remember them. */
-  async past(group: GroupId): Promise<RecentPast> {
+  async past(group: GroupId): Promise<RecentHistory> {
     const context = { group, timeoutMs: POLL_MS }
     const pasts = await this.#node.router.calls.askAll(this.#replicas(group), this.#past, null, context)
     return joinPasts([...pasts.values()])
@@ -111,7 +111,7 @@ export class Traces {
 }
 
 /** Joins what several replicas remember. Each knows only what happened since its broker started. */
-function joinPasts(pasts: readonly RecentPast[]): RecentPast {
+function joinPasts(pasts: readonly RecentHistory[]): RecentHistory {
   return {
     leaderships: joinLeaderships(pasts.flatMap(({ leaderships }) => leaderships)),
     logEnd: joinRuns(pasts.flatMap(({ logEnd }) => logEnd)),

@@ -271,7 +271,7 @@ export class PartitionLog implements Log {
   ): Promise<Reply> {
     if (!isLocal(freshness)) return ask.atLeader()
     const local = this.#localWith(group, needed, ask.isUncommitted)
-    if (local !== undefined && standsInForLeader(local, this.#router)) return ask.here(local)
+    if (local !== undefined && mayAnswerForLeader(local, this.#router)) return ask.here(local)
     return ask.atLeader().catch((error: unknown) => {
       if (!isLeaderless(error)) throw error
       const lagging = this.#localWith(group, needed, ask.isUncommitted)
@@ -359,7 +359,7 @@ export class PartitionLog implements Log {
 }
 
 /** Whether the local replica may answer for the leader. A follower that is cut off may miss new records. */
-export function standsInForLeader(local: Partition, router: Router): boolean {
+export function mayAnswerForLeader(local: Partition, router: Router): boolean {
   return local.isCurrent && !router.isCutOff(local.group)
 }
 

@@ -11,7 +11,7 @@ import {
   type Scanned,
   type LogPosition,
 } from './port/log.ts'
-import type { LogPlace } from './port/record.ts'
+import type { SlotRef } from './port/record.ts'
 import { notLeader, outOfRange, replicaDamaged } from '../../replication/errors.ts'
 import type { Registry } from '../../replication/hosting/registry.ts'
 import { peekBatch } from './records/record-batch.ts'
@@ -57,7 +57,7 @@ const APPEND: Codec<Append> = {
 type ReadHead = [
   logStart: number,
   highWatermark: number,
-  batches: [baseOffset: number, size: number, place: LogPlace][],
+  batches: [baseOffset: number, size: number, slotRef: SlotRef][],
   isPartial: boolean,
   nextOffset: number,
   scanned: Scanned | null,
@@ -77,8 +77,8 @@ const READ_RESULT: Codec<ReadResult> = {
   decode(head, bytes) {
     const [logStart, highWatermark, sizes, isPartial, nextOffset, scanned, logEnd] = head as ReadHead
     let end = 0
-    const batches = sizes.map(([baseOffset, size, place]) =>
-      committedBatch(bytes.subarray(end, (end += size)), baseOffset, place),
+    const batches = sizes.map(([baseOffset, size, slotRef]) =>
+      committedBatch(bytes.subarray(end, (end += size)), baseOffset, slotRef),
     )
     return {
       batches,

@@ -16,7 +16,7 @@ import { PartitionLog } from './partition-log.ts'
 import { recordsKind } from './replica/partition.ts'
 import type { Log, ReadRequest, ReadResult } from './port/log.ts'
 import { BatchSource } from './batches/batch-source.ts'
-import type { ScanTools } from './scan/scan.ts'
+import type { ScanParts } from './scan/scan.ts'
 import { Scanner } from './scan/scanner.ts'
 import { SelectedReads } from './scan/selected-reads.ts'
 
@@ -25,7 +25,7 @@ interface Given {
     readonly produceTimeoutMs: number
     readonly memory: { readonly batchCacheBytes: number }
   }
-  readonly paceReads?: ScanTools['pace']
+  readonly paceReads?: ScanParts['pace']
   readonly fullDisk: { readonly refusesWrites: boolean }
   readonly requireWritable: () => void
 }
@@ -45,8 +45,8 @@ export function logService(node: Node<Placements>, { config, paceReads, fullDisk
     batches,
     time,
     configureKeys: indexer.configure.bind(indexer),
-    diskRoom: node.diskRoom,
-    chores: node.chores,
+    reservations: node.reservations,
+    tasks: node.tasks,
     nameOf: (group) => partitionName(node.metadata, group),
   })
   hosting.setDefaultKind(records)
@@ -99,7 +99,7 @@ export function logService(node: Node<Placements>, { config, paceReads, fullDisk
         selected.stop()
         indexer.stop()
       },
-      pools: () => [batches.loads.places, scanner.queue.places],
+      pools: () => [batches.loads.pool, scanner.queue.pool],
     } satisfies RunningService
   }
 }

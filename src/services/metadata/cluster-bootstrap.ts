@@ -56,7 +56,7 @@ export class ClusterFormation {
   #adopted: FirstConfiguration | undefined
   #isAdopting = false
   #founder: BrokerId
-  #obstacle: string | undefined
+  #blocker: string | undefined
 
   constructor(options: ClusterFormationOptions) {
     this.#options = options
@@ -69,16 +69,16 @@ export class ClusterFormation {
   }
 
   /** A message for the operator: why this broker has not joined a cluster yet, and what to do about it. */
-  get obstacle(): string | undefined {
-    return this.#adopted === undefined ? this.#obstacle : undefined
+  get blocker(): string | undefined {
+    return this.#adopted === undefined ? this.#blocker : undefined
   }
 
   /** Returns when this store belongs to a cluster, or when the broker stops. */
   async join(): Promise<void> {
     const { pause, isStopped } = this.#options
     for (let round = 1; this.#adopted === undefined && !isStopped(); round++) {
-      if (!this.#isAdopting) this.#obstacle = await this.#tryToJoin()
-      if (round > QUIET_ROUNDS && this.obstacle !== undefined) this.#warn(this.obstacle)
+      if (!this.#isAdopting) this.#blocker = await this.#tryToJoin()
+      if (round > QUIET_ROUNDS && this.blocker !== undefined) this.#warn(this.blocker)
       if (this.#adopted === undefined) await pause(Math.min(RETRY_MS, round * BACKOFF_STEP_MS))
     }
   }

@@ -89,7 +89,7 @@ export class ControllerCalls {
     try {
       await this.#group.reached(response.slot, LEARN_TIMEOUT_MS)
     } catch (error) {
-      throw committedBut('this broker has not applied it yet', {
+      throw errorAfterCommit('this broker has not applied it yet', {
         hint: 'Check again in a moment, or ask another broker.',
         retryAfterMs: 1_000,
         cause: error,
@@ -114,7 +114,7 @@ export class ControllerCalls {
 }
 
 /** The error for any failure after a change was committed. Any other code would tell the client that nothing has changed. */
-export function committedBut(
+export function errorAfterCommit(
   problem: string,
   options: ConstructorParameters<typeof SynodError>[2],
 ): SynodError {

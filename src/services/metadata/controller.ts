@@ -11,7 +11,7 @@ import type { Node } from '../../replication/node.ts'
 import { METADATA_TIMEOUT_MS, type MetadataGroup } from './machine/metadata-group.ts'
 import type { CommandResult } from './machine/outcomes.ts'
 import { checkAdmission } from './operations/operation-admission.ts'
-import { liveViewOf, registeredHealth } from './operations/operation-obstacles.ts'
+import { liveViewOf, registeredHealth } from './operations/operation-blockers.ts'
 import { machineCount, place, type BrokerLoad } from './placement/placement.ts'
 
 /** 'position' asks for the controller's commit index. 'dryRun' fails as its request would, and changes nothing. */
@@ -114,12 +114,12 @@ export class Controller {
       throw new SynodError('invalid-config', detail, { hint: 'Use 3 to survive one lost broker, 5 for two.' })
     }
     const alive = loads.filter(({ id }) => isVotingAsRegistered(id))
-    const withRoom = alive.filter(({ id }) => !isFull(id))
+    const withSpace = alive.filter(({ id }) => !isFull(id))
     const machinesWanted = Math.min(replicationFactor, machineCount(loads))
     if (machinesWanted < replicationFactor && loads.length >= replicationFactor) this.#requireFounders()
     const isEnough = (some: readonly BrokerLoad[]) =>
       some.length >= replicationFactor && machineCount(some) >= machinesWanted
-    const brokers = [withRoom, alive].find(isEnough) ?? loads
+    const brokers = [withSpace, alive].find(isEnough) ?? loads
     const placed = place({
       partitionCount,
       replicationFactor,

@@ -11,7 +11,7 @@ import { requestErasure } from './erasure/request.ts'
 import type { MetadataGroup } from './machine/metadata-group.ts'
 import type { Metadata } from './machine/metadata.ts'
 import { OperationReconciler } from './operations/operation-reconciler.ts'
-import { registeredHealth } from './operations/operation-obstacles.ts'
+import { registeredHealth } from './operations/operation-blockers.ts'
 import { Operations } from './operations/operations.ts'
 import type { ReconcilerHost } from './operations/reconciler-host.ts'
 import { LeaderBalancer } from './placement/leader-balancer.ts'
@@ -45,8 +45,8 @@ export function metadataService(node: Node<Metadata>, { config, requireWritable 
     const controller = new ControllerCalls(metadataGroup, ownController, node.router, node.newId)
     const directory = new TopicDirectory(metadataGroup, controller, requireWritable)
     const [admin, inspector] = [new GroupAdmin(node), new Inspector(node)]
-    const room = { inspector, diskRoom: node.diskRoom }
-    const operations = new Operations(metadataGroup, controller, registeredHealth(node.peers), room)
+    const space = { inspector, reservations: node.reservations }
+    const operations = new Operations(metadataGroup, controller, registeredHealth(node.peers), space)
     // Every broker runs these loops, but they act only while it is the controller.
     const parts = {
       ...node,

@@ -12,7 +12,7 @@ import {
 import type { TopicConfig } from '../../base/topic-settings.ts'
 import { rejectInternalTopic, requireLevel, SynodError } from '../../base/errors.ts'
 import type { TopicTerm } from '../../base/terms.ts'
-import { committedBut, type ControllerCalls } from './controller-calls.ts'
+import { errorAfterCommit, type ControllerCalls } from './controller-calls.ts'
 import type { CommandRequest } from './machine/commands.ts'
 import type { MetadataGroup } from './machine/metadata-group.ts'
 import { historyId } from './machine/commands/term-commands.ts'
@@ -223,7 +223,7 @@ export class TopicDirectory {
   #mustFind(name: string, id: TopicId | undefined): Topic {
     const topic = this.#group.metadata.topic(name)
     if (topic !== undefined && topic.id === id) return topic
-    throw committedBut(`topic '${name}' has been deleted since`, {
+    throw errorAfterCommit(`topic '${name}' has been deleted since`, {
       hint: 'Create it again if it is still needed.',
     })
   }

@@ -132,7 +132,7 @@ export class ScheduleChanges {
         const before = await shard.latest(waiting.id)
         const decision = await waiting.rule(before, shard)
         const { write } = decision
-        if (write?.state === 'pending') this.#checkRoom(write, before, added)
+        if (write?.state === 'pending') this.#checkQuota(write, before, added)
         if (write !== undefined) keys.add(key)
         for (const each of [before, write]) bytes += each?.state === 'pending' ? each.record.length : 0
         decided.set(waiting, decision)
@@ -145,7 +145,7 @@ export class ScheduleChanges {
   }
 
   /** Checks that the shard has capacity for a change. `added` counts what the batch has added so far. */
-  #checkRoom(
+  #checkQuota(
     schedule: PendingSchedule,
     before: StoredSchedule | undefined,
     added: { readonly counts: Map<GroupId, number>; cost: number },
@@ -161,7 +161,7 @@ export class ScheduleChanges {
       )
     const isOwn = replaced?.group === group && replaced.caller === caller
     const cost = Math.max(0, costOf(schedule) - (isOwn ? costOf(replaced) : 0))
-    if (cost > 0 && !table.hasRoom(schedule, added.cost + cost))
+    if (cost > 0 && !table.fitsQuota(schedule, added.cost + cost))
       throw new SynodError(
         'too-many-schedules',
         'The caller has used up its share of the room for schedules.',

@@ -120,7 +120,7 @@ export function dropSchedules(shard: ShardLog, topic: GroupId): Promise<void> {
   return shard.inTurn(async () => {
     const schedules = await pendingAt(
       shard,
-      shard.table.places(topic, [0, 0], FIRING_COUNT_MAX).map(([, offset]) => offset),
+      shard.table.positions(topic, [0, 0], FIRING_COUNT_MAX).map(([, offset]) => offset),
     )
     if (schedules.length > 0) await shard.write(schedules.map((schedule) => endedAs('cancelled', schedule)))
     await shard.follow('leader')

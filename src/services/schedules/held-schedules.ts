@@ -1,5 +1,5 @@
 import type { TextOrBytes } from '../log/port/record.ts'
-import type { SchedulePlace } from './port/schedules.ts'
+import type { DuePosition } from './port/schedules.ts'
 import { SortedRows } from './sorted-rows.ts'
 
 /** The reason why some due schedules of one owner are held back: a missing right, or a rate limit. */
@@ -17,12 +17,12 @@ export interface Hold {
 interface Queue extends Hold {
   readonly name: string
   readonly number: number
-  readonly rows: SortedRows<readonly [...SchedulePlace, bytes: number]>
+  readonly rows: SortedRows<readonly [...DuePosition, bytes: number]>
 }
 
 /** The due schedules of one topic whose owners lack a right or are rate-limited. They are set aside, so they delay no others. */
 export class HeldSchedules {
-  readonly #rows = new SortedRows<readonly [...SchedulePlace, queue: number]>(3)
+  readonly #rows = new SortedRows<readonly [...DuePosition, queue: number]>(3)
   readonly #byName = new Map<string, Queue>()
   /** The queues of schedules that wait for a right or a rate limit, keyed by the queue's id, least recently checked first. */
   readonly #byNumber = new Map<number, Queue>()
@@ -36,18 +36,18 @@ export class HeldSchedules {
     return this.#byName.values()
   }
 
-  places([dueMs, offset]: SchedulePlace, limit: number): SchedulePlace[] {
+  positions([dueMs, offset]: DuePosition, limit: number): DuePosition[] {
     return this.#rows.from(dueMs, offset, limit).map((row) => [row[0], row[1]])
   }
 
   /** If an earlier schedule of this owner is held back, returns why. The given schedule must then wait behind it. */
-  holdBefore(owner: string, [dueMs, offset]: SchedulePlace): Hold | undefined {
+  holdBefore(owner: string, [dueMs, offset]: DuePosition): Hold | undefined {
     const queue = this.#byName.get(owner)
     const first = queue?.rows.first
     return first !== undefined && (first[0] - dueMs || first[1] - offset) < 0 ? queue : undefined
   }
 
-  add(place: SchedulePlace, bytes: number, hold: Hold): void {
+  add(position: DuePosition, bytes: number, hold: Hold): void {
     const { owner, record } = hold
     const name = record === undefined ? owner : `${owner} ${Buffer.from(record.key ?? '').toString('base64')}`
     let queue = this.#byName.get(name)
@@ -56,8 +56,8 @@ export class HeldSchedules {
       this.#byName.set(name, queue)
       this.#byNumber.set(queue.number, queue)
     }
-    queue.rows.add([...place, bytes])
-    this.#rows.add([...place, queue.number])
+    queue.rows.add([...position, bytes])
+    this.#rows.add([...position, queue.number])
   }
 
   /** Returns false if the schedule is not held. */
@@ -72,7 +72,7 @@ export class HeldSchedules {
   }
 
   /** Removes and yields schedules that may fire again, up to `allowance` bytes per queue. `stepsMax` caps queues plus schedules visited. */
-  *release(allowance: (hold: Hold) => number, stepsMax: number): Generator<SchedulePlace> {
+  *release(allowance: (hold: Hold) => number, stepsMax: number): Generator<DuePosition> {
     let [steps, queuesLeft] = [0, this.#byNumber.size]
     for (const queue of this.#byNumber.values()) {
       if (queuesLeft-- === 0 || steps++ >= stepsMax) return

@@ -13,7 +13,7 @@ const RATE = 'produceBytesPerSecond'
 /** Bounds the work of releasing a topic's held-back schedules: the queues examined plus the schedules released in one check. */
 const RELEASE_STEPS_MAX = 10_000
 
-type Obstacle = Omit<Hold, 'owner'>
+type Blocker = Omit<Hold, 'owner'>
 
 /** Applies the present rights and limits of owners to their schedules (DESIGN.md#owners). A broker has one, for all its shards. */
 export class OwnerChecks {
@@ -40,24 +40,24 @@ export class OwnerChecks {
   ): boolean {
     const { owner } = schedule
     const found = this.#check(topic.name, owner, record)
-    const obstacle = 'problem' in found ? found : (table.holdBefore(schedule) ?? limitOf(found))
-    if (obstacle !== undefined) table.hold(schedule, { ...obstacle, owner })
+    const blocker = 'problem' in found ? found : (table.holdBefore(schedule) ?? limitOf(found))
+    if (blocker !== undefined) table.hold(schedule, { ...blocker, owner })
     else if (!('problem' in found)) found.pay(RATE, schedule.record.length)
-    return obstacle === undefined
+    return blocker === undefined
   }
 
   /** Releases the held schedules of a topic, as far as their owners' rights and limits allow. */
   release(table: ScheduleTable, { name, partitions }: Topic): void {
     const allowance = (hold: Hold) => {
       const found = this.#check(name, hold.owner, hold.record)
-      const obstacle = 'problem' in found ? found : limitOf(found)
-      if (obstacle !== undefined) [hold.problem, hold.isStopped] = [obstacle.problem, obstacle.isStopped]
+      const blocker = 'problem' in found ? found : limitOf(found)
+      if (blocker !== undefined) [hold.problem, hold.isStopped] = [blocker.problem, blocker.isStopped]
       return 'problem' in found ? 0 : (found.left(RATE) ?? Infinity)
     }
     table.release(partitions[0]!.group, allowance, RELEASE_STEPS_MAX)
   }
 
-  #check(topic: string, ownerJson: string, record: Hold['record']): Meter | Obstacle {
+  #check(topic: string, ownerJson: string, record: Hold['record']): Meter | Blocker {
     const owner = JSON.parse(ownerJson) as Owner
     const rights = this.#owners.rightsOf(owner)
     const problem = whyStopped(owner, rights, 'produce-keys', { topic })
@@ -75,7 +75,7 @@ export class OwnerChecks {
   }
 }
 
-function limitOf(meter: Meter): Obstacle | undefined {
+function limitOf(meter: Meter): Blocker | undefined {
   if (meter.waitMs(RATE) === 0) return undefined
   const { id, limits } = meter.principal
   const problem = `Its owner ${id} has reached its limit of ${limits[RATE]} produced bytes per second.`

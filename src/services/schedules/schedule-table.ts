@@ -1,9 +1,9 @@
 import { hash } from 'node:crypto'
 import { addToSum } from '../../base/collections.ts'
 import type { GroupId } from '../../base/ids.ts'
-import { accountName, Room, type Account } from '../transactions/machine/room.ts'
+import { accountName, Quota, type Account } from '../transactions/machine/quota.ts'
 import { HeldSchedules, type Hold } from './held-schedules.ts'
-import { SCHEDULE_LIMITS, type SchedulePlace } from './port/schedules.ts'
+import { SCHEDULE_LIMITS, type DuePosition } from './port/schedules.ts'
 import { SortedRows } from './sorted-rows.ts'
 import type { PendingSchedule, ScheduleId, StoredSchedule, Versioned } from './stored-schedule.ts'
 
@@ -21,7 +21,7 @@ type EndRow = readonly [forgetAtMs: number, offset: number, hashHigh: number, ha
 interface TopicRows {
   readonly byName: SortedRows<NameRow>
   /** The pending schedules by due time, except those held back by their owner's rights or rate limit. */
-  readonly byDue: SortedRows<SchedulePlace>
+  readonly byDue: SortedRows<DuePosition>
   readonly held: HeldSchedules
   /** The number of pending schedules for each `Owner.group`. */
   readonly counts: Map<string, number>
@@ -31,7 +31,7 @@ interface TopicRows {
 /** Where the latest record of each schedule of a shard is. It holds neither names nor records. */
 export class ScheduleTable {
   readonly #topics = new Map<GroupId, TopicRows>()
-  readonly #room = new Room(SCHEDULE_LIMITS.roomBytes)
+  readonly #quota = new Quota(SCHEDULE_LIMITS.quotaBytes)
   readonly #accounts: Account[] = []
   readonly #accountNumbers = new Map<string, number>()
   #endedCount = 0
@@ -56,17 +56,17 @@ export class ScheduleTable {
   }
 
   /** The pending schedules of a topic, in order. */
-  places(topic: GroupId, [dueMs, offset]: SchedulePlace, limit: number): SchedulePlace[] {
+  positions(topic: GroupId, [dueMs, offset]: DuePosition, limit: number): DuePosition[] {
     const rows = this.#topics.get(topic)
     if (rows === undefined) return []
-    const both = [...rows.byDue.from(dueMs, offset, limit), ...rows.held.places([dueMs, offset], limit)]
+    const both = [...rows.byDue.from(dueMs, offset, limit), ...rows.held.positions([dueMs, offset], limit)]
     return both.sort((a, b) => a[0] - b[0] || a[1] - b[1]).slice(0, limit)
   }
 
   /** The offsets of the first schedules that are due by this time, except those held back by their owner's rights or rate limit. */
   dueOffsets(topic: GroupId, untilMs: number, limit: number): number[] {
-    const places = this.#topics.get(topic)?.byDue.from(0, 0, limit) ?? []
-    return places.filter(([dueMs]) => dueMs <= untilMs).map(([, offset]) => offset)
+    const positions = this.#topics.get(topic)?.byDue.from(0, 0, limit) ?? []
+    return positions.filter(([dueMs]) => dueMs <= untilMs).map(([, offset]) => offset)
   }
 
   /** Keeps a due schedule out of `dueOffsets` until it is released or changed. */
@@ -89,7 +89,7 @@ export class ScheduleTable {
   /** Lets held-back schedules fire again: up to `allowance` bytes from each owner's queue, in at most `stepsMax` steps. */
   release(topic: GroupId, allowance: (hold: Hold) => number, stepsMax: number): void {
     const rows = this.#topics.get(topic)
-    for (const place of rows?.held.release(allowance, stepsMax) ?? []) rows!.byDue.add(place)
+    for (const position of rows?.held.release(allowance, stepsMax) ?? []) rows!.byDue.add(position)
   }
 
   /** The offset of a schedule's latest record, if the schedule is pending or has ended recently. */
@@ -98,8 +98,8 @@ export class ScheduleTable {
   }
 
   /** Whether this many more bytes fit into the storage quota of the schedule's owner. */
-  hasRoom(schedule: PendingSchedule, bytes: number): boolean {
-    return this.#room.fits(accountOf(schedule), bytes)
+  fitsQuota(schedule: PendingSchedule, bytes: number): boolean {
+    return this.#quota.fits(accountOf(schedule), bytes)
   }
 
   /** Call it with the records in log order. `nowMs` is monotonic, so a wrong wall clock cannot expire an ended schedule early. */
@@ -121,7 +121,7 @@ export class ScheduleTable {
     if (before !== undefined) this.#remove(rows, before)
     if (stored.state === 'pending') {
       const [account, cost] = [accountOf(stored), costOf(stored)]
-      this.#room.add(account, cost)
+      this.#quota.add(account, cost)
       rows.byDue.add([dueMs, offset])
       addToSum(rows.counts, stored.group, 1)
       return rows.byName.add([...key, dueMs, offset, this.#numberOf(account) * COST_RANGE + cost])
@@ -144,7 +144,7 @@ export class ScheduleTable {
     if (dueMs === HAS_ENDED) return
     if (!rows.held.delete(dueMs, offset)) rows.byDue.delete(dueMs, offset)
     const account = this.#accounts[Math.floor(charge / COST_RANGE)]!
-    this.#room.add(account, -(charge % COST_RANGE))
+    this.#quota.add(account, -(charge % COST_RANGE))
     addToSum(rows.counts, account[0], -1)
   }
 

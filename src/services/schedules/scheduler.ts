@@ -1,6 +1,6 @@
 import { ignoreExpected, SynodError } from '../../base/errors.ts'
 import type { GroupId } from '../../base/ids.ts'
-import type { Chore } from '../../base/time/chore.ts'
+import type { BackgroundTask } from '../../base/time/background-task.ts'
 import { sleep } from '../../base/time/clock.ts'
 import type { Node } from '../../replication/node.ts'
 import { clocksDisagree } from './due-times.ts'
@@ -15,22 +15,22 @@ const TOPICS_AT_ONCE = 16
 const GROWTH = 8
 
 export interface SchedulerParts extends FiringParts {
-  readonly node: Pick<Node, 'clock' | 'time' | 'metadata' | 'chores'>
+  readonly node: Pick<Node, 'clock' | 'time' | 'metadata' | 'tasks'>
   readonly catchUp: () => Promise<void>
   readonly appended: (latenessMs: number) => void
 }
 
 /** The background task that appends one topic's due records, and its current batch size. */
 interface Firing {
-  readonly chore: Chore
+  readonly task: BackgroundTask
   countMax: number
 }
 
 /** Decides when the leader of a shard fires the schedules of each topic. A topic has one attempt at a time, which keeps its order. */
 export class Scheduler {
   readonly #parts: SchedulerParts
-  readonly #planning: Chore
-  readonly #watching: Chore
+  readonly #planning: BackgroundTask
+  readonly #watching: BackgroundTask
   readonly #firings = new Map<GroupId, Firing>()
   #isLoaded = false
   /** When held schedules were last released, by the monotonic clock. */
@@ -38,12 +38,12 @@ export class Scheduler {
 
   constructor(parts: SchedulerParts) {
     this.#parts = parts
-    this.#planning = parts.node.chores.add({
+    this.#planning = parts.node.tasks.add({
       subject: () => 'The loading of schedules',
       run: () => (this.#isLoaded ? this.#startAttempts() : this.#load()),
       pauseMs: RETRY_MS,
     })
-    this.#watching = parts.node.chores.add({
+    this.#watching = parts.node.tasks.add({
       subject: () => 'The reading of new schedules',
       run: async () => {
         if (await parts.shard.followUnseen()) this.wake()
@@ -83,7 +83,7 @@ export class Scheduler {
   #failureOf(topic: GroupId): string | undefined {
     const { earliestMs, latestMs, nowMs } = this.#parts.node.time.agreed()
     const dueMs = this.#parts.shard.table.nextDueMs(topic)
-    if (dueMs <= earliestMs) return problemText(this.#firings.get(topic)?.chore.error)
+    if (dueMs <= earliestMs) return problemText(this.#firings.get(topic)?.task.error)
     return nowMs === undefined && dueMs < latestMs ? problemText(clocksDisagree()) : undefined
   }
 
@@ -105,21 +105,21 @@ export class Scheduler {
     let waitMs = Infinity
     for (const topic of shard.table.topics()) {
       waitMs = Math.min(waitMs, CHECK_MS)
-      if (this.#firings.get(topic)?.chore.isBusy === true || shard.table.pendingCount(topic) === 0) continue
+      if (this.#firings.get(topic)?.task.isBusy === true || shard.table.pendingCount(topic) === 0) continue
       const dueInMs =
         node.metadata.groupStatus(topic) === 'deleted' ? 0 : shard.table.nextDueMs(topic) - earliestMs
       if (dueInMs > 0) waitMs = Math.min(waitMs, Math.ceil(dueInMs))
       else ready.set(topic, dueInMs)
     }
-    for (const [topic, { chore }] of this.#firings)
-      if (!chore.isBusy && !ready.has(topic)) this.#endFiring(topic)
+    for (const [topic, { task }] of this.#firings)
+      if (!task.isBusy && !ready.has(topic)) this.#endFiring(topic)
     this.#planning.wake(waitMs)
     const running = { failed: 0, healthy: 0 }
-    const kindOf = (chore: Chore | undefined) => (chore?.error === undefined ? 'healthy' : 'failed')
-    for (const { chore } of this.#firings.values()) if (chore.isRunning) running[kindOf(chore)]++
+    const kindOf = (task: BackgroundTask | undefined) => (task?.error === undefined ? 'healthy' : 'failed')
+    for (const { task } of this.#firings.values()) if (task.isRunning) running[kindOf(task)]++
     for (const [topic] of [...ready].sort(([, a], [, b]) => a - b))
-      if (running[kindOf(this.#firings.get(topic)?.chore)]++ < TOPICS_AT_ONCE)
-        this.#firingOf(topic).chore.wake()
+      if (running[kindOf(this.#firings.get(topic)?.task)]++ < TOPICS_AT_ONCE)
+        this.#firingOf(topic).task.wake()
   }
 
   /** Rechecks schedules blocked by rights or rate limits, at most twice a second. Unused rate accrues meanwhile, so none is wasted. */
@@ -134,10 +134,10 @@ export class Scheduler {
   }
 
   #firingOf(topic: GroupId): Firing {
-    const { chores, metadata } = this.#parts.node
+    const { tasks, metadata } = this.#parts.node
     const firing: Firing = this.#firings.get(topic) ?? {
       countMax: FIRING_COUNT_MAX,
-      chore: chores.add({
+      task: tasks.add({
         subject: () => `The firing of the schedules of topic '${metadata.partition(topic)?.topic.name}'`,
         run: () => this.#attempt(topic, firing),
         pauseMs: RETRY_MS,
@@ -150,7 +150,7 @@ export class Scheduler {
   }
 
   #endFiring(topic: GroupId): void {
-    this.#firings.get(topic)!.chore.stop()
+    this.#firings.get(topic)!.task.stop()
     this.#firings.delete(topic)
   }
 
@@ -170,7 +170,7 @@ export class Scheduler {
     }
   }
 
-  async #fire(group: GroupId, { countMax, chore }: Firing): Promise<void> {
+  async #fire(group: GroupId, { countMax, task }: Firing): Promise<void> {
     const { shard, node, catchUp, appended } = this.#parts
     const nowMs = node.time.agreed().earliestMs
     if (node.metadata.groupStatus(group) === 'unknown') await catchUp()
@@ -180,7 +180,7 @@ export class Scheduler {
       topic,
       nowMs,
       countMax,
-      isRetry: chore.error !== undefined,
+      isRetry: task.error !== undefined,
     })
     const { earliestMs } = node.time.agreed()
     for (const dueMs of dueTimes) appended(Math.max(0, earliestMs - dueMs))

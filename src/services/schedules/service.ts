@@ -18,7 +18,7 @@ const SHARDS = { name: SCHEDULES_TOPIC, partitions: 3 } as const
 const CONFIG = { cleanup: 'compact', keyPlacement: 'free', tombstoneMs: 30 * 60_000 } as const
 const CHECK_MS = 1_000
 /** How long due schedules may wait before a warning. An ordinary election also delays them briefly. */
-const PATIENCE_MS = 10_000
+const REPORT_AFTER_MS = 10_000
 
 interface Uses {
   readonly log: PartitionLog
@@ -112,7 +112,7 @@ function reportWaiting({ conditions, metadata }: Node, coordinators: Coordinator
   const message =
     first &&
     `Due schedules of topic '${metadata.partition(first.topic)?.topic.name}'${others} are waiting, because of ${first.scheduler.problemOf(first.topic)}`
-  conditions.set('schedules-waiting', message, { holdMs: PATIENCE_MS })
+  conditions.set('schedules-waiting', message, { holdMs: REPORT_AFTER_MS })
 }
 
 function topicsOf(coordinators: Coordinators<ShardLeader>) {

@@ -105,11 +105,11 @@ export class ShardLeader {
     }
     const [dueMs, fromOffset, since = shard.end] = from
     if (dueMs === CHANGES_DUE_MS) return { ...(await this.#changedFrom(topic, fromOffset, limit)), ...status }
-    const places = shard.table.places(topic, [dueMs, fromOffset], limit + 1)
-    const offsets = places.slice(0, limit).map(([, offset]) => offset)
+    const positions = shard.table.positions(topic, [dueMs, fromOffset], limit + 1)
+    const offsets = positions.slice(0, limit).map(([, offset]) => offset)
     const found = await shard.read(offsets, PAGE_BYTES_MAX, holder)
     const items = found.filter((stored) => stored?.state === 'pending').map((each) => this.#scheduleOf(each))
-    const next = places[found.length]
+    const next = positions[found.length]
     if (isComplete !== true) return { items, next, ...status }
     if (next !== undefined) return { items, next: [next[0], next[1], since], ...status }
     return { items, next: since < shard.end ? [CHANGES_DUE_MS, since] : undefined, ...status }

@@ -2,7 +2,7 @@ import { SynodError } from '../../base/errors.ts'
 import type { GroupId } from '../../base/ids.ts'
 import type { Holder } from '../../base/pools/holder.ts'
 import { yieldTurn, type Clock } from '../../base/time/clock.ts'
-import { OneAtATime } from '../../base/time/one-at-a-time.ts'
+import { SerialQueue } from '../../base/time/serial-queue.ts'
 import { sharedRun } from '../../base/time/shared-run.ts'
 import type { Topic } from '../../base/topic.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
@@ -50,7 +50,7 @@ export interface ShardParts {
 export class ShardLog {
   readonly table = new ScheduleTable()
   readonly #parts: ShardParts
-  readonly #turns = new OneAtATime()
+  readonly #turns = new SerialQueue()
   readonly #claims = new Map<GroupId, Claim>()
   #end = 0
 

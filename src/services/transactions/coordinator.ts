@@ -27,7 +27,7 @@ const CHECK_MS = 250
 /** While a transaction is open, the shard time is logged at least this often. Otherwise each failover would restart its timeout. */
 const TICK_GAP_MS_MAX = 5_000
 
-export interface CoordinatorTools {
+export interface CoordinatorParts {
   readonly clock: Clock
   readonly wallMs: () => number
   readonly markers: MarkerSender
@@ -52,7 +52,7 @@ export class TransactionShard extends CommandShard<TransactionMachine, AppliedCo
 export class TransactionCoordinator {
   readonly machine: TransactionMachine
   readonly #shard: TransactionShard
-  readonly #tools: CoordinatorTools
+  readonly #tools: CoordinatorParts
   readonly #time: ShardTime
   /** The serial numbers of the transactions whose markers are being sent. */
   readonly #marking = new Set<number>()
@@ -64,7 +64,7 @@ export class TransactionCoordinator {
   #isTicking = false
   #stoppedAtMs = Infinity
 
-  constructor(shard: TransactionShard, tools: CoordinatorTools, signal: AbortSignal) {
+  constructor(shard: TransactionShard, tools: CoordinatorParts, signal: AbortSignal) {
     const { machine } = shard
     this.machine = machine
     this.#shard = shard

@@ -4,14 +4,14 @@ import { heldBackText, type HeldBack } from '../log/port/transaction.ts'
 import { Partition } from '../log/replica/partition.ts'
 
 /** A transaction is reported only after this time, because stream processors routinely keep one open for several seconds. */
-const PATIENCE_MS = 30_000
+const REPORT_AFTER_MS = 30_000
 
 type Parts = Pick<Node, 'registry' | 'metadata' | 'conditions' | 'wallMs'>
 
 /** Raises a health warning if an old transaction blocks readers of a partition led here. It works even if the coordinator is down. */
 export function reportHeldPartitions(node: Parts): void {
   const [first, ...others] = heldPartitions(node).filter(
-    ({ sinceMs }) => node.wallMs() - sinceMs >= PATIENCE_MS,
+    ({ sinceMs }) => node.wallMs() - sinceMs >= REPORT_AFTER_MS,
   )
   const more =
     others.length === 0

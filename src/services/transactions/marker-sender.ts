@@ -1,6 +1,6 @@
 import type { GroupId } from '../../base/ids.ts'
 import { invariant } from '../../base/invariant.ts'
-import type { Chore } from '../../base/time/chore.ts'
+import type { BackgroundTask } from '../../base/time/background-task.ts'
 import { notLeader } from '../../replication/errors.ts'
 import { partitionName, type HostedGroup } from '../../replication/hosting/group-kind.ts'
 import type { Node } from '../../replication/node.ts'
@@ -30,7 +30,7 @@ export class MarkerSender {
   readonly #catchUp: () => Promise<void>
   readonly #call: Call<readonly Marker[], true>
   /** The pending markers of each participant. An entry exists only while there are markers to send. */
-  readonly #queues = new Map<GroupId, { markers: Queued[]; readonly chore: Chore }>()
+  readonly #queues = new Map<GroupId, { markers: Queued[]; readonly task: BackgroundTask }>()
   #isStopped = false
 
   /** `catchUp` resolves when the metadata includes everything that was committed before the call. */
@@ -67,21 +67,21 @@ export class MarkerSender {
 
   stop(): void {
     this.#isStopped = true
-    for (const { chore } of this.#queues.values()) chore.stop()
+    for (const { task } of this.#queues.values()) task.stop()
   }
 
   #openQueue(participant: GroupId) {
-    const { chores, metadata } = this.#node
-    const chore = chores.add({
+    const { tasks, metadata } = this.#node
+    const task = tasks.add({
       subject: () => `The end of transactions in ${partitionName(metadata, participant)}`,
       run: () => this.#sendNext(participant),
       pauseMs: RETRY_MS,
-      onFree: () => chore.wake(),
+      onFree: () => task.wake(),
     })
-    const queue = { markers: [] as Queued[], chore }
+    const queue = { markers: [] as Queued[], task }
     this.#queues.set(participant, queue)
     // Start sending in a microtask, because the other entries that the shard is applying now may add more markers.
-    queueMicrotask(() => chore.wake())
+    queueMicrotask(() => task.wake())
     return queue
   }
 

@@ -14,10 +14,10 @@ import {
   TRANSACTION_CALL_MS,
   TransactionCoordinator,
   TransactionShard,
-  type CoordinatorTools,
+  type CoordinatorParts,
 } from './coordinator.ts'
 import { describeHeldPartitions, reportHeldPartitions } from './held-back.ts'
-import { Inquiries } from './inquiries.ts'
+import { StraySweeper } from './stray-sweeper.ts'
 import { TransactionMachine } from './machine/transaction-machine.ts'
 import { MarkerSender } from './marker-sender.ts'
 import { Ownership } from './ownership.ts'
@@ -77,16 +77,16 @@ export function transactionsService(node: Node<Metadata>, { config, requireWrita
       reword: { 'outcome-unknown': unconfirmedTransaction },
     })
     const router = new TransactionRouter(node, shards)
-    const inquiries = new Inquiries(node, (transactions) => router.findStrays(transactions))
+    const straySweeper = new StraySweeper(node, (transactions) => router.findStrays(transactions))
     const unsubscribe = access.onChange(() => abortForbidden(coordinators.all(), clock))
     const sweepMs = config.overrides?.transactionSweepMs ?? SWEEP_MS
-    const sweeps = node.chores.add({
+    const sweeps = node.tasks.add({
       subject: () => 'The search for stray transactions',
       async run() {
         for (const coordinator of coordinators.all()) coordinator.forgetIdleIds()
         void abortForbidden(coordinators.all(), clock)
         reportHeldPartitions(node)
-        await inquiries.sweep()
+        await straySweeper.sweep()
         sweeps.wake(sweepMs)
       },
     })
@@ -103,7 +103,7 @@ export function transactionsService(node: Node<Metadata>, { config, requireWrita
       },
       pools: () => shards.pools,
       describeMetrics(metrics) {
-        describeMetrics(metrics, coordinators, outcomes, inquiries)
+        describeMetrics(metrics, coordinators, outcomes, straySweeper)
         describeHeldPartitions(metrics, node)
       },
     } satisfies RunningService
@@ -121,8 +121,8 @@ function abortForbidden(all: readonly TransactionCoordinator[], clock: Timers): 
 function describeMetrics(
   metrics: Metrics,
   coordinators: Coordinators<TransactionCoordinator>,
-  outcomes: CoordinatorTools['outcomes'],
-  inquiries: Inquiries,
+  outcomes: CoordinatorParts['outcomes'],
+  straySweeper: StraySweeper,
 ): void {
   metrics.gauge('transactions_open', 'Transactions that are open, or whose markers are on their way.', () =>
     coordinators.all().reduce((sum, { machine }) => sum + machine.unfinished.size, 0),
@@ -133,6 +133,6 @@ function describeMetrics(
   metrics.counter(
     'transaction_strays_total',
     'Late writes of ended transactions that blocked readers until an inquiry aborted them.',
-    () => inquiries.strayCount,
+    () => straySweeper.strayCount,
   )
 }

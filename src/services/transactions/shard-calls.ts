@@ -4,7 +4,7 @@ import type { TransactionRef } from '../log/port/transaction.ts'
 import type { TransactionCoordinator } from './coordinator.ts'
 import type { EnlistCommand, ProducerCommand } from './machine/commands.ts'
 import { isOpen, isSingle, type IdState } from './machine/id-table.ts'
-import { accountName, type Account } from './machine/room.ts'
+import { accountName, type Account } from './machine/quota.ts'
 import { groupsAmong, partitionsAmong } from './ownership.ts'
 import type { ShardCut, TransactionSummary, UnfinishedTransaction } from './port/transactions.ts'
 

@@ -21,7 +21,7 @@ import {
   type InitRequest,
   type OffsetsTarget,
   type ProducerEpoch,
-  type ShardPlace,
+  type ShardInfo,
   type SingleTransaction,
   type TransactionalProducer,
   type Transactions,
@@ -49,9 +49,9 @@ export class TransactionRouter implements Transactions {
     return 1 + Number(sha256(this.#node.newId()).readBigUInt64BE() >> 12n)
   }
 
-  async coordinatorOf(id: string): Promise<ShardPlace> {
+  async coordinatorOf(id: string): Promise<ShardInfo> {
     const shards = await this.#shards.create()
-    return this.#placeOf(shards[shardOfId(ID_PREFIX.kafka + id)]!)
+    return this.#locationOf(shards[shardOfId(ID_PREFIX.kafka + id)]!)
   }
 
   async init({ id, timeoutMs, previous, owner, mayTakeOver, holder }: InitRequest): Promise<ProducerEpoch> {
@@ -174,11 +174,8 @@ export class TransactionRouter implements Transactions {
     return (await this.#ask(shardOfRef(transaction), this.#calls.abort, refOf(transaction), holder)) ?? false
   }
 
-  async *list(
-    isWanted: (shard: ShardPlace) => boolean,
-    holder: Holder,
-  ): AsyncGenerator<TransactionSummary[]> {
-    const shards = (await this.#shards.all()).filter((shard) => isWanted(this.#placeOf(shard)))
+  async *list(isWanted: (shard: ShardInfo) => boolean, holder: Holder): AsyncGenerator<TransactionSummary[]> {
+    const shards = (await this.#shards.all()).filter((shard) => isWanted(this.#locationOf(shard)))
     for (const shard of shards) {
       let parts: number | undefined
       for (let part = 0; part < (parts ?? 1); part++) {
@@ -210,7 +207,7 @@ export class TransactionRouter implements Transactions {
     return transactions.map((transaction) => strays.has(transaction))
   }
 
-  #placeOf({ group, replicas }: PartitionPlacement): ShardPlace {
+  #locationOf({ group, replicas }: PartitionPlacement): ShardInfo {
     return { leader: this.#node.router.leaderOf(group), replicas }
   }
 

@@ -140,7 +140,7 @@ function nameResolver(clock: Timers): NonNullable<DestinationOptions['resolve']>
     const [{ reason }] = answers as unknown as [{ reason?: NodeJS.ErrnoException }]
     if (reason?.code === 'ETIMEOUT') throw reason
     const holder = { group: owner, caller: host, isAdmin: false }
-    const wait = { clock, ms: SYSTEM_WAIT_MS, error: () => system.places.overloaded() }
+    const wait = { clock, ms: SYSTEM_WAIT_MS, error: () => system.pool.overloaded() }
     return (await system.run(holder, () => lookup(host, { all: true }), wait)).map(({ address }) => address)
   }
 }

@@ -16,13 +16,13 @@ import {
   type Webhooks,
   type WebhookSpec,
 } from './port/webhooks.ts'
-import { REQUEST_BYTES } from './room.ts'
+import { REQUEST_BYTES } from './quota.ts'
 import { whyWebhookStopped, type WebhookHost } from './worker.ts'
 
 interface Parts
   extends
     Pick<Node<Metadata>, 'metadata' | 'wallMs' | 'newId'>,
-    Pick<WebhookHost, 'clock' | 'owners' | 'room' | 'send'> {
+    Pick<WebhookHost, 'clock' | 'owners' | 'quota' | 'send'> {
   readonly controller: ControllerCalls
   readonly destinations: Destinations
   readonly requireWritable: () => void
@@ -77,10 +77,10 @@ export class WebhookDirectory implements Webhooks {
   }
 
   async test(ref: WebhookRef): ReturnType<Webhooks['test']> {
-    const { room, send, clock, newId } = this.#parts
+    const { quota, send, clock, newId } = this.#parts
     const webhook = this.#find(ref)
     // Test requests have their own share of the capacity, so that a caller cannot use them to block another's deliveries.
-    const giveBack = room.take({ owner: 'tests', webhook: `test ${webhookKey(webhook)}` }, REQUEST_BYTES)
+    const giveBack = quota.take({ owner: 'tests', webhook: `test ${webhookKey(webhook)}` }, REQUEST_BYTES)
     if (giveBack === undefined) throw overloaded('Too many tests are waiting for their receivers.')
     const type = 'synod.test'
     const body = Buffer.from(JSON.stringify({ type, topic: webhook.topic, webhook: webhook.name }))

@@ -1,6 +1,6 @@
 import { ignoreExpected } from '../../base/errors.ts'
 import type { Timer, Timers } from '../../base/time/clock.ts'
-import { LightAbort } from '../../base/time/light-abort.ts'
+import { LightAbortController } from '../../base/time/light-abort.ts'
 import { Ticker } from '../../base/time/ticker.ts'
 import type { Settled, Settlement } from '../groups/port/groups.ts'
 
@@ -9,7 +9,7 @@ type Settle = (settlement: Omit<Settlement, 'delivery'>) => Promise<Settled>
 /** Keeps the records of one fetch leased while their requests run. */
 export class RenewedLease {
   /** Aborts when the lease has run out. Requests must stop then, because the next record with the same key may be sent. */
-  readonly signal = new LightAbort()
+  readonly signal = new LightAbortController()
   /** Reports records' outcomes to the coordinator. Undefined if it is unreachable; the receiver then gets those records again later. */
   readonly settle: (...settlement: Parameters<Settle>) => Promise<Settled | undefined>
   readonly #renewal: Ticker

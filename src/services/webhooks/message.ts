@@ -65,14 +65,14 @@ export function requestHeadersOf(ofRead: OutgoingHttpHeaders): OutgoingHttpHeade
   const rankOf = (name: string) =>
     name.startsWith('Record-Header') ? 3 : name.startsWith('Record-Key') ? 2 : Number(/^[a-z]/.test(name))
   const headers: OutgoingHttpHeaders = {}
-  let room = RECORD_HEAD_BYTES_MAX
+  let bytesLeft = RECORD_HEAD_BYTES_MAX
   for (const name of Object.keys(all).sort((a, b) => rankOf(a) - rankOf(b))) {
     // Keep only the first value of a CloudEvents attribute or of `traceparent`, because they cannot have several.
     const values = [all[name]].flat().slice(0, /^(?:ce-|traceparent)/.test(name) ? 1 : undefined) as string[]
     const bytes = values.reduce((sum, value) => sum + `${name}: ${value}\r\n`.length, 0)
-    if (bytes <= room && values.every((value) => FIELD_VALUE.test(value))) {
+    if (bytes <= bytesLeft && values.every((value) => FIELD_VALUE.test(value))) {
       headers[name] = values
-      room -= bytes
+      bytesLeft -= bytes
     } else omitted.add(name.startsWith('Record-Key') ? 'key' : 'headers')
   }
   return omitted.size === 0 ? headers : { ...headers, 'Record-Omitted': [...omitted].join(', ') }

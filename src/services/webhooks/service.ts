@@ -12,7 +12,7 @@ import type { Metadata } from '../metadata/machine/metadata.ts'
 import { Destinations } from './destinations.ts'
 import { WebhookDirectory } from './directory.ts'
 import { requestHeadersOf, signedRequest } from './message.ts'
-import { RequestRoom } from './room.ts'
+import { RequestQuota } from './quota.ts'
 import { WebhookSender } from './sender.ts'
 import type { WebhookHost } from './worker.ts'
 import { WebhookWorkers } from './workers.ts'
@@ -49,10 +49,10 @@ export function webhooksService(node: Node<Metadata>, { config, requireWritable,
     const host: WebhookHost = {
       clock,
       logger,
-      chores: node.chores,
+      tasks: node.tasks,
       groups,
       owners: access,
-      room: new RequestRoom(config.memory.webhookBytesMax),
+      quota: new RequestQuota(config.memory.webhookBytesMax),
       usage: new UsageTable(clock),
       workerName: `broker-${node.self.broker}`,
       eventOf: (topic, { partition, record, attempt, term }) => ({

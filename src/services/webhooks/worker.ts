@@ -1,8 +1,8 @@
 import { ignoreExpected, SynodError } from '../../base/errors.ts'
 import type { Logger } from '../../base/observability/logger.ts'
-import type { Chore, Chores } from '../../base/time/chore.ts'
+import type { BackgroundTask, TaskRunner } from '../../base/time/background-task.ts'
 import type { Timers } from '../../base/time/clock.ts'
-import { LightAbort } from '../../base/time/light-abort.ts'
+import { LightAbortController } from '../../base/time/light-abort.ts'
 import type { Topic } from '../../base/topic.ts'
 import { ownerMeter, type Meter } from '../access/limits/meter.ts'
 import type { UsageTable } from '../access/limits/usage.ts'
@@ -14,7 +14,7 @@ import { webhookKey, type Webhook } from '../metadata/port/webhook.ts'
 import { RenewedLease } from './lease.ts'
 import type { WebhookEvent } from './message.ts'
 import { WEBHOOK_GROUP_CONFIG, type WebhookOutcome } from './port/webhooks.ts'
-import { REQUEST_BYTES, type RequestRoom, type RoomUser } from './room.ts'
+import { REQUEST_BYTES, type RequestQuota, type QuotaUser } from './quota.ts'
 
 /** These bound the group's `concurrencyMax` and `timeoutMs`, which anyone who manages the group can raise. */
 const REQUESTS_MAX = 64
@@ -31,10 +31,10 @@ const HANGING_MS = 1_000
 export interface WebhookHost {
   readonly clock: Timers
   readonly logger: Logger
-  readonly chores: Chores
+  readonly tasks: TaskRunner
   readonly groups: Pick<ConsumerGroups, 'fetch' | 'settle' | 'alter'>
   readonly owners: Owners
-  readonly room: RequestRoom
+  readonly quota: RequestQuota
   readonly usage: UsageTable
   readonly workerName: string
   readonly eventOf: (topic: Topic, leased: LeasedRecord) => WebhookEvent
@@ -42,7 +42,7 @@ export interface WebhookHost {
     to: Webhook,
     event: WebhookEvent,
     timeoutMs: number,
-    signal?: LightAbort,
+    signal?: LightAbortController,
   ) => Promise<WebhookOutcome>
 }
 
@@ -60,7 +60,7 @@ export class WebhookWorker {
   webhook: Webhook
   readonly topic: Topic
   readonly #host: WebhookHost
-  readonly #stopped = new LightAbort()
+  readonly #stopped = new LightAbortController()
   readonly #leases = new Set<RenewedLease>()
   #runningCount = 0
   #failureCount = 0
@@ -68,7 +68,7 @@ export class WebhookWorker {
   #isHanging = false
   /** If a fetched record had to be released for lack of memory: the bytes to reserve for it before the next fetch. Otherwise 0. */
   #missingBytes = 0
-  readonly #fetching: Chore
+  readonly #fetching: BackgroundTask
   readonly #onEnded: () => void
   /** An exception from a request, kept until the next `#step` rethrows it. That request's lease is left to expire. */
   #fault: Error | undefined
@@ -79,7 +79,7 @@ export class WebhookWorker {
     this.topic = topic
     this.webhook = webhook
     this.#onEnded = onEnded
-    this.#fetching = host.chores.add({
+    this.#fetching = host.tasks.add({
       subject: () => `Webhook '${webhook.name}' of topic '${topic.name}'`,
       run: () => this.#step(),
       pauseMs: FETCH_RETRY_MS,
@@ -136,10 +136,10 @@ export class WebhookWorker {
   }
 
   async #fetch(): Promise<void> {
-    const { groups, room, workerName } = this.#host
+    const { groups, quota, workerName } = this.#host
     const [user, signal] = [this.#user(), this.#stopped]
     // Reserve request memory before a fetch only if an earlier record did not fit, because an idle webhook must reserve none.
-    let reserved = this.#missingBytes > 0 ? await room.wait(user, this.#missingBytes, signal) : undefined
+    let reserved = this.#missingBytes > 0 ? await quota.wait(user, this.#missingBytes, signal) : undefined
     const reservedBytes = this.#missingBytes
     const useReserved = (bytes: number) => {
       const giveBack = bytes <= reservedBytes ? reserved : undefined
@@ -150,7 +150,7 @@ export class WebhookWorker {
     try {
       // Fetch only a third of the spare memory. For fairness, each reserved byte lowers `spareFor` by three: it counts against the broker's
       // total, against the owner, and against the webhook.
-      const spareBytes = Math.max(0, room.spareFor(user) / 3)
+      const spareBytes = Math.max(0, quota.spareFor(user) / 3)
       const fetched = await groups.fetch(this.#group(), {
         mode: 'queue',
         worker: workerName,
@@ -161,7 +161,7 @@ export class WebhookWorker {
         signal,
       })
       if (fetched.delivery !== undefined)
-        this.#start(fetched, (bytes) => useReserved(bytes) ?? room.take(this.#user(), bytes))
+        this.#start(fetched, (bytes) => useReserved(bytes) ?? quota.take(this.#user(), bytes))
     } finally {
       reserved?.()
     }
@@ -172,7 +172,7 @@ export class WebhookWorker {
     { delivery, leaseMs, records, terms }: Fetched,
     take: (bytes: number) => (() => void) | undefined,
   ): void {
-    const { clock, groups, room, eventOf } = this.#host
+    const { clock, groups, quota, eventOf } = this.#host
     const timeoutMs = Math.min(terms?.timeoutMs ?? WEBHOOK_GROUP_CONFIG.timeoutMs, TIMEOUT_MS_MAX)
     const lease = new RenewedLease(clock, leaseMs, (settlement) =>
       groups.settle(this.#group(), { delivery: delivery!, ...settlement }),
@@ -184,7 +184,7 @@ export class WebhookWorker {
     for (const leased of records) {
       const id = { partition: leased.partition, offset: leased.record.offset }
       // Reserve at most half of the memory for requests, so that the largest record can be sent however low that limit is set.
-      const bytes = Math.min(REQUEST_BYTES + leased.record.value.length, room.capacity / 2)
+      const bytes = Math.min(REQUEST_BYTES + leased.record.value.length, quota.capacity / 2)
       const mayRun = isAllowed && this.#freeCount() > 0 && !this.#stopped.aborted
       const giveBack = mayRun ? take(bytes) : undefined
       if (mayRun && giveBack === undefined) this.#missingBytes ||= bytes
@@ -268,7 +268,7 @@ export class WebhookWorker {
   }
 
   /** The account charged for request memory. Hanging webhooks use a separate one, so they cannot starve the owner's healthy ones. */
-  #user(): RoomUser {
+  #user(): QuotaUser {
     const { group } = this.webhook.owner
     return { owner: this.#isHanging ? `hanging ${group}` : group, webhook: webhookKey(this.webhook) }
   }

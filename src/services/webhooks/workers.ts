@@ -63,19 +63,19 @@ export class WebhookWorkers {
 
   /** Registers the workers' metrics. Each webhook's lag and attempts are already in the metrics of its consumer group. */
   describeMetrics(metrics: Metrics): void {
-    const { room } = this.#host
+    const { quota } = this.#host
     const failing = () => [...this.#fetching.values()].filter(({ isProbing }) => isProbing).length
     metrics.gauge('webhook_workers', 'Webhooks that this broker delivers.', () => this.#fetching.size)
     metrics.gauge('webhook_failing_workers', 'Those whose last 10 requests have all failed.', failing)
     metrics.gauge(
       'webhook_waiting_workers',
       'Those that wait for room for a request.',
-      () => room.waitingCount,
+      () => quota.waitingCount,
     )
     metrics.gauge(
       'webhook_request_bytes',
       'The room that running requests of webhooks hold.',
-      () => room.used,
+      () => quota.used,
     )
   }
 }

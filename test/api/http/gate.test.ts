@@ -9,7 +9,7 @@ import { callerOf, contextOf } from './support/context.ts'
 import { failWith, openPorts } from './support/test-ports.ts'
 import { openGateway, rawConnection } from './support/open-gateway.ts'
 import { SessionClient, subscribe } from './ws/session-client.ts'
-import { chargeFailure, strangersTurn } from '../../../src/api/service/gate.ts'
+import { chargeFailure, paceUnauthenticated } from '../../../src/api/service/gate.ts'
 import { test } from '../../support/runner/tiers.ts'
 
 const FLOOD_SIZE = 60
@@ -19,7 +19,7 @@ const UPGRADE =
 const head = (line: string, headers = ''): string => `${line} HTTP/1.1\r\nHost: localhost\r\n${headers}\r\n`
 
 /** Rejects all credentials, and gives anonymous callers no grant. */
-function identifyStranger({ authorization }: PresentedCredentials): Principal {
+function identifyUnauthenticated({ authorization }: PresentedCredentials): Principal {
   if (authorization === undefined) return UNKNOWN_CALLER
   throw new SynodError('unauthenticated', 'The key is wrong.')
 }
@@ -35,7 +35,7 @@ for (const [kind, status, request] of [
 ] as const)
   test(`a flood gets only a few responses per event loop iteration: ${kind}`, async (t) => {
     const { port, api, ports } = await openGateway(t)
-    ports.access.identify = identifyStranger
+    ports.access.identify = identifyUnauthenticated
     const flood = await Promise.all(Array.from({ length: FLOOD_SIZE }, () => rawConnection(t, port)))
     // After this response, the gateway has accepted all earlier connections.
     await api.get('/livez').expect(200)
@@ -58,7 +58,7 @@ test('requests of a known caller take turns too, and one whose key is revoked me
   await api.get('/livez').expect(200)
   const principal = ports.access.resolve({ kind: 'anonymous', isRemote: false })
   ports.access.identify = () => principal
-  ports.access.resolve = () => identifyStranger({ authorization: 'revoked' } as PresentedCredentials)
+  ports.access.resolve = () => identifyUnauthenticated({ authorization: 'revoked' } as PresentedCredentials)
   for (const { socket } of flood) socket.write(head('GET /v1/topics'))
   await eventually(() => assert.ok(flood.every(({ received }) => received() !== '')))
   const counts = [200, 401].map(
@@ -86,7 +86,7 @@ test('addresses and probes take turns, and callers with credentials or grants do
   const gateway = contextOf(await openPorts(t))
   const served: string[] = []
   const pace = async (address: string, isProbe = false) => {
-    await strangersTurn(gateway.service, { address, isProbe })
+    await paceUnauthenticated(gateway.service, { address, isProbe })
     served.push(`${address} ${isProbe}`)
   }
   const flood = Array.from({ length: 100 }, () => pace('127.0.0.1'))
@@ -146,7 +146,7 @@ test('a bug in reporting an error ends only the connection @long', { timeout: 30
   }
   await t.test('of a session', () => endsSession(subscribe('s')))
   ports.audit.recordRefusal = bug
-  ports.access.identify = identifyStranger
+  ports.access.identify = identifyUnauthenticated
   await t.test('of a session whose refusal is audited', () =>
     endsSession({ type: 'auth', id: '1', token: 'wrong' }),
   )

@@ -196,7 +196,7 @@ test('a caller builds four reports at once, and one whose client has left is nev
 })
 
 test('a silent connection is closed', async (t) => {
-  const { connect } = await open(t, { idleMs: 30, strangerIdleMs: 20 })
+  const { connect } = await open(t, { idleMs: 30, unauthenticatedIdleMs: 20 })
   const [silent, known] = [await connect(), await connect()]
   known.send('ApiVersions', {})
   await Promise.all([silent.closed, known.closed])

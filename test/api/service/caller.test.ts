@@ -12,7 +12,7 @@ import { readPartitionPage, readRecord } from '../../../src/api/service/read/pag
 import { readTopicPage } from '../../../src/api/service/read/topic-page.ts'
 import { findTarget, resolveStart, resumeStart } from '../../../src/api/service/read/start.ts'
 import { TopicSubscription } from '../../../src/api/service/read/subscription.ts'
-import { LightAbort } from '../../../src/base/time/light-abort.ts'
+import { LightAbortController } from '../../../src/base/time/light-abort.ts'
 import { textRecord } from '../../support/cluster.ts'
 import { BY_OPERATOR } from '../../support/operator.ts'
 import { callerOf, contextOf } from '../http/support/context.ts'
@@ -46,7 +46,7 @@ test('every operation works without a protocol, and authorizes by itself @long',
     limit: 1,
     bytesMax: 1,
     waitMs: 10_000,
-    signal: new LightAbort(),
+    signal: new LightAbortController(),
     from: undefined,
     mayCreate: false,
   }

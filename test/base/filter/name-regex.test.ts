@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
-import { compileNameRegex, RegexMistake } from '../../../src/base/filter/name-regex.ts'
+import { compileNameRegex, RegexSyntaxError } from '../../../src/base/filter/name-regex.ts'
 import { FilterSteps, TooManySteps } from '../../../src/base/filter/steps.ts'
 import { scaled, test } from '../../support/runner/tiers.ts'
 
@@ -50,7 +50,7 @@ test('mistakes are reported, and no expression can take long', () => {
     'a\\',
     '('.repeat(200),
   ])
-    assert.throws(() => compileNameRegex(regex), RegexMistake, regex)
+    assert.throws(() => compileNameRegex(regex), RegexSyntaxError, regex)
   assert.ok(!covers('(a|aa)+$', `${'a'.repeat(248)}b`))
   for (const regex of ['(((){1000}){1000}){1000}', '(.*a){200}b', `(${'(?i)'.repeat(900)}){1000}`])
     assert.throws(() => covers(regex, 'a'.repeat(249)), TooManySteps, regex)

@@ -131,7 +131,7 @@ test('a timeout is judged only after the connection has had its turn @long', asy
 test('a request that names another caller does not free the connections that have not been read @long', async (t) => {
   const { listener, chunks, flood } = await open(t, {
     handle(request, response) {
-      listener.placeOf(request.socket).moveTo({ group: 'key:a', caller: '', isAdmin: false })
+      listener.claimOf(request.socket).moveTo({ group: 'key:a', caller: '', isAdmin: false })
       sendLength(request, response)
     },
   })

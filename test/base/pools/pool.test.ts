@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { Pool, type Claim, type PoolOptions } from '../../../src/base/pools/pool.ts'
-import { strangerAt, type Holder } from '../../../src/base/pools/holder.ts'
+import { anonymousHolder, type Holder } from '../../../src/base/pools/holder.ts'
 
 const key = (name: string, caller = ''): Holder => ({ group: `key:${name}`, caller, isAdmin: false })
 const ADMIN: Holder = { group: 'key:ops', caller: '', isAdmin: true }
@@ -48,7 +48,7 @@ test('a claim that can never fit evicts nothing', () => {
 })
 
 test('many subjects or addresses count as one, and anonymous callers lose first', () => {
-  for (const many of [(n: number) => key('many', `${n}`), (n: number) => strangerAt(`10.0.0.${n}`)]) {
+  for (const many of [(n: number) => key('many', `${n}`), (n: number) => anonymousHolder(`10.0.0.${n}`)]) {
     const { evicted, take } = openPool()
     take(key('modest'), 40)
     for (let n = 0; n < 250; n++) assert.ok(take(many(n), 1))
@@ -56,7 +56,7 @@ test('many subjects or addresses count as one, and anonymous callers lose first'
   }
   const { evicted, take } = openPool()
   take(key('large'), 120)
-  take(strangerAt('10.0.0.1'), 30)
+  take(anonymousHolder('10.0.0.1'), 30)
   assert.ok(take(key('new'), 1))
   assert.deepEqual(evicted, ['anonymous'])
 })
@@ -70,13 +70,20 @@ test('pinned claims stay, and an administrator still finds room', () => {
 
 test('a moved claim counts for its new holder', () => {
   const { pool, evicted, take } = openPool('oldest')
-  pool.take(strangerAt('10.0.0.1'), 1, () => evicted.push('moved')).moveTo(key('a'))
-  for (let n = 0; n < 300; n++) take(strangerAt('10.0.0.1'), 1, 'stranger')
+  pool.take(anonymousHolder('10.0.0.1'), 1, () => evicted.push('moved')).moveTo(key('a'))
+  for (let n = 0; n < 300; n++) take(anonymousHolder('10.0.0.1'), 1, 'stranger')
   assert.deepEqual([...new Set(evicted)], ['stranger'])
 })
 
 test('whatever happens, the accounts add up, and a caller that holds nothing is served', () => {
-  const holders = [key('a'), key('a', 'ada'), key('b'), strangerAt('10.0.0.1'), strangerAt('::1'), ADMIN]
+  const holders = [
+    key('a'),
+    key('a', 'ada'),
+    key('b'),
+    anonymousHolder('10.0.0.1'),
+    anonymousHolder('::1'),
+    ADMIN,
+  ]
   const step = fc.tuple(fc.constantFrom('new', 'take', 'give', 'move'), fc.nat(), fc.nat(70))
   const loser = fc.constantFrom<PoolOptions['loser']>('newest', 'oldest')
   fc.assert(

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict'
-import { writeObstacle } from '../../../src/broker/membership/missing-quorum.ts'
+import { writeBlocker } from '../../../src/broker/membership/missing-quorum.ts'
 import { brokerId } from '../../../src/base/ids.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import { test } from '../../support/runner/tiers.ts'
 
-const obstacleAt = (cluster: TestCluster, id: number) =>
-  cluster.broker(id).composition.ports.cluster.health().writeObstacle
+const blockerAt = (cluster: TestCluster, id: number) =>
+  cluster.broker(id).composition.ports.cluster.health().writeBlocker
 
 const untilWritable = (cluster: TestCluster, ids: readonly number[]) =>
   cluster.until(() =>
     assert.deepEqual(
-      cluster.others().filter((id) => obstacleAt(cluster, id) === undefined),
+      cluster.others().filter((id) => blockerAt(cluster, id) === undefined),
       ids,
     ),
   )
@@ -23,7 +23,7 @@ test('a broker can write only while it has two-way links to a majority @long', a
   await untilWritable(cluster, [1, 2, 3])
   cluster.network.cut(one, three, { oneWay: true })
   await untilWritable(cluster, [2, 3])
-  assert.match(obstacleAt(cluster, 1)!, /broker 2 is unreachable, and broker 3 misses the heartbeats/)
+  assert.match(blockerAt(cluster, 1)!, /broker 2 is unreachable, and broker 3 misses the heartbeats/)
   assert.equal(cluster.broker(1).composition.ports.cluster.health().ready, true)
   cluster.network.healAll()
   await untilWritable(cluster, [1, 2, 3])
@@ -32,7 +32,7 @@ test('a broker can write only while it has two-way links to a majority @long', a
 test('a broker that has not joined its cluster cannot write', async (t) => {
   const cluster = new TestCluster(t)
   await cluster.open(1)
-  assert.match(obstacleAt(cluster, 1)!, /not part of a cluster yet/)
+  assert.match(blockerAt(cluster, 1)!, /not part of a cluster yet/)
 })
 
 test('a broker with a full disk can write as long as it reaches one that has room @long', async (t) => {
@@ -42,7 +42,7 @@ test('a broker with a full disk can write as long as it reaches one that has roo
   await untilWritable(cluster, [1, 2, 3])
   cluster.broker(3).space = { freeBytes: 0, full: true }
   await untilWritable(cluster, [])
-  assert.match(obstacleAt(cluster, 1)!, /disk is nearly full/)
+  assert.match(blockerAt(cluster, 1)!, /disk is nearly full/)
 })
 
 test('a stalled disk does not count for the majority, and neither do unknown links', async (t) => {
@@ -51,8 +51,8 @@ test('a stalled disk does not count for the majority, and neither do unknown lin
   const { id: self, control, node } = cluster.broker(1)
   const replica = { self, configuration: control.group.replica.paxos.configuration }
   const view = { ...node.heartbeats.view!, selfStalled: true }
-  assert.equal(writeObstacle({ ...replica, view }), undefined)
+  assert.equal(writeBlocker({ ...replica, view }), undefined)
   const peers = new Map([...view.peers].map(([id, peer]) => [id, { ...peer, stalled: id === 2 }]))
-  assert.match(writeObstacle({ ...replica, view: { ...view, peers } })!, /broker 2 has a stalled disk/)
-  assert.match(writeObstacle({ ...replica, view: undefined })!, /not checked its links/)
+  assert.match(writeBlocker({ ...replica, view: { ...view, peers } })!, /broker 2 has a stalled disk/)
+  assert.match(writeBlocker({ ...replica, view: undefined })!, /not checked its links/)
 })

@@ -10,7 +10,7 @@ function open() {
   const { conditions, warnings } = openConditions(clock)
   const looks: boolean[] = []
   const monitor = new DiskMonitor({
-    diskRoom: { isNeeded: () => false },
+    reservations: { isNeeded: () => false },
     store: {
       space: async () => {
         if (disk.error !== undefined) throw disk.error

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { takeCensus } from '../../../src/broker/monitors/health-monitor.ts'
+import { partitionHealth } from '../../../src/broker/monitors/health-monitor.ts'
 import { brokerId } from '../../../src/base/ids.ts'
 import { withTopic } from '../../replication/with-topic.ts'
 import { TestCluster } from '../../support/cluster.ts'
@@ -17,9 +17,9 @@ async function expectLog(cluster: TestCluster, id: number, about: RegExp, ...lin
   check()
 }
 
-function censusAt(cluster: TestCluster, id: number): number[] {
-  const census = takeCensus(cluster.broker(id).node)
-  const { withoutLeader, underReplicated, belowMinInSync, unknownReplicaCount } = census
+function healthAt(cluster: TestCluster, id: number): number[] {
+  const partitions = partitionHealth(cluster.broker(id).node)
+  const { withoutLeader, underReplicated, belowMinInSync, unknownReplicaCount } = partitions
   return [withoutLeader.length, underReplicated.length, belowMinInSync.length, unknownReplicaCount]
 }
 
@@ -49,14 +49,14 @@ test('a dead broker and its replicas are logged once when they go and once when 
   const states = [`peer-down ${follower}`, 'partitions-below-min-in-sync', 'partitions-under-replicated']
   const began = states.map((state) => `${state} began`)
   await expectLog(cluster, leader, /./, ...began)
-  assert.deepEqual(censusAt(cluster, leader), [0, 1, 1, 1])
+  assert.deepEqual(healthAt(cluster, leader), [0, 1, 1, 1])
   assert.match(
     cluster.broker(leader).warnings.join(),
     /1 partition has a replica that is not in sync: orders\/0/,
   )
   await cluster.open(follower)
   await expectLog(cluster, leader, /./, ...began, ...states.map((state) => `${state} ended`))
-  assert.deepEqual(censusAt(cluster, leader), [0, 0, 0, 0])
+  assert.deepEqual(healthAt(cluster, leader), [0, 0, 0, 0])
 })
 
 test('an isolated broker logs that it has neither a controller nor leaders @long', async (t) => {
@@ -85,7 +85,7 @@ test('a partition whose only replica is down is counted by the brokers that have
   await cluster.pass(500)
   await cluster.kill(owner)
   for (const id of cluster.others())
-    await cluster.until(() => assert.deepEqual(censusAt(cluster, id), [1, 0, 0, 0]))
+    await cluster.until(() => assert.deepEqual(healthAt(cluster, id), [1, 0, 0, 0]))
 })
 
 test('a broken link is not taken for a dead broker, and both ends name its direction @long', async (t) => {

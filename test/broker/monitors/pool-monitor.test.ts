@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { monitorPools } from '../../../src/broker/monitors/pool-monitor.ts'
 import { Pool } from '../../../src/base/pools/pool.ts'
 import { createMetrics } from '../../../src/base/observability/metrics.ts'
-import { strangerAt } from '../../../src/base/pools/holder.ts'
+import { anonymousHolder } from '../../../src/base/pools/holder.ts'
 import { VirtualClock } from '../../support/virtual-clock.ts'
 import { openConditions } from './open-conditions.ts'
 
@@ -17,7 +17,7 @@ test('a full pool names its loser at most once a minute, and is over after a qui
 
   pool.claim({ group: 'key:abc', caller: 'ada', isAdmin: false }).take(11)
   clock.advance(5_000)
-  pool.claim(strangerAt('10.0.0.1')).take(11)
+  pool.claim(anonymousHolder('10.0.0.1')).take(11)
   clock.advance(50_000)
   assert.equal(warnings.length, 1)
   assert.match(warnings[0]!, /^The caller "ada" of key abc has used up its share of the pool 'bodies'/)

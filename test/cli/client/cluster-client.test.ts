@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { getTopic, listTopicNames, readCluster, whichCluster } from '../../../src/cli/client/calls.ts'
 import { ProblemError, UnreachableError } from '../../../src/cli/client/errors.ts'
-import { keepTrying } from '../../../src/cli/client/patience.ts'
+import { withRetries } from '../../../src/cli/client/retry.ts'
 import { EXIT } from '../../../src/cli/process/errors.ts'
 import { startHttpServer } from '../../support/http-server.ts'
 import { pluck } from '../../support/lists.ts'
@@ -109,7 +109,7 @@ test('a call of a command', async (t) => {
     const cluster = clusterAt(proxy.url, DEAD_URL)
     for (const call of [
       () => getTopic(cluster.with({ retry }), name),
-      () => keepTrying(retry, () => getTopic(cluster, name)),
+      () => withRetries(retry, () => getTopic(cluster, name)),
     ]) {
       const startsMs: number[] = []
       proxy.fault = () => rateLimited(startsMs.push(performance.now()) === 1 ? 300 : 61_000)

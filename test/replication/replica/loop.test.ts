@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Loop, TURN_MS_MAX, type TurnTaker } from '../../../src/replication/replica/loop.ts'
+import { Loop, TURN_MS_MAX, type LoopTask } from '../../../src/replication/replica/loop.ts'
 import type { Moment } from '../../../src/consensus/paxos/effects.ts'
 import { turns, VirtualClock } from '../../support/virtual-clock.ts'
 
 /** A scripted taker that logs its calls. */
-class Taker implements TurnTaker {
+class Taker implements LoopTask {
   readonly log: string[]
   readonly name: string
   wantsAtMs: number | undefined

@@ -30,7 +30,7 @@ test('a peer may have 10,000 requests running; one more is answered overloaded, 
   const requests = new IncomingRequests({
     from: brokerId(2),
     context: LONE_CONTEXT,
-    hasRoomFor: () => true,
+    canFit: () => true,
     reply: (frame) => replies.push(received(frame)),
     onRequest: () => {
       running++
@@ -55,7 +55,7 @@ test('a deadline beyond what a timer can hold does not end the request at once',
   const requests = new IncomingRequests({
     from: brokerId(2),
     context: LONE_CONTEXT,
-    hasRoomFor: () => true,
+    canFit: () => true,
     reply: () => undefined,
     onRequest: (_from, _request, options) => {
       signal = options.signal
@@ -73,7 +73,7 @@ test('a request id that runs already is rejected', () => {
   const requests = new IncomingRequests({
     from: brokerId(2),
     context: LONE_CONTEXT,
-    hasRoomFor: () => true,
+    canFit: () => true,
     reply: () => undefined,
     onRequest: () => new Promise(() => undefined),
   })

@@ -218,7 +218,7 @@ test('at most 10,000 requests to a peer wait for their response; one more is ove
   const pending = new PendingRequests(
     {
       state: 'open',
-      hasRoomFor: () => true,
+      canFit: () => true,
       offer: (frame) => ({ frame }),
       withdraw: () => undefined,
     },
@@ -243,7 +243,7 @@ test('a full queue of requests is overloaded', async () => {
   const pending = new PendingRequests(
     {
       state: 'open',
-      hasRoomFor: () => false,
+      canFit: () => false,
       offer: (frame) => ({ frame }),
       withdraw: () => undefined,
     },

@@ -160,7 +160,7 @@ test('a flood of refusals gives a bounded number of events, whose counts add up'
   assert.equal(events.at(-1)!.address, 'other')
   for (let count = 0; count < 5_000; count++) refuse(`botnet ${count}`, '/')
   clock.advance(WINDOW_MS)
-  assert.ok(events.length <= KINDS_MAX.strangers + 3, String(events.length))
+  assert.ok(events.length <= KINDS_MAX.anonymous + 3, String(events.length))
   assert.equal(
     events.reduce((sum, { count = 1 }) => sum + count, 0),
     10_002,

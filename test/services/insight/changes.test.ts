@@ -182,18 +182,18 @@ test('a client without room gets one piece of a long history, and its feed stops
   const stop = new AbortController()
   const written: [number, string | undefined][] = []
   const waits: (() => void)[] = []
-  let hasRoom = false
+  let isWritable = false
   const sink: FeedSink = {
-    room: () => (hasRoom ? undefined : new Promise((resolve) => waits.push(resolve))),
+    ready: () => (isWritable ? undefined : new Promise((resolve) => waits.push(resolve))),
     write(events, cursor) {
       written.push([events.length, cursor])
-      hasRoom = false
+      isWritable = false
     },
   }
   const pumped = pumpFeed(CLUSTER_FEED.open(context, {}, stop.signal), sink, stop.signal)
   await eventually(() => assert.equal(waits.length, 1))
   assert.deepEqual(written, [[250, undefined]])
-  hasRoom = true
+  isWritable = true
   waits[0]!()
   await eventually(() => assert.equal(waits.length, 2))
   stop.abort()

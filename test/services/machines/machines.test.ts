@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import type { StateMachine } from '../../../src/replication/replica/state-machine.ts'
 import { KeyBacklogs } from '../../../src/services/groups/machine/key-backlogs.ts'
 import { OpenRecords } from '../../../src/services/groups/machine/open-records.ts'
-import { STRETCH_BYTES } from '../../../src/services/log/records/stretches.ts'
+import { TIMESTAMP_BLOCK_BYTES } from '../../../src/services/log/records/timestamp-index.ts'
 import { runContract, type Subject } from './contract.ts'
 import { Draw } from './draw.ts'
 import { GROUPS } from './groups.ts'
@@ -50,9 +50,9 @@ function firstFailure<Machine extends StateMachine<Result>, Result>(
 }
 
 test('the suite finds a size that overflows after a restore to a high offset @long', (t) => {
-  const { max } = STRETCH_BYTES
-  t.after(() => (STRETCH_BYTES.max = max))
-  STRETCH_BYTES.max = Infinity
+  const { max } = TIMESTAMP_BLOCK_BYTES
+  t.after(() => (TIMESTAMP_BLOCK_BYTES.max = max))
+  TIMESTAMP_BLOCK_BYTES.max = Infinity
   assert.match(firstFailure(RECORDS), /A u64 must be/)
 })
 

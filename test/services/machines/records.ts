@@ -23,7 +23,7 @@ import {
 } from '../../../src/services/log/records/record-batch.ts'
 import { RecordMachine, type AppliedBatch } from '../../../src/services/log/records/record-machine.ts'
 import { encodeSegment } from '../../../src/services/log/records/segments.ts'
-import { STRETCHES_MAX } from '../../../src/services/log/records/stretches.ts'
+import { TIMESTAMP_BLOCKS_MAX } from '../../../src/services/log/records/timestamp-index.ts'
 import { key, record } from '../../replication/entries.ts'
 import type { Drafted, Subject } from './contract.ts'
 import type { Draw } from './draw.ts'
@@ -56,10 +56,10 @@ export const RECORDS: Subject<RecordMachine, AppliedBatch> = {
     // The order of the bounds depends only on the machine, so no replica is needed.
     new LogBounds(machine, undefined as never).assertOrder()
     assert.ok(machine.keyCount <= WINDOW.dedupWindowCount)
-    const stretches = machine.stretches.upTo(nextOffset, machine.lastAppendedAtMs)
-    assert.ok(stretches.length <= STRETCHES_MAX + 1)
-    for (const [index, { end }] of stretches.entries())
-      assert.equal(end, stretches[index + 1]?.from ?? nextOffset)
+    const timestampBlocks = machine.timestampIndex.upTo(nextOffset, machine.lastAppendedAtMs)
+    assert.ok(timestampBlocks.length <= TIMESTAMP_BLOCKS_MAX + 1)
+    for (const [index, { end }] of timestampBlocks.entries())
+      assert.equal(end, timestampBlocks[index + 1]?.from ?? nextOffset)
   },
 }
 

@@ -212,9 +212,9 @@ test('while most clocks have jumped, nothing fires by their new setting, and no 
 })
 
 test('a caller that has used up its room leaves some for the next, and gets it back @long', async (t) => {
-  const { roomBytes } = SCHEDULE_LIMITS
-  t.after(() => Object.assign(SCHEDULE_LIMITS, { roomBytes }))
-  SCHEDULE_LIMITS.roomBytes = 100_000
+  const { quotaBytes } = SCHEDULE_LIMITS
+  t.after(() => Object.assign(SCHEDULE_LIMITS, { quotaBytes }))
+  SCHEDULE_LIMITS.quotaBytes = 100_000
   const { cluster, topic, put, ports } = await scene(t)
   const [later, large] = [{ delayMs: MINUTE_MS }, { value: 'x'.repeat(30_000) }]
   for (const name of ['a', 'b']) await put(name, later, large)

@@ -10,7 +10,7 @@ import type {
   Verdict,
 } from '../../../src/services/transactions/machine/commands.ts'
 import { OPEN_TRANSACTIONS_MAX } from '../../../src/services/log/port/participation.ts'
-import type { Account } from '../../../src/services/transactions/machine/room.ts'
+import type { Account } from '../../../src/services/transactions/machine/quota.ts'
 import {
   EPOCH_MAX,
   TransactionMachine,

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { OneAtATime } from '../../../src/base/time/one-at-a-time.ts'
+import { SerialQueue } from '../../../src/base/time/serial-queue.ts'
 import { startBackupScene, startSite } from '../../cli/backup/backup-scene.ts'
 import { beforeMarkers, checkChain, startChain, WITH_KAFKA } from '../../cli/backup/work-chain.ts'
 import { Random } from '../../support/random.ts'
@@ -16,7 +16,7 @@ test('a backup keeps the rule if each kind of work goes one step further before 
     [addJob, finishJob, overlap, passOn],
     [addJob, parkJob, passOnLater],
   ]
-  const turns = new OneAtATime()
+  const turns = new SerialQueue()
   let count = 0
   source.proxy.fault = () =>
     turns.run(async () => {

@@ -25,7 +25,7 @@ interface Archive {
 }
 
 /** Where to look for the archive: next to the bundled broker, or in the bundle's folder if the broker runs from compiled modules. */
-const PLACES = ['console.json', '../../../../synod/console.json'].map(
+const LOCATIONS = ['console.json', '../../../../synod/console.json'].map(
   (path) => new URL(path, import.meta.url),
 )
 
@@ -63,11 +63,11 @@ export function builtPageNames(): string[] {
 }
 
 function readArchive(): Archive {
-  const place = PLACES.find((url) => existsSync(url))
+  const location = LOCATIONS.find((url) => existsSync(url))
   const { files, blocks }: StoredArchive =
-    place === undefined
+    location === undefined
       ? { files: {}, blocks: [] }
-      : (JSON.parse(readFileSync(place, 'utf8')) as StoredArchive)
+      : (JSON.parse(readFileSync(location, 'utf8')) as StoredArchive)
   return {
     files: new Map(Object.entries(files).map(([name, text]) => [name, Buffer.from(text, 'base64')])),
     pages: new Map(

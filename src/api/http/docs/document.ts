@@ -115,7 +115,7 @@ interface Use {
 function withSharedParts(document: Document): Document {
   const operations = Object.values(document.paths).flatMap((methods) => Object.values(methods))
   const parameters = operations.flatMap(({ parameters: parent = {} }) =>
-    Object.entries(parent).map(([key, { name, in: place }]) => ({ parent, key, name: `${name}-${place}` })),
+    Object.entries(parent).map(([key, { name, in: where }]) => ({ parent, key, name: `${name}-${where}` })),
   )
   const headers = operations
     .flatMap(({ responses }) => Object.values(responses))

@@ -20,7 +20,7 @@ import type { FeedDefinition } from './feed.ts'
 /** The most events per batch. A long history is split, so that a client that does not read holds only one batch in memory. */
 const PIECE_EVENTS_MAX = 250
 /** One feed counts as this many readers against the broker's limit on partition readers, because it uses about as much memory. */
-const READER_PLACES = 3
+const READER_COST = 3
 
 function eventSchema<Type extends string, Shape extends z.ZodRawShape>(type: Type, shape: Shape) {
   return z.strictObject({ type: z.literal(type), time: time('When it happened.'), ...shape })
@@ -125,7 +125,7 @@ export const CLUSTER_FEED: FeedDefinition = {
       seesTopic: (topic) => permits(meter.principal.grants, 'see-topic', { topic }),
       seesOperations: () => permits(meter.principal.grants, 'observe'),
     })
-    const places = account.take('readers', READER_PLACES)
+    const claim = account.take('readers', READER_COST)
     try {
       for await (const { events, cursor } of feed) {
         for (let start = 0; start < events.length; start += PIECE_EVENTS_MAX) {
@@ -138,7 +138,7 @@ export const CLUSTER_FEED: FeedDefinition = {
         }
       }
     } finally {
-      places.release()
+      claim.release()
     }
   },
 }

@@ -34,7 +34,7 @@ export interface FeedDefinition {
 /** The client connection to which a feed's events are written. */
 export interface FeedSink {
   /** Undefined if more can be written now. Otherwise a promise that resolves when it is worth asking again. */
-  room(): Promise<void> | undefined
+  ready(): Promise<void> | undefined
   write(events: readonly EventJson[], cursor: string | undefined): void
 }
 
@@ -45,8 +45,8 @@ export async function pumpFeed(feed: Feed<EventJson>, sink: FeedSink, signal: Ab
     if (signal.aborted) return
     sink.write(events, cursor)
     // Wait for the client to read before pulling the next batch, so that the batch reflects the current state and the caller's rights.
-    for (let room = sink.room(); room !== undefined; room = sink.room()) {
-      if (!signal.aborted) await untilAborted(room, signal)
+    for (let ready = sink.ready(); ready !== undefined; ready = sink.ready()) {
+      if (!signal.aborted) await untilAborted(ready, signal)
       if (signal.aborted) return
     }
   }

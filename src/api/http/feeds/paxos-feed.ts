@@ -74,7 +74,7 @@ export const PAXOS_FEED: FeedDefinition = {
       throw new SynodError('invalid-field', 'The feed `paxos` needs a `topic` and a `partition`.')
     const topic = await findTopic(context, name)
     const batches = context.ports.topics.trace(topic, findPartition(topic, partition), slot)
-    const place = context.account.take('paxosFeeds', 1)
+    const claim = context.account.take('paxosFeeds', 1)
     try {
       let isFirst = true
       for await (const episodes of batches) {
@@ -83,7 +83,7 @@ export const PAXOS_FEED: FeedDefinition = {
         isFirst = false
       }
     } finally {
-      place.release()
+      claim.release()
     }
   },
 }

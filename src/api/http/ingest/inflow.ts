@@ -68,7 +68,7 @@ export class Inflow {
     if (!this.#claim.take(chunk.byteLength)) {
       this.#chunk = chunk
       this.#checkTime(() => ingests.overloaded())
-      ingests.onRoom(this.#wake)
+      ingests.onCapacity(this.#wake)
       return 'none'
     }
     this.#chunk = undefined
@@ -102,7 +102,7 @@ export class Inflow {
     if (this.#isOver) return
     this.#isOver = true
     this.#claim.release()
-    this.#context.service.pools.ingests.offRoom(this.#wake)
+    this.#context.service.pools.ingests.offCapacity(this.#wake)
     for (const name of ['readable', 'end', 'close', 'error']) this.#request.off(name, this.#wake)
     for (const name of ['drain', 'close']) this.#response.off(name, this.#wake)
   }

@@ -104,7 +104,7 @@ class IngestRequest {
     for (;;) {
       this.#checkClient()
       if (ingest.stopError !== undefined) return
-      this.#response.checkRoom()
+      this.#response.checkCapacity()
       const chunk = this.#inflow.next({ isFull: ingest.isFull, heldBytes: this.#lines.heldBytes })
       if (chunk === 'none') await this.#inflow.change()
       else {

@@ -70,7 +70,7 @@ export class IngestResponse {
   }
 
   /** Throws 'batch-too-large' if receipts can be neither buffered (no space) nor sent (a proxy would silently truncate the upload). */
-  checkRoom(): void {
+  checkCapacity(): void {
     const { complete, headers } = this.#response.req
     if (this.#held?.isFull === true && !complete && headers['content-length'] === undefined)
       throw tooManyHeldReceipts()

@@ -40,7 +40,7 @@ export interface LineBatch {
  */
 export function* lineBatches(body: Buffer, rules: LineRules): Generator<LineBatch> {
   const { context, recordBytesMax } = rules
-  const roomForOwn = recordBytesMax - (context === undefined ? 0 : contextBytes(context))
+  const ownBytesMax = recordBytesMax - (context === undefined ? 0 : contextBytes(context))
   let batch = emptyBatch()
   let number = 0
   for (const line of splitBody(body, rules.format)) {
@@ -56,7 +56,7 @@ export function* lineBatches(body: Buffer, rules: LineRules): Generator<LineBatc
         batch = emptyBatch()
       }
       const byteCount = draftBytes(draft)
-      batch.drafts.push(byteCount <= roomForOwn ? withContext(draft, context) : draft)
+      batch.drafts.push(byteCount <= ownBytesMax ? withContext(draft, context) : draft)
       batch.byteCount += byteCount
       if (index === 0 && drafts.length > 1) batch.splitCount++
     }
@@ -84,8 +84,8 @@ function draftsOf(
         facts: { line: number },
       },
     )
-  const room = recordBytesMax - Buffer.byteLength(key ?? '')
-  if (line.length <= room) return [draftOf(line, key, holdsJson(line, format))]
+  const bytesLeft = recordBytesMax - Buffer.byteLength(key ?? '')
+  if (line.length <= bytesLeft) return [draftOf(line, key, holdsJson(line, format))]
   // Compacted and key-indexed topics reject oversized lines. If one were split, its last part would become the key's latest value.
   const isTable = isCompacted(topic.config) || topic.config.keyIndex
   if (isTable || recordBytesMax < PIECE_BYTES_MIN + PIECE_HEADER_BYTES)
@@ -95,8 +95,8 @@ function draftsOf(
     })
   // When a line is split into several records, omit its key if that is long. Each record would repeat the key, so far more bytes would be
   // stored than the rate limit has counted.
-  const fitsKey = room >= Math.max(PIECE_BYTES_MIN + PIECE_HEADER_BYTES, recordBytesMax / 2)
-  const pieces = piecesOf(line, (fitsKey ? room : recordBytesMax) - PIECE_HEADER_BYTES)
+  const fitsKey = bytesLeft >= Math.max(PIECE_BYTES_MIN + PIECE_HEADER_BYTES, recordBytesMax / 2)
+  const pieces = piecesOf(line, (fitsKey ? bytesLeft : recordBytesMax) - PIECE_HEADER_BYTES)
   return pieces.map((piece, index) => ({
     ...draftOf(piece, fitsKey ? key : undefined, false),
     headers: [[PIECE_HEADER, `${index + 1}/${pieces.length}`]],

@@ -73,7 +73,7 @@ async function serve(feed: FeedDefinition, context: Exchange, asked: FeedRequest
     if (response.headersSent && !response.writableNeedDrain) response.write(': hb\n\n')
   })
   const sink: FeedSink = {
-    room: () => (response.writableNeedDrain ? drained(response) : meter.pause('readBytesPerSecond')),
+    ready: () => (response.writableNeedDrain ? drained(response) : meter.pause('readBytesPerSecond')),
     write(events, cursor) {
       if (!response.headersSent) response.writeHead(200, EVENT_STREAM_HEADERS)
       if (request.method === 'HEAD') return stop.abort()

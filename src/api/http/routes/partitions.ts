@@ -4,7 +4,7 @@ import type { BrokerId } from '../../../base/ids.ts'
 import { inSyncNeeded } from '../../../base/majority.ts'
 import type { PaxosState } from '../../../base/status.ts'
 import type { Topic } from '../../../base/topic.ts'
-import type { RecentPast } from '../../../consensus/trace/recent-past.ts'
+import type { RecentHistory } from '../../../consensus/trace/recent-history.ts'
 import { PositionSearch } from '../../service/read/position-search.ts'
 import { findTarget } from '../../service/read/start.ts'
 import { findPartition, findTopicWith } from '../../service/topics.ts'
@@ -295,7 +295,7 @@ export async function findTopicPartition(
 function paxosJson(
   topic: Topic,
   partition: number,
-  state: PaxosState & RecentPast,
+  state: PaxosState & RecentHistory,
 ): z.infer<typeof paxosSchema> {
   return {
     topic: topic.name,

@@ -21,8 +21,8 @@ const CHECKS = {
   '/livez': ({ live, reason }) => ({ isOk: live, reason }),
   '/readyz': ({ ready, reason, clockWarning }, isClosing) =>
     isClosing ? CLOSING : { isOk: ready, reason, clockWarning },
-  '/writez': ({ writeObstacle }, isClosing) =>
-    isClosing ? CLOSING : { isOk: writeObstacle === undefined, reason: writeObstacle },
+  '/writez': ({ writeBlocker }, isClosing) =>
+    isClosing ? CLOSING : { isOk: writeBlocker === undefined, reason: writeBlocker },
   '/startupz': ({ started, reason }) => ({ isOk: started, reason }),
 } satisfies Record<string, (health: Health, isClosing: boolean) => Verdict>
 

@@ -82,7 +82,7 @@ const cacheHeaders = z.object({
 export const ifNoneMatch = readAfter.extend({
   'if-none-match': z.string().optional().describe('The ETag of a cached response.'),
 })
-const placeHeaderShape = {
+const positionHeaderShape = {
   'Record-Slot': z.string().optional().describe('The Paxos slot that holds the record.'),
   'Record-Ballot': z
     .string()
@@ -228,13 +228,13 @@ export const RECORD_PAGE_ENDPOINTS: readonly Endpoint[] = [
         200: {
           description: 'The value.',
           content: valueContent,
-          headers: cacheHeaders.extend(valueHeaderShape).extend(placeHeaderShape),
+          headers: cacheHeaders.extend(valueHeaderShape).extend(positionHeaderShape),
         },
         304: notModified,
         307: redirectResponse,
         204: {
           description: 'The record is a tombstone: it has no value.',
-          headers: z.object(placeHeaderShape),
+          headers: z.object(positionHeaderShape),
         },
       },
       problems: [

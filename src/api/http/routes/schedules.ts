@@ -1,7 +1,7 @@
 import { z } from '@hono/zod-openapi'
 
 import { decodeScheduled } from '../../../services/schedules/port/scheduled-record.ts'
-import type { ListPlace, ScheduleTiming } from '../../../services/schedules/port/schedules.ts'
+import type { ListPosition, ScheduleTiming } from '../../../services/schedules/port/schedules.ts'
 import {
   changeSchedule,
   getSchedule,
@@ -218,9 +218,9 @@ export const SCHEDULE_ENDPOINTS: readonly Endpoint[] = [
     handle: async ({ env: exchange, req }) => {
       const { topic } = req.valid('param')
       const { limit = LIST_LIMIT.default, pageToken, encoded = false, complete } = req.valid('query')
-      const place =
+      const position =
         pageToken === undefined ? '0 0' : decodePageToken(pageToken, /^\d{1,15}(?: \d{1,15}){1,2}$/)
-      const from = place.split(' ').map(Number) as unknown as ListPlace
+      const from = position.split(' ').map(Number) as unknown as ListPosition
       const { items, next, ...status } = await listSchedules(exchange, topic, {
         from,
         limit,

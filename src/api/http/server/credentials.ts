@@ -6,7 +6,7 @@ import { KEY_TEXT } from '../../../services/access/keys.ts'
 import { TOKEN_TEXT } from '../../../services/access/tokens.ts'
 import type { Caller } from '../../service/caller.ts'
 import { certificateOf } from '../../service/client-certificate.ts'
-import { admit, type Terms } from '../../service/gate.ts'
+import { admit, type Policy } from '../../service/gate.ts'
 import { loginOf, ticketOf } from './browser-credentials.ts'
 import { withoutPort } from './client-address.ts'
 import type { RequestHead } from './request.ts'
@@ -71,7 +71,7 @@ function isFromOtherPage({ headers: { origin, host, 'sec-fetch-site': site } }: 
 }
 
 /** Authenticates an HTTP request, and checks its caller's rights and rate limits. Returns a promise only if it has to wait. */
-export function admitRequest(caller: Caller, request: RequestHead, terms: Terms): Promise<void> | undefined {
+export function admitRequest(caller: Caller, request: RequestHead, terms: Policy): Promise<void> | undefined {
   return admit(caller, new RequestCredentials(request, caller.address, caller.ports.cluster.clusterId), terms)
 }
 

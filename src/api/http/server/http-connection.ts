@@ -27,9 +27,9 @@ export class AccountedResponse<
   account: ConnectionAccount | undefined
 
   override write(data: string | Uint8Array, ...rest: unknown[]): boolean {
-    const hasRoom = super.write(data, ...(rest as []))
+    const isWritable = super.write(data, ...(rest as []))
     this.account?.wrote(data)
-    return hasRoom
+    return isWritable
   }
 
   override end(data?: unknown, ...rest: unknown[]): this {
@@ -59,13 +59,13 @@ export class ConnectionTracker {
   readonly #ignoring = new WeakSet<Duplex>()
   readonly #responseStallMs: number
   readonly #pools: Pools
-  readonly #placeOf: (socket: Socket) => Claim
+  readonly #claimOf: (socket: Socket) => Claim
   readonly #pauses = new PauseDetector(SWEEP_GAP_MS_MAX, performance.now())
 
-  constructor(responseStallMs: number, pools: Pools, placeOf: (socket: Socket) => Claim) {
+  constructor(responseStallMs: number, pools: Pools, claimOf: (socket: Socket) => Claim) {
     this.#responseStallMs = responseStallMs
     this.#pools = pools
-    this.#placeOf = placeOf
+    this.#claimOf = claimOf
   }
 
   /** A socket and its `PacedSocket` have an account each, because each has its own unsent bytes. */
@@ -97,7 +97,7 @@ export class ConnectionTracker {
 
   #open(socket: Socket): Connection {
     const connection: Connection = {
-      account: new ConnectionAccount(socket, this.#pools, this.#placeOf(socket)),
+      account: new ConnectionAccount(socket, this.#pools, this.#claimOf(socket)),
       pending: new Set(),
       latest: undefined,
       drain: new DrainMonitor(socketOf(socket)),

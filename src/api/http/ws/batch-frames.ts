@@ -67,7 +67,7 @@ function recordFrames(topicName: string, chunk: Chunk, batch: CommittedBatch): E
   return encodedOnce(batch, 'recordFrames', () => {
     const lines = batchLines(topicName, chunk.partition, batch)
     const lengths = lines.map((line) => Buffer.byteLength(line))
-    const { bytes, starts } = roomFor(lengths)
+    const { bytes, starts } = allocateFrames(lengths)
     for (const [index, line] of lines.entries()) {
       bytes.write(line, writeHeader(bytes, starts[index] ?? 0, 'text', lengths[index] ?? 0), 'utf8')
     }
@@ -88,7 +88,7 @@ function valueFrames(batch: CommittedBatch): EncodedBatch {
 }
 
 function encodeValues(records: readonly StoredRecord[]): EncodedBatch {
-  const { bytes, starts } = roomFor(records.map((record) => record.value.byteLength))
+  const { bytes, starts } = allocateFrames(records.map((record) => record.value.byteLength))
   for (const [index, record] of records.entries()) copyValue(bytes, starts[index] ?? 0, record)
   return { bytes, starts }
 }
@@ -98,7 +98,7 @@ function copyValue(bytes: Buffer, at: number, record: StoredRecord): void {
   asBuffer(record.value).copy(bytes, payloadAt)
 }
 
-function roomFor(payloadLengths: readonly number[]): EncodedBatch {
+function allocateFrames(payloadLengths: readonly number[]): EncodedBatch {
   const starts = new Uint32Array(payloadLengths.length)
   let total = 0
   for (const [index, length] of payloadLengths.entries()) {

@@ -25,7 +25,7 @@ export interface ConfigEdit {
 /** The explicitly set configs of a resource, by name. Those left at their defaults are absent. */
 export type ConfigValues = ReadonlyMap<string, string>
 
-export function wholeConfig(type: 'int' | 'long', min: number): ConfigKind {
+export function integerConfig(type: 'int' | 'long', min: number): ConfigKind {
   const max = type === 'int' ? 2n ** 31n - 1n : BigInt(LONG_MAX)
   return {
     type,
@@ -34,7 +34,7 @@ export function wholeConfig(type: 'int' | 'long', min: number): ConfigKind {
   }
 }
 
-export function wordConfig(type: 'string' | 'list' | 'boolean', ...words: string[]): ConfigKind {
+export function enumConfig(type: 'string' | 'list' | 'boolean', ...words: string[]): ConfigKind {
   return { type, allowed: words.join(' or '), accepts: (text) => words.includes(text) }
 }
 

@@ -1,6 +1,6 @@
 import { inSyncNeeded, majority } from '../../../base/majority.ts'
 import { isCompacted, TOPIC_SETTINGS, type TopicConfig } from '../../../base/topic-settings.ts'
-import { LONG_MAX, wholeConfig, wordConfig, type ConfigKind, type ConfigValues } from './config-values.ts'
+import { LONG_MAX, integerConfig, enumConfig, type ConfigKind, type ConfigValues } from './config-values.ts'
 
 /** The properties of a topic that determine its Kafka settings. */
 export interface TopicShape {
@@ -27,9 +27,9 @@ export interface TopicConfigRow {
 /** The size of a Kafka batch's offset and length fields. Kafka's default `max.message.bytes` is 1 MiB plus this much. */
 export const BATCH_PREFIX_BYTES = 12
 
-const int = (min: number) => wholeConfig('int', min)
-const long = (min: number) => wholeConfig('long', min)
-const flag = wordConfig('boolean', 'true', 'false')
+const int = (min: number) => integerConfig('int', min)
+const long = (min: number) => integerConfig('long', min)
+const flag = enumConfig('boolean', 'true', 'false')
 const ratio: ConfigKind = {
   type: 'double',
   allowed: 'a number from 0 to 1',
@@ -97,7 +97,7 @@ export const TOPIC_CONFIGS: ReadonlyMap<string, TopicConfigRow> = new Map(
           : null,
     },
     'cleanup.policy': {
-      kind: wordConfig('list', 'compact', 'delete'),
+      kind: enumConfig('list', 'compact', 'delete'),
       field: 'cleanup',
       read: ({ config }) =>
         [isCompacted(config) && 'compact', config.cleanup.endsWith('delete') && 'delete']
@@ -121,14 +121,14 @@ export const TOPIC_CONFIGS: ReadonlyMap<string, TopicConfigRow> = new Map(
         String(Math.max(config.recordBytesMax, TOPIC_SETTINGS.recordBytesMax.default) + BATCH_PREFIX_BYTES),
     },
     'message.timestamp.type': {
-      kind: wordConfig('string', 'CreateTime', 'LogAppendTime'),
+      kind: enumConfig('string', 'CreateTime', 'LogAppendTime'),
       read: () => 'CreateTime',
     },
 
     'compression.gzip.level': ignored(int(-1), -1),
     'compression.lz4.level': ignored(int(1), 9),
     'compression.type': ignored(
-      wordConfig('string', 'uncompressed', 'zstd', 'lz4', 'snappy', 'gzip', 'producer'),
+      enumConfig('string', 'uncompressed', 'zstd', 'lz4', 'snappy', 'gzip', 'producer'),
       'producer',
     ),
     'compression.zstd.level': ignored(int(-131_072), 3),

@@ -21,7 +21,7 @@ import { eachItem } from './each-item.ts'
 import { editTopicConfig, KAFKA_TOPIC } from './topic-config.ts'
 import { checkDescribedCount, topicConfigEntries } from './topic-resource.ts'
 
-type AskedTopic = Request<'CreateTopics'>['topics'][number]
+type RequestedTopic = Request<'CreateTopics'>['topics'][number]
 
 /** The partition count or replication factor with which a client asks for the broker's default. */
 const UNSET = -1
@@ -38,7 +38,7 @@ const createTopics = kafkaApi('CreateTopics', {
   reject: ({ topics }, failure) => ({ topics: topics.map(({ name }) => ({ name, ...failure })) }),
 })
 
-async function create(asked: AskedTopic, admin: AdminRequest, call: KafkaCall) {
+async function create(asked: RequestedTopic, admin: AdminRequest, call: KafkaCall) {
   const { caller } = call
   const { name } = asked
   caller.authorize({ rule: 'manage', topic: name })
@@ -66,7 +66,7 @@ async function create(asked: AskedTopic, admin: AdminRequest, call: KafkaCall) {
   }
 }
 
-function countedLayout({ numPartitions, replicationFactor }: AskedTopic, { options }: KafkaCall) {
+function countedLayout({ numPartitions, replicationFactor }: RequestedTopic, { options }: KafkaCall) {
   if (replicationFactor !== UNSET && (replicationFactor < 1 || replicationFactor > REPLICATION_FACTOR_MAX))
     throw new KafkaError(
       'INVALID_REPLICATION_FACTOR',
@@ -78,7 +78,7 @@ function countedLayout({ numPartitions, replicationFactor }: AskedTopic, { optio
   }
 }
 
-function assignedLayout({ numPartitions, replicationFactor, assignments }: AskedTopic, call: KafkaCall) {
+function assignedLayout({ numPartitions, replicationFactor, assignments }: RequestedTopic, call: KafkaCall) {
   if (numPartitions !== UNSET || replicationFactor !== UNSET)
     throw new KafkaError(
       'INVALID_REQUEST',

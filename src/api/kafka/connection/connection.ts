@@ -6,7 +6,7 @@ import { plainAddress } from '../../../base/pools/holder.ts'
 import type { Claim } from '../../../base/pools/pool.ts'
 import { auditError } from '../../service/audit.ts'
 import { Caller, ClientGone, ELEMENTS_PER_TURN, newRequestId } from '../../service/caller.ts'
-import { chargeFailure, strangersTurn } from '../../service/gate.ts'
+import { chargeFailure, paceUnauthenticated } from '../../service/gate.ts'
 import { ConnectionAccount } from '../../service/resources/connection-account.ts'
 import { draining, REQUESTS_PER_ITERATION, type ApiService } from '../../service/service.ts'
 import { apiKeysOf } from '../cluster/api-versions.ts'
@@ -24,7 +24,7 @@ import { REPORTS, type ReportQueues } from './reports.ts'
 
 const LIMITS = {
   known: { frameBytes: 32 * 1024 * 1024, elements: 65_536 },
-  stranger: { frameBytes: 64 * 1024, elements: 256 },
+  unauthenticated: { frameBytes: 64 * 1024, elements: 256 },
 }
 /** Limits on a connection's concurrent Produce requests. Further ones wait: TCP backpressure is cheaper than returning errors. */
 const RUNNING_MAX = 64
@@ -77,10 +77,10 @@ export class KafkaConnection implements KafkaClient {
   #wake: (() => void) | undefined
   #answerBare: ((frame: Buffer) => Promise<Buffer>) | undefined
 
-  constructor(socket: Socket, place: Claim, parts: ConnectionParts) {
+  constructor(socket: Socket, claim: Claim, parts: ConnectionParts) {
     this.#socket = socket
     this.#parts = parts
-    const account = new ConnectionAccount(socket, parts.service.pools, place)
+    const account = new ConnectionAccount(socket, parts.service.pools, claim)
     const address = plainAddress(socket.remoteAddress ?? '')
     const arrival = {
       requestId: newRequestId(),
@@ -104,7 +104,7 @@ export class KafkaConnection implements KafkaClient {
     socket.on('error', () => socket.destroy())
     socket.on('timeout', () => this.#onIdle())
     socket.once('close', () => this.#onClose())
-    socket.setTimeout(parts.options.strangerIdleMs).resume()
+    socket.setTimeout(parts.options.unauthenticatedIdleMs).resume()
   }
 
   state<State extends object>(kind: new () => State): State {
@@ -179,12 +179,12 @@ export class KafkaConnection implements KafkaClient {
 
   async #meet(): Promise<unknown> {
     const refusal = await this.#identity.identify()
-    if (!this.#identity.isKnown) await strangersTurn(this.#parts.service, this.#caller)
+    if (!this.#identity.isKnown) await paceUnauthenticated(this.#parts.service, this.#caller)
     return this.#identity.isKnown ? undefined : refusal
   }
 
   get #limits() {
-    return this.#identity.isKnown ? LIMITS.known : LIMITS.stranger
+    return this.#identity.isKnown ? LIMITS.known : LIMITS.unauthenticated
   }
 
   #isAllowed(length: number): boolean {
@@ -280,8 +280,8 @@ export class KafkaConnection implements KafkaClient {
     const running = this.#running
     if (this.#socket.writableNeedDrain) return false
     if (running.length === 0) return true
-    const hasRoom = running.length < RUNNING_MAX && this.#runningBytes < RUNNING_BYTES_MAX
-    return isPipelined && running[0]!.isPipelined && hasRoom
+    const hasCapacity = running.length < RUNNING_MAX && this.#runningBytes < RUNNING_BYTES_MAX
+    return isPipelined && running[0]!.isPipelined && hasCapacity
   }
 
   /** Returns a promise to wait for if the caller is over a rate limit. As in Kafka, it is delayed instead of getting an error. */

@@ -2,7 +2,7 @@ import type { Socket } from 'node:net'
 import { hasCode } from '../../../base/errors.ts'
 import { isLocalConnection } from '../../../base/listener/raw-socket.ts'
 import type { PresentedCredentials } from '../../../services/access/authenticator.ts'
-import { ANONYMOUS, isStranger } from '../../../services/access/principal.ts'
+import { ANONYMOUS, isUnauthenticated } from '../../../services/access/principal.ts'
 import type { Caller } from '../../service/caller.ts'
 import { certificateOf } from '../../service/client-certificate.ts'
 import { admit } from '../../service/gate.ts'
@@ -65,7 +65,7 @@ export class ConnectionIdentity {
       // Watch the credentials for expiry and revocation even if `admit` threw, because it may already have changed the principal.
       this.#stopWatching?.()
       this.#stopWatching = undefined
-      if (!this.#isClosed && !isStranger(caller.principal))
+      if (!this.#isClosed && !isUnauthenticated(caller.principal))
         this.#stopWatching = caller.watch(KNOWN, { end: this.#onEnded })
     }
   }

@@ -1,9 +1,9 @@
 // ConsumerGroupHeartbeat and ConsumerGroupDescribe: the protocol of KIP-848.
 import { randomUUID } from 'node:crypto'
-import { RegexMistake } from '../../../base/filter/name-regex.ts'
+import { RegexSyntaxError } from '../../../base/filter/name-regex.ts'
 import { ASSIGNORS, type NamedPartitions } from '../../../services/groups/port/kafka-consumers.ts'
 import { describeConsumerGroup } from '../../service/groups/kafka-consumer-admin.ts'
-import { beatAsConsumer, leaveAsConsumer } from '../../service/groups/kafka-consumers.ts'
+import { heartbeatAsConsumer, leaveAsConsumer } from '../../service/groups/kafka-consumers.ts'
 import { groupOperations } from '../cluster/operations.ts'
 import { kafkaApi, type KafkaCall } from '../handler.ts'
 import { kafkaTopicId, topicOfKafkaId } from '../topic-ids.ts'
@@ -69,7 +69,7 @@ const consumerGroupHeartbeat = kafkaApi('ConsumerGroupHeartbeat', {
       rebalanceMs: rebalanceTimeoutMs < 0 ? undefined : rebalanceTimeoutMs,
     }
     const beat = { ...id, protocol: 'consumer', epoch, changes, owned: await ownedBy(request, call) } as const
-    const state = unlessRejected(await beatAsConsumer(caller, groupId, beat).catch(explainRegex))
+    const state = unlessRejected(await heartbeatAsConsumer(caller, groupId, beat).catch(explainRegex))
     const owned = new Map(state.assignment.map(({ topicId, partitions }) => [topicId, partitions]))
     // Clients ignore an unchanged assignment. Sending it every time makes up for any response that was lost.
     const topicPartitions = state.topics
@@ -86,7 +86,7 @@ const consumerGroupHeartbeat = kafkaApi('ConsumerGroupHeartbeat', {
 })
 
 function explainRegex(error: unknown): never {
-  if (!(error instanceof RegexMistake)) throw error
+  if (!(error instanceof RegexSyntaxError)) throw error
   throw new KafkaError(
     'INVALID_REGULAR_EXPRESSION',
     `The pattern of topics cannot be used: ${error.message}.`,

@@ -1,5 +1,5 @@
 import type { GroupId } from '../../../base/ids.ts'
-import { OneAtATime } from '../../../base/time/one-at-a-time.ts'
+import { SerialQueue } from '../../../base/time/serial-queue.ts'
 import { KAFKA_ERROR, type KafkaFailure } from '../wire/errors.ts'
 
 export type PartitionOutcome =
@@ -32,7 +32,7 @@ const BEHIND_FAILURE = {
  * defeats deduplication, and resend batches that may already have been stored.
  */
 export class BatchOutcomes {
-  readonly #requests = new OneAtATime()
+  readonly #requests = new SerialQueue()
   /** For each partition whose last batch failed, how many later batches may still be in flight behind it. */
   readonly #followers = new Map<GroupId, number>()
 

@@ -8,7 +8,7 @@ import {
   readShareOffsets,
   seekShareQueue,
 } from '../../service/groups/kafka-consumer-admin.ts'
-import { beatAsConsumer, leaveAsConsumer } from '../../service/groups/kafka-consumers.ts'
+import { heartbeatAsConsumer, leaveAsConsumer } from '../../service/groups/kafka-consumers.ts'
 import { findOffsetTopics } from '../../service/groups/kafka-offsets.ts'
 import { eachItem } from '../admin/each-item.ts'
 import { describeConsumersApi, MEMBER_EPOCH } from '../groups/consumers.ts'
@@ -40,7 +40,7 @@ const shareGroupHeartbeat = kafkaApi('ShareGroupHeartbeat', {
     const topicNames = subscribedTopicNames ?? undefined
     const changes = { clientId, clientHost: `/${caller.address}`, rack: rackId ?? undefined, topicNames }
     const state = unlessRejected(
-      await beatAsConsumer(caller, groupId, { protocol: 'share', member: memberId, epoch, changes }),
+      await heartbeatAsConsumer(caller, groupId, { protocol: 'share', member: memberId, epoch, changes }),
     )
     const topicPartitions = state.topics.map((topic) => ({
       topicId: kafkaTopicId(topic),

@@ -1,4 +1,4 @@
-import { compileNameRegex, RegexMistake } from '../../../base/filter/name-regex.ts'
+import { compileNameRegex, RegexSyntaxError } from '../../../base/filter/name-regex.ts'
 import { FilterSteps, TooManySteps } from '../../../base/filter/steps.ts'
 import type {
   TransactionStatus,
@@ -108,7 +108,7 @@ function withRegexErrors<Result>(run: () => Result): Result {
   try {
     return run()
   } catch (error) {
-    if (!(error instanceof RegexMistake || error instanceof TooManySteps)) throw error
+    if (!(error instanceof RegexSyntaxError || error instanceof TooManySteps)) throw error
     throw new KafkaError(
       'INVALID_REGULAR_EXPRESSION',
       'The pattern is not valid, or takes too long to match.',

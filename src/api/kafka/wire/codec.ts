@@ -32,7 +32,7 @@ function fixed<Value>(
     zero,
     read: (reader) => read(reader.bytes, reader.take(size)),
     write(writer, value) {
-      const at = writer.room(size)
+      const at = writer.reserve(size)
       write(writer.bytes, value, at)
     },
   }
@@ -104,7 +104,7 @@ const STRING: Content<string> = {
     return text
   },
   write(writer, text, length) {
-    const at = writer.room(length)
+    const at = writer.reserve(length)
     writer.bytes.write(text, at)
   },
 }

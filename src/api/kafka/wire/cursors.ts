@@ -42,7 +42,7 @@ export class WireReader {
 
 /** Collects a frame as a list of chunks. */
 export class WireWriter {
-  /** The current output buffer. Access it only after calling `room`, which may replace it. */
+  /** The current output buffer. Access it only after calling `reserve`, which may replace it. */
   bytes = Buffer.allocUnsafe(FIRST_BUFFER_BYTES)
   length = 0
   /** How many of the bytes written so far are error messages. */
@@ -52,7 +52,7 @@ export class WireWriter {
   #at = 0
 
   /** Reserves `length` bytes of output, and returns the position in `bytes` at which to write them. */
-  room(length: number): number {
+  reserve(length: number): number {
     if (this.#at + length > this.bytes.length) {
       this.#endChunk()
       this.bytes = Buffer.allocUnsafe(Math.max(length, Math.min(4 * this.bytes.length, BUFFER_BYTES_MAX)))
@@ -64,7 +64,7 @@ export class WireWriter {
 
   put(bytes: Uint8Array): void {
     if (bytes.length < SHARED_BYTES_MIN) {
-      const at = this.room(bytes.length)
+      const at = this.reserve(bytes.length)
       return this.bytes.set(bytes, at)
     }
     this.#endChunk()
@@ -74,7 +74,7 @@ export class WireWriter {
 
   uvarint(value: number): void {
     do {
-      const at = this.room(1)
+      const at = this.reserve(1)
       this.bytes[at] = (value & 127) | (value > 127 ? 128 : 0)
       value >>>= 7
     } while (value > 0)

@@ -76,7 +76,7 @@ export class MessageCodec<Name extends ApiName, Of extends Side> {
   /** Returns the chunks of a whole frame, which begins with its length. */
   write(head: Partial<FrameHead>, message: Sparse<Decoded<Name, Of>>): Uint8Array[] {
     const writer = new WireWriter()
-    writer.room(4)
+    writer.reserve(4)
     HEADS[this.#side].write(writer, head)
     if (this.#hasHeadTags) HEAD_TAGS.write(writer, {})
     this.body.write(writer, message)

@@ -1,5 +1,5 @@
 import { hasCode, SynodError, withSideEffects } from '../../../base/errors.ts'
-import type { LightAbort } from '../../../base/time/light-abort.ts'
+import type { LightAbortController } from '../../../base/time/light-abort.ts'
 import type { Topic } from '../../../base/topic.ts'
 import type {
   Fetched,
@@ -22,7 +22,7 @@ export const RELEASE_DELAY_MS = 1_000
 
 export interface DeliveryRequest extends Omit<FetchRequest, 'reserve'> {
   /** Cancels the fetch. It is aborted when the client disconnects, the caller loses its right, or the broker shuts down. */
-  readonly signal: LightAbort
+  readonly signal: LightAbortController
   /** Where the group starts if this fetch creates it. Default: earliest. */
   readonly from: string | undefined
   /** Whether this fetch may create the group if it does not exist. */

@@ -7,7 +7,7 @@ import {
 } from '../../../services/groups/port/kafka.ts'
 import { auditSuccess } from '../audit.ts'
 import type { Caller } from '../caller.ts'
-import { kafkaGroupRef, payForGroupData } from './kafka-members.ts'
+import { kafkaGroupRef, chargeGroupData } from './kafka-members.ts'
 import { groupChange } from './kafka-offsets.ts'
 
 /** Lists the Kafka groups that the caller may see. `includes` chooses the shards to query, given the brokers that replicate each. */
@@ -17,14 +17,14 @@ export async function visibleKafkaGroups(
 ): Promise<KafkaGroupSummary[]> {
   caller.authorize({ rule: 'known' })
   const all = await caller.ports.kafkaGroups.list({ includes, holder: caller.meter.holder })
-  payForGroupData(caller, all)
+  chargeGroupData(caller, all)
   return all.filter((group) => maySee(caller, group))
 }
 
 /** Describes a Kafka group. Throws 'forbidden' if the caller may not see it, whether or not it exists. */
 export async function findKafkaGroup(caller: Caller, name: string): ReturnType<KafkaGroups['describe']> {
   const result = await caller.ports.kafkaGroups.describe(kafkaGroupRef(caller, name))
-  payForGroupData(caller, result)
+  chargeGroupData(caller, result)
   if (!maySee(caller, { name, groups: [], ...result })) caller.authorize({ rule: 'join', group: name })
   return result
 }

@@ -14,7 +14,7 @@ import type { Caller } from '../caller.ts'
 import { retryFor } from '../log-reads.ts'
 import { findTopic } from '../topics.ts'
 import { authorizeGroupChange, findKafkaGroup } from './kafka-admin.ts'
-import { kafkaGroupRef, payForGroupData } from './kafka-members.ts'
+import { kafkaGroupRef, chargeGroupData } from './kafka-members.ts'
 import { groupChange } from './kafka-offsets.ts'
 import { resolvePositions } from './lookup.ts'
 import { authorizeOutflow } from './outflow.ts'
@@ -27,7 +27,7 @@ export async function describeConsumerGroup(caller: Caller, name: string, protoc
   const summary = await findKafkaGroup(caller, name)
   if (isKafkaRejection(summary)) return summary
   const found = await caller.ports.kafkaConsumers.describe(kafkaGroupRef(caller, name), protocol)
-  payForGroupData(caller, found)
+  chargeGroupData(caller, found)
   if (isKafkaRejection(found)) return found
   const maySee = (topic: string) => permits(caller.principal.grants, 'see-topic', { topic })
   const members = found.members.map((member) => ({

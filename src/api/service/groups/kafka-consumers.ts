@@ -22,7 +22,7 @@ import {
 import { auditSuccess } from '../audit.ts'
 import type { Caller } from '../caller.ts'
 import { findTopics } from '../topics.ts'
-import { kafkaGroupRef, payForGroupData } from './kafka-members.ts'
+import { kafkaGroupRef, chargeGroupData } from './kafka-members.ts'
 import { groupChange } from './kafka-offsets.ts'
 import { consumeNeed, createOnFirstUse } from './lookup.ts'
 import { topicsMatching } from './topic-regex.ts'
@@ -43,7 +43,7 @@ export function authorizeMember(caller: Caller, group: string, member: string): 
 }
 
 /** Handles a member's heartbeat. Its topics are looked up and authorized each time, to notice new, grown and deleted topics. */
-export async function beatAsConsumer(
+export async function heartbeatAsConsumer(
   caller: Caller,
   group: string,
   { changes, ...beat }: ConsumerHeartbeat,
@@ -54,7 +54,7 @@ export async function beatAsConsumer(
   const profile = changedProfile(beat.epoch === 0 ? undefined : known.member?.profile, changes)
   const topics = await subscribedTopics(caller, group, profile)
   caller.meter.payPartitions(topics.length)
-  if (payForGroupData(caller, [known, beat, profile]) > KAFKA_GROUP_LIMITS.groupBytes)
+  if (chargeGroupData(caller, [known, beat, profile]) > KAFKA_GROUP_LIMITS.groupBytes)
     throw new SynodError('invalid-field', `The heartbeat to group '${group}' is too large.`)
   const state = await kafkaConsumers.heartbeat(
     ref,
@@ -62,7 +62,7 @@ export async function beatAsConsumer(
     topics,
   )
   if (isKafkaRejection(state)) return state
-  payForGroupData(caller, state)
+  chargeGroupData(caller, state)
   caller.meter.payScan(topics.reduce((sum, { partitions }) => sum + partitions.length, 0))
   const [created, queues] = [new Set(state.created), new Set(known.queues)]
   for (const topic of topics) {

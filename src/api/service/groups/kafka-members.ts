@@ -28,7 +28,7 @@ export function kafkaGroupRef(caller: Caller, name: string): KafkaGroupRef {
 }
 
 /** Charges the caller for data sent to or from a coordinator, and returns its size. */
-export function payForGroupData(caller: Caller, data: object): number {
+export function chargeGroupData(caller: Caller, data: object): number {
   const byteCount = Buffer.byteLength(JSON.stringify(data))
   caller.meter.pay('requestsPerSecond', Math.floor(byteCount / BYTES_PER_REQUEST))
   return byteCount
@@ -75,7 +75,7 @@ export function leaveKafkaGroup(caller: Caller, name: string, members: readonly 
 function memberRef(caller: Caller, name: string, request: object, bytesMax: number): KafkaGroupRef {
   caller.authorize({ rule: 'join', group: name })
   const ref = kafkaGroupRef(caller, name)
-  if (payForGroupData(caller, request) <= bytesMax) return ref
+  if (chargeGroupData(caller, request) <= bytesMax) return ref
   throw new SynodError('invalid-field', `The request to group '${name}' has more than ${bytesMax} bytes.`)
 }
 
@@ -88,7 +88,7 @@ async function waiting<Result extends object>(
   const { signal, release } = caller.interrupt({ rule: 'join', group }, left)
   try {
     const result = await run({ signal, pay: () => caller.meter.pay('requestsPerSecond', SMALL_COST) })
-    payForGroupData(caller, result)
+    chargeGroupData(caller, result)
     return result
   } finally {
     release()

@@ -10,7 +10,7 @@ import {
 import { auditSuccess, isDenial, type AuditSubject } from '../audit.ts'
 import type { Caller } from '../caller.ts'
 import { findTopics } from '../topics.ts'
-import { kafkaGroupRef, payForGroupData } from './kafka-members.ts'
+import { kafkaGroupRef, chargeGroupData } from './kafka-members.ts'
 import { groupSegment } from './lookup.ts'
 import { authorizeOutflow } from './outflow.ts'
 
@@ -56,7 +56,7 @@ export async function commitKafkaOffsets(
   const ref = kafkaGroupRef(caller, group)
   for (const { topic } of topics) await authorizeOutflow(caller, { ...ref, topic })
   const stored = { ...commit, topics: topics.map(({ topic, offsets }) => [topic.name, offsets]) }
-  if (payForGroupData(caller, stored) > KAFKA_GROUP_LIMITS.groupBytes)
+  if (chargeGroupData(caller, stored) > KAFKA_GROUP_LIMITS.groupBytes)
     return { rejected: 'INVALID_COMMIT_OFFSET_SIZE' }
   const result = await caller.ports.kafkaGroups.commit(ref, {
     ...commit,
@@ -79,7 +79,7 @@ export async function fetchKafkaOffsets(
 ): ReturnType<KafkaGroups['offsets']> {
   for (const topic of topics ?? []) caller.authorize({ rule: NEEDS.read, topic: topic.name, group })
   const result = await caller.ports.kafkaGroups.offsets(kafkaGroupRef(caller, group), topics)
-  payForGroupData(caller, result)
+  chargeGroupData(caller, result)
   if (isKafkaRejection(result)) return result
   const { grants } = caller.principal
   const visible = result.topics.filter(({ topic }) => permits(grants, NEEDS.read, { topic, group }))

@@ -8,7 +8,7 @@ import {
   groupDifferences,
   type GroupConfig,
   type GroupMode,
-  type LeaseTerms,
+  type LeaseSettings,
 } from '../../../services/groups/port/settings.ts'
 import type { GroupInfo, GroupPosition } from '../../../services/groups/port/status.ts'
 import { parseSelection, type Selection } from '../../../services/log/port/selection.ts'
@@ -50,7 +50,7 @@ export interface GroupTarget {
   readonly selection: Selection | undefined
   readonly member: string | undefined
   readonly isResumed: boolean
-  readonly terms: LeaseTerms
+  readonly terms: LeaseSettings
 }
 
 /** Percent-encodes a group's name for a URL path that people may paste into a shell. */

@@ -10,7 +10,7 @@ import {
   type MemberCommit,
   type MemberListener,
 } from '../../../services/groups/port/groups.ts'
-import type { LeaseTerms } from '../../../services/groups/port/settings.ts'
+import type { LeaseSettings } from '../../../services/groups/port/settings.ts'
 import type { RecordId } from '../../../services/groups/port/status.ts'
 import { progressOf, type ReadProgress } from '../read/subscription.ts'
 import { AssignmentReader, type AssignedPosition } from './assignment-reader.ts'
@@ -207,7 +207,7 @@ export class OrderedConsumer implements ModeConsumer, MemberListener {
     this.#worker.report({ type: 'revoked', partitions: claims.map(claimOf), reason })
   }
 
-  configured({ paused, ...terms }: LeaseTerms & { readonly paused: boolean }): void {
+  configured({ paused, ...terms }: LeaseSettings & { readonly paused: boolean }): void {
     this.#isPaused = paused
     this.#updateReader()
     this.#worker.setTerms(terms)

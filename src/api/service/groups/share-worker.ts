@@ -1,6 +1,6 @@
 import { hasCode, SynodError } from '../../../base/errors.ts'
 import type { Claim } from '../../../base/pools/pool.ts'
-import { LightAbort, type WaitSignal } from '../../../base/time/light-abort.ts'
+import { LightAbortController, type WaitSignal } from '../../../base/time/light-abort.ts'
 import type { Topic } from '../../../base/topic.ts'
 import type { Fetched, Settlement } from '../../../services/groups/port/groups.ts'
 import { GROUP_LIMITS } from '../../../services/groups/port/settings.ts'
@@ -12,7 +12,7 @@ import { createShareQueue } from './kafka-consumers.ts'
 import { consumeNeed } from './lookup.ts'
 
 /** This many leased records count as one reader against the broker's limit on partition readers: they use about as much memory. */
-const RECORDS_PER_PLACE = 50
+const RECORDS_PER_POOL_SLOT = 50
 const WAIT_MS_MAX = 30_000
 const BYTES_MAX = 16 * 1024 * 1024
 /**
@@ -41,7 +41,7 @@ export interface ShareLimits {
 
 export type ShareOutcome = ShareSource & ({ readonly fetched: Fetched } | { readonly error: unknown })
 
-class NoRoom extends Error {}
+class NoCapacity extends Error {}
 
 /** Consumes from the queues of one share group. The client identifies records by offset, so this class keeps the delivery tokens. */
 export class ShareWorker {
@@ -52,7 +52,7 @@ export class ShareWorker {
   readonly #name: string
   /** The deliveries that the client has not acknowledged yet, by topic id. */
   readonly #held = new Map<string, { readonly topic: Topic; readonly deliveries: HeldDeliveries }>()
-  readonly #places: Claim
+  readonly #claim: Claim
   #turn = 0
   /** How many topics had records in the last fetch. The fetch limits are divided by this, so idle topics do not slow a busy one. */
   #busyCount = Infinity
@@ -63,7 +63,7 @@ export class ShareWorker {
     this.#caller = caller
     this.#group = group
     this.#name = name.replace(/[^ -~]/g, '?').slice(0, GROUP_LIMITS.memberBytes)
-    this.#places = caller.account.take('readers', 1)
+    this.#claim = caller.account.take('readers', 1)
   }
 
   /** Leases records of several topics. It waits only if none has any, and leaves out the topics that have nothing to report. */
@@ -96,9 +96,9 @@ export class ShareWorker {
       recordCount += deliveries.recordCount
       if (deliveries.recordCount === 0) this.#held.delete(id)
     }
-    const more = 1 + partitionCount + Math.floor(recordCount / RECORDS_PER_PLACE) - this.#places.amount
-    if (more > 0) this.#caller.account.grow(this.#places, more)
-    else this.#places.give(-more)
+    const more = 1 + partitionCount + Math.floor(recordCount / RECORDS_PER_POOL_SLOT) - this.#claim.amount
+    if (more > 0) this.#caller.account.grow(this.#claim, more)
+    else this.#claim.give(-more)
   }
 
   holds(topic: Topic, record: RecordId): boolean {
@@ -137,7 +137,7 @@ export class ShareWorker {
     })
     this.#isEnded = true
     this.#held.clear()
-    this.#places.release()
+    this.#claim.release()
     // If a settlement fails, its lease expires.
     await Promise.allSettled(settling)
   }
@@ -148,7 +148,7 @@ export class ShareWorker {
     const waitMs = Math.min(limits.waitMs, WAIT_MS_MAX)
     const partCount = Math.min(sources.length, this.#busyCount)
     const share = (total: number) => Math.max(1, Math.floor(total / partCount))
-    const aborts = sources.map(() => new LightAbort())
+    const aborts = sources.map(() => new LightAbortController())
     const stop = () => aborts.forEach((abort) => abort.abort())
     const outcomes: ShareOutcome[] = []
     let [recordCount, byteCount, busyCount] = [0, 0, 0]
@@ -157,7 +157,7 @@ export class ShareWorker {
       if (delivery === undefined) return
       this.#busyCount = ++busyCount
       const isFull = recordCount + records.length > recordsMax || byteCount >= bytesMax
-      if (this.#isEnded || signal.aborted || (isFull && recordCount > 0)) throw new NoRoom()
+      if (this.#isEnded || signal.aborted || (isFull && recordCount > 0)) throw new NoCapacity()
       recordCount += records.length
       for (const { record } of records) byteCount += record.value.length
       const ids = records.map(({ partition, record: { offset } }) => ({ partition, offset }))
@@ -171,7 +171,7 @@ export class ShareWorker {
     const fetching = sources.map(async (source, index) => {
       const request = { limit: share(recordsMax), bytesMax: share(bytesMax), waitMs, signal: aborts[index]! }
       await this.#fetchFrom(source, request, (fetched) => take(source, fetched)).catch((error: unknown) => {
-        if (!(error instanceof NoRoom)) outcomes.push({ ...source, error })
+        if (!(error instanceof NoCapacity)) outcomes.push({ ...source, error })
       })
     })
     await Promise.all(fetching)
@@ -181,7 +181,7 @@ export class ShareWorker {
 
   async #fetchFrom(
     { topic, partitions }: ShareSource,
-    limits: { limit: number; bytesMax: number; waitMs: number; signal: LightAbort },
+    limits: { limit: number; bytesMax: number; waitMs: number; signal: LightAbortController },
     take: (fetched: Fetched) => void,
   ): Promise<void> {
     const only = partitions.length < topic.partitions.length ? partitions : undefined

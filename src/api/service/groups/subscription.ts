@@ -14,11 +14,11 @@ import {
   type WorkerAck,
   type WorkerEnding,
   type WorkerLink,
-  type WorkerTerms,
+  type WorkerSettings,
 } from './worker.ts'
 
 /** The units of the reader pool charged per subscription. With its waiting fetch, it takes the memory of this many partition readers. */
-const READER_PLACES = 3
+const READER_COST = 3
 
 export interface WorkerState extends ReadProgress {
   readonly creditLeft: Credit
@@ -29,13 +29,13 @@ export interface WorkerState extends ReadProgress {
 /** One subscription to a consumer group, in either mode. Always call `end`. See docs/sessions.md. */
 export class GroupSubscription {
   readonly #worker: ConnectedWorker
-  #places: Claim | undefined
+  #claim: Claim | undefined
   #unwatch: (() => void) | undefined
   #mode: GroupMode | undefined
   #joining: Promise<void> | undefined
   #ending: Promise<void> | undefined
 
-  constructor(caller: Caller, link: WorkerLink, options: WorkerTerms) {
+  constructor(caller: Caller, link: WorkerLink, options: WorkerSettings) {
     this.#worker = new ConnectedWorker(caller, link, options)
   }
 
@@ -57,7 +57,7 @@ export class GroupSubscription {
         void this.end('detach')
       },
     })
-    this.#places = caller.account.take('readers', READER_PLACES)
+    this.#claim = caller.account.take('readers', READER_COST)
     const consumer: ModeConsumer = new (mode === 'queue' ? QueueConsumer : OrderedConsumer)(worker, target)
     worker.consumer = consumer
     await (this.#joining = consumer.join?.())
@@ -118,7 +118,7 @@ export class GroupSubscription {
     this.#mode = undefined
     this.stop()
     this.#unwatch?.()
-    this.#places?.release()
+    this.#claim?.release()
     worker.link.release()
     await Promise.allSettled([this.#joining, ...worker.pendingAcks])
     // Whatever cannot be given back now is freed when its lease expires.

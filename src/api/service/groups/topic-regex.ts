@@ -1,4 +1,4 @@
-import { compileNameRegex, RegexMistake } from '../../../base/filter/name-regex.ts'
+import { compileNameRegex, RegexSyntaxError } from '../../../base/filter/name-regex.ts'
 import { FilterSteps, TooManySteps } from '../../../base/filter/steps.ts'
 import { permits } from '../../../services/access/requirements.ts'
 import type { Caller } from '../caller.ts'
@@ -21,7 +21,7 @@ interface Matches extends Pick<Caller, 'principal'> {
 /** Caches each connection's matching topics, so that a heartbeat scans all topics again only if one was created or deleted. */
 const latest = new WeakMap<Caller, Matches>()
 
-/** The topics that the caller may read, and whose whole name the expression covers. Error: `RegexMistake`. */
+/** The topics that the caller may read, and whose whole name the expression covers. Error: `RegexSyntaxError`. */
 export async function topicsMatching(caller: Caller, regex: string): Promise<readonly string[]> {
   const { ports, principal, account, meter } = caller
   const changeCount = ports.topics.changeCount()
@@ -41,7 +41,7 @@ export async function topicsMatching(caller: Caller, regex: string): Promise<rea
       caller.checkConnected()
     }
   } catch (error) {
-    throw error instanceof TooManySteps ? new RegexMistake('it takes too long to match') : error
+    throw error instanceof TooManySteps ? new RegexSyntaxError('it takes too long to match') : error
   } finally {
     meter.payScan(stepCount / TOPIC_STEPS)
   }

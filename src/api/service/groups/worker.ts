@@ -7,7 +7,7 @@ import type {
   MemberListener,
   PartitionClaim,
 } from '../../../services/groups/port/groups.ts'
-import type { LeaseTerms } from '../../../services/groups/port/settings.ts'
+import type { LeaseSettings } from '../../../services/groups/port/settings.ts'
 import type { GroupPosition, RecordId } from '../../../services/groups/port/status.ts'
 import type { Caller } from '../caller.ts'
 import { retryFor, UNREADABLE_MS_MAX } from '../log-reads.ts'
@@ -45,7 +45,7 @@ export interface WorkerLink {
   /** The time since the client last sent anything. */
   readonly silentMs: number
   /** Backpressure: returns undefined if records can be sent now. Otherwise wait for the promise, and call it again. */
-  room(): Promise<void> | undefined
+  ready(): Promise<void> | undefined
   /** Sends records of one partition. `onReceived` is called, in order, with those that have reached the client. */
   send(
     records: readonly GroupRecord[],
@@ -116,7 +116,7 @@ export interface ModeConsumer {
   end(how: WorkerEnding): Promise<void>
 }
 
-export interface WorkerTerms {
+export interface WorkerSettings {
   readonly credit: Credit
   /** A record is acknowledged when the client has received it. */
   readonly isAutoAck: boolean
@@ -129,7 +129,7 @@ export class ConnectedWorker {
   readonly isAutoAck: boolean
   readonly pendingAcks = new Set<Promise<Acked>>()
   consumer: ModeConsumer | undefined
-  terms: LeaseTerms = { leaseMs: Infinity, timeoutMs: null }
+  terms: LeaseSettings = { leaseMs: Infinity, timeoutMs: null }
   /** The subscription is ending, so nothing more is reported to the client. */
   isEnding = false
   readonly #stopping = new AbortController()
@@ -137,7 +137,7 @@ export class ConnectedWorker {
   #unackedCount = 0
   #wake: (() => void) | undefined
 
-  constructor(caller: Caller, link: WorkerLink, { credit, isAutoAck }: WorkerTerms) {
+  constructor(caller: Caller, link: WorkerLink, { credit, isAutoAck }: WorkerSettings) {
     this.caller = caller
     this.link = link
     this.isAutoAck = isAutoAck
@@ -170,8 +170,8 @@ export class ConnectedWorker {
     while (this.isOpen) {
       const records = Math.min(this.#credit.records, UNACKED_RECORDS_MAX - this.#unackedCount)
       const { bytes } = this.#credit
-      const room = this.link.room()
-      if (room !== undefined) await room
+      const ready = this.link.ready()
+      if (ready !== undefined) await ready
       else if (records > 0 && bytes > 0 && this.pendingAcks.size < PENDING_ACKS_MAX && isReady())
         return { records, bytes }
       else await new Promise<void>((resolve) => (this.#wake = resolve))
@@ -199,7 +199,7 @@ export class ConnectedWorker {
     }
   }
 
-  setTerms({ leaseMs, timeoutMs }: LeaseTerms): void {
+  setTerms({ leaseMs, timeoutMs }: LeaseSettings): void {
     if (this.isEnding || (leaseMs === this.terms.leaseMs && timeoutMs === this.terms.timeoutMs)) return
     this.terms = { leaseMs, timeoutMs }
     this.link.keepAlive(leaseMs, () => this.consumer?.tick())

@@ -63,7 +63,7 @@ export async function readTablePage<Item extends string | Uint8Array>(
       continue
     }
     if (page.isFull || scanned >= SCAN_LIMITS.bytes || (scanned > 0 && timers.nowMs() > deadlineMs)) break
-    const bounds = { fromOffset: offset, untilOffset, selection, ...page.room }
+    const bounds = { fromOffset: offset, untilOffset, selection, ...page.remaining }
     const part = await ports.latest.scan({
       topic,
       partition,

@@ -1,5 +1,5 @@
 import { hasCode, rejectInternalTopic, SynodError } from '../../../base/errors.ts'
-import { OneAtATime } from '../../../base/time/one-at-a-time.ts'
+import { SerialQueue } from '../../../base/time/serial-queue.ts'
 import { isCompacted } from '../../../base/topic-settings.ts'
 import type { Topic } from '../../../base/topic.ts'
 import type { AppendReceipt, AppendRequest } from '../../../services/log/port/log.ts'
@@ -60,9 +60,9 @@ interface BatchRequest {
  * batch would reorder its records, so under load it is slowed down first.
  */
 export class BatchProducer {
-  readonly #requests = new OneAtATime()
+  readonly #requests = new SerialQueue()
   #storingBytes = 0
-  #onRoom: (() => void) | undefined
+  #onCapacity: (() => void) | undefined
 
   /**
    * Runs the `start` callbacks of requests one at a time. Each must admit its batches in order, and begin each append without awaiting it.
@@ -83,7 +83,8 @@ export class BatchProducer {
     caller.authorize({ rule: 'produce', topic: topic.name })
     rejectInternalTopic(topic.name)
     findPartition(topic, partition)
-    while (this.#storingBytes >= WINDOW_BYTES) await new Promise<void>((resolve) => (this.#onRoom = resolve))
+    while (this.#storingBytes >= WINDOW_BYTES)
+      await new Promise<void>((resolve) => (this.#onCapacity = resolve))
     let byteCount = batch.byteCount
     const attempt = async (): Promise<AdmittedBatch> => {
       const records = await unpackInTurn(request, batch, byteCount)
@@ -109,7 +110,7 @@ export class BatchProducer {
         end: () => {
           leave()
           this.#storingBytes -= byteCount
-          this.#onRoom?.()
+          this.#onCapacity?.()
         },
       }
     }

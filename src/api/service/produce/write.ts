@@ -24,7 +24,7 @@ export interface RecordReceipt {
 }
 
 /** Lets a protocol reject a write before it reads the bytes. `ProduceRequest` checks again. Errors: 'overloaded'. */
-export function checkWriteRoom({ service, meter }: Caller, byteCount: number): void {
+export function checkWriteCapacity({ service, meter }: Caller, byteCount: number): void {
   service.admission.check(meter.writer, byteCount)
 }
 

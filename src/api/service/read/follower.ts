@@ -12,7 +12,7 @@ import { isTransient, SynodError } from '../../../base/errors.ts'
 import { firstRecords, type Chunk } from './chunk.ts'
 import { lostHistory } from './history.ts'
 import { PARTITION_BYTES, READER_SCHEDULER } from './scheduler.ts'
-import { readerPlaces, retryDelayMs } from '../log-reads.ts'
+import { readerCost, retryDelayMs } from '../log-reads.ts'
 import type { Timer, Timers } from '../../../base/time/clock.ts'
 import { latestTerm } from '../../../base/terms.ts'
 
@@ -82,7 +82,7 @@ export class TopicFollower {
   /** The time since which reads of all unfinished partitions have been failing, while the consumer was waiting. */
   #unreadableSinceMs: number | undefined
   #topic: Topic
-  #placeCount: number
+  #cost: number
   #openCount = 0
   #catchUpReads = 0
   #readyBytes = 0
@@ -94,7 +94,7 @@ export class TopicFollower {
   #failure: { readonly error: unknown; readonly partition?: number } | undefined
   /** The chunk that the consumer has now. */
   #taken: Chunk | undefined
-  #places: Claim | undefined
+  #claim: Claim | undefined
   #isStopped = false
   #hasLostHistory = false
   #wake: (() => void) | undefined
@@ -106,7 +106,7 @@ export class TopicFollower {
     this.#log = log
     this.#topic = topic
     this.#options = options
-    this.#placeCount = readerPlaces(starts.size, options.selection)
+    this.#cost = readerCost(starts.size, options.selection)
     // Every pending read listens to this signal, so many listeners do not indicate a leak.
     setMaxListeners(0, this.#abort.signal)
     for (const [partition, nextOffset] of starts) this.#open(partition, nextOffset)
@@ -137,7 +137,7 @@ export class TopicFollower {
     for (;;) {
       if (this.#isStopped) return undefined
       this.#unwatch ??= this.#options.topics.watch(this.#topic.name, (topic) => this.#follow(topic))
-      if (this.#places?.amount !== this.#placeCount) this.#takePlaces()
+      if (this.#claim?.amount !== this.#cost) this.#takeClaim()
       const chunk = (this.#taken = this.#take())
       if (chunk !== undefined) return chunk
       if (this.#failure !== undefined) {
@@ -164,15 +164,15 @@ export class TopicFollower {
     for (const { chunk } of this.#ready.splice(0)) this.#drop(chunk)
     this.#drop(this.#taken)
     this.#taken = undefined
-    this.#places?.release()
+    this.#claim?.release()
     this.#wakeUp()
   }
 
   /** Reserves this reader's share of the broker's reader pool. Stops and throws 'overloaded' if that is refused. */
-  #takePlaces(): void {
-    this.#places?.release()
+  #takeClaim(): void {
+    this.#claim?.release()
     try {
-      this.#places = this.#options.account.take('readers', this.#placeCount)
+      this.#claim = this.#options.account.take('readers', this.#cost)
     } catch (error) {
       this.stop()
       throw error
@@ -350,7 +350,7 @@ export class TopicFollower {
     const { isWholeTopic, ends, selection } = this.#options
     if (!isWholeTopic || ends !== undefined) return
     for (const { partition } of this.#topic.partitions.slice(this.#cursors.length)) this.#open(partition, 0)
-    this.#placeCount = readerPlaces(this.#cursors.length, selection)
+    this.#cost = readerCost(this.#cursors.length, selection)
   }
 
   #wakeUp(): void {

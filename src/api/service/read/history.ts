@@ -5,10 +5,10 @@ import type { Topic } from '../../../base/topic.ts'
 import type { Caller, Need } from '../caller.ts'
 import { encodeCursor, type Cursor } from './cursor.ts'
 
-type Place = Omit<Cursor, 'term'>
+type Position = Omit<Cursor, 'term'>
 
 /** Encodes a cursor with the oldest term that covers the records before it, so it also works in a restored copy that lacks later terms. */
-export function cursorAt(topic: History, { isWholeTopic, positions, firstPartition }: Place): string {
+export function cursorAt(topic: History, { isWholeTopic, positions, firstPartition }: Position): string {
   return encodeCursor({ term: termBefore(topic, positions), isWholeTopic, positions, firstPartition })
 }
 
@@ -57,16 +57,16 @@ export function requireHistory(topic: Pick<Topic, 'id' | 'terms' | 'name' | 'con
 /** Returns a 'history-lost' error if a recovery or restore has lost any record before the cursor, or before `ends` if given. */
 export function lostHistory(
   topic: Pick<Topic, 'id' | 'terms' | 'name'>,
-  { term, ...place }: Cursor,
-  ends = place.positions,
+  { term, ...position }: Cursor,
+  ends = position.positions,
 ): SynodError | undefined {
   const endOf = (partition: number) => survivingEnd(topic, term, partition) ?? 0
   const [lost] = [...ends].find(([partition, end]) => end > endOf(partition)) ?? []
   if (lost === undefined) return undefined
-  const positions = new Map([...place.positions].map(([at, next]) => [at, Math.min(next, endOf(at))]))
+  const positions = new Map([...position.positions].map(([at, next]) => [at, Math.min(next, endOf(at))]))
   return new SynodError(
     'history-lost',
     `Partition ${lost} of '${topic.name}' has lost its records from offset ${endOf(lost)} on, in a recovery or a restore. This read had gone beyond that offset.`,
-    { facts: { cursor: cursorAt(topic, { ...place, positions }) } },
+    { facts: { cursor: cursorAt(topic, { ...position, positions }) } },
   )
 }

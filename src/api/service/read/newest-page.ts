@@ -3,7 +3,7 @@ import type { Claim } from '../../../base/pools/pool.ts'
 import type { ReadResult } from '../../../services/log/port/log.ts'
 import type { StoredRecord } from '../../../services/log/port/record.ts'
 import type { Caller } from '../caller.ts'
-import { readerPlaces } from '../log-reads.ts'
+import { readerCost } from '../log-reads.ts'
 import {
   CONCURRENT_READS_MAX,
   PageReader,
@@ -75,11 +75,11 @@ export async function readNewestPage<Item extends Encoded>(
       hint: 'No older record will arrive. To wait for new ones, leave out the order.',
     })
   const lanes = await lanesOf(caller, target, request.freshnessOf, until)
-  const claims: Claim[] = [account.take('readers', readerPlaces(lanes.length, selection))]
+  const claims: Claim[] = [account.take('readers', readerCost(lanes.length, selection))]
 
   const refill = async (lane: Lane, concurrent: number): Promise<void> => {
     const { partition, readTo: fromOffset, floor: untilOffset } = lane
-    const { recordsMax, bytesMax } = page.room
+    const { recordsMax, bytesMax } = page.remaining
     // A partition whose buffer keeps running empty has more of the newest records, so each of its reads is twice as large.
     const part = Math.min(1, 2 ** lane.readCount / lanes.length)
     const bounds = { recordsMax: Math.ceil(recordsMax * part), bytesMax: Math.ceil(bytesMax * part) }

@@ -11,7 +11,7 @@ import {
 import type { CommittedBatch, StoredRecord } from '../../../services/log/port/record.ts'
 import { matcherOf, SCAN_LIMITS } from '../../../services/log/port/selection.ts'
 import type { Caller, Need } from '../caller.ts'
-import { ONE_BATCH, readerPlaces } from '../log-reads.ts'
+import { ONE_BATCH, readerCost } from '../log-reads.ts'
 import { confirmRead, cursorAt } from './history.ts'
 import { isKeyReader, readNeed } from './key-readers.ts'
 import { PositionSearch } from './position-search.ts'
@@ -80,7 +80,7 @@ export class PageItems<Item extends Encoded> {
     return this.#isFull
   }
 
-  get room(): PageBounds {
+  get remaining(): PageBounds {
     const { recordsMax, bytesMax } = this.#bounds
     return { recordsMax: recordsMax - this.items.length, bytesMax: Math.max(1, bytesMax - this.#byteCount) }
   }
@@ -136,7 +136,7 @@ export class PageReader<Item extends Encoded> extends PageItems<Item> {
   async read(partition: number, fromOffset: number, options: Partial<ReadRequest>): Promise<ReadResult> {
     const { topic, selection } = this.#target
     const freshness = this.#request.freshnessOf(partition)
-    const defaults = { topic, selection, freshness, waitMs: 0, signal: undefined, ...this.room }
+    const defaults = { topic, selection, freshness, waitMs: 0, signal: undefined, ...this.remaining }
     this.#startedMs ??= this.#caller.options.timers.nowMs()
     const result = await this.#caller.log.read({ partition, fromOffset, ...defaults, ...options })
     this.#scanned.records += result.scanned?.records ?? 0
@@ -274,16 +274,17 @@ export async function readPartitionPage<Item extends Encoded>(
       return read(0)
     })
   const waits = request.waitMs > 0 && fromOffset < untilOffset
-  const places = selection && caller.account.take('readers', readerPlaces(1, selection))
+  const claim = selection && caller.account.take('readers', readerCost(1, selection))
   let result: ReadResult
   try {
     result = await (waits ? page.whileWaiting(waitThenRead) : read(0))
   } finally {
-    places?.release()
+    claim?.release()
   }
 
   const nextOffset = await page.fill({ partition, fromOffset, untilOffset, result })
-  const isComplete = page.room.recordsMax === 0 || (nextOffset === untilOffset && nextOffset > fromOffset)
+  const isComplete =
+    page.remaining.recordsMax === 0 || (nextOffset === untilOffset && nextOffset > fromOffset)
   const isFixed = start.kind === 'offset' && end?.isFixed === true
   const isImmutable = isComplete && isFixed && selection === undefined && !isCompacted(topic.config)
   const upToDate = nextOffset >= (isImmutable ? untilOffset : Math.min(untilOffset, knownEnd(result)))

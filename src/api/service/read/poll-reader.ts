@@ -92,7 +92,7 @@ interface Poll extends PollRequest {
 export class PollReader {
   readonly #positions = new Map<string, Position>()
   readonly #waiters = new Waiters<'news'>()
-  #places: Claim | undefined
+  #claim: Claim | undefined
   #pollNumber = 0
   #hasNews = false
 
@@ -100,7 +100,7 @@ export class PollReader {
   async poll(caller: Caller, request: PollRequest): Promise<readonly PollResult[]> {
     const { account, meter, options } = caller
     meter.payPartitions(request.partitions.length)
-    this.#holdPlaces(caller, request.partitions.length)
+    this.#resizeClaim(caller, request.partitions.length)
     this.#pollNumber++
     const bytesMax = Math.min(request.bytesMax, POLL_BYTES_MAX)
     const claim = account.claim('responses')
@@ -151,14 +151,14 @@ export class PollReader {
   close(): void {
     this.#pollNumber++
     this.#forgetOldPositions()
-    this.#places?.release()
+    this.#claim?.release()
     this.#notify()
   }
 
-  #holdPlaces({ account }: Caller, count: number): void {
-    const places = (this.#places ??= account.claim('readers'))
-    places.give(places.amount - count)
-    if (!places.take(count - places.amount)) throw places.pool.overloaded()
+  #resizeClaim({ account }: Caller, count: number): void {
+    const claim = (this.#claim ??= account.claim('readers'))
+    claim.give(claim.amount - count)
+    if (!claim.take(count - claim.amount)) throw claim.pool.overloaded()
   }
 
   /** Reads the partitions that may have new records, a few at a time, and adds their records in the order of the request. */

@@ -160,20 +160,20 @@ export async function resolvePlan(
   const { account, log, options } = caller
   const search = new PositionSearch(caller, topic, selection)
   const waiting = [...plan].filter(([, { kind }]) => checksOffsets || kind !== 'offset')
-  const places = account.take('readers', waiting.length)
+  const claim = account.take('readers', waiting.length)
   const offsets = new Map<number, number>()
   for (const [partition, position] of plan)
     offsets.set(partition, position.kind === 'offset' ? position.offset : 0)
   await mapConcurrently(waiting, CONCURRENT_LOOKUPS_MAX, async ([partition, position]) => {
     if (plan.size > 1) await READER_SCHEDULER.enter(PARTITION_BYTES, account.turn)
-    if (places.amount === 0) throw places.pool.overloaded()
+    if (claim.amount === 0) throw claim.pool.overloaded()
     const freshness = freshnessOf?.(partition)
     const attempt = () =>
       position.kind === 'offset'
         ? checkedOffset(log, topic, [partition, position.offset], freshness)
         : search.offsetOf(partition, position, freshness)
     offsets.set(partition, await retryFor(RETRY_FOR_MS, options.timers, attempt))
-  }).finally(() => places.release())
+  }).finally(() => claim.release())
   return offsets
 }
 

@@ -4,7 +4,7 @@ import { inParts } from '../../../base/collections.ts'
 import type { Topic } from '../../../base/topic.ts'
 import type { Selection } from '../../../services/log/port/selection.ts'
 import type { Caller } from '../caller.ts'
-import { ONE_BATCH, readerPlaces } from '../log-reads.ts'
+import { ONE_BATCH, readerCost } from '../log-reads.ts'
 import {
   CONCURRENT_READS_MAX,
   knownEnd,
@@ -27,7 +27,7 @@ export async function readTopicPage<Item extends Encoded>(
   const positions = new Map(await resolvePlan(caller, target, request.freshnessOf, false))
   const first = cursor?.firstPartition ?? 0
   const round: Round = { topic, selection, positions, firstPartition: first < positions.size ? first : 0 }
-  const places = caller.account.take('readers', readerPlaces(positions.size, selection))
+  const claim = caller.account.take('readers', readerCost(positions.size, selection))
   try {
     let upToDate = await readRounds(page, round)
     if (page.items.length === 0 && request.waitMs > 0 && (upToDate || !page.isSpent)) {
@@ -36,7 +36,7 @@ export async function readTopicPage<Item extends Encoded>(
     }
     return page.finish(upToDate, positions, round.firstPartition)
   } finally {
-    places.release()
+    claim.release()
   }
 }
 
@@ -60,7 +60,7 @@ async function readRounds(page: PageReader<Encoded>, round: Round): Promise<bool
       round.firstPartition = some[0]!
       return false
     }
-    const bytesMax = Math.ceil(page.room.bytesMax / some.length)
+    const bytesMax = Math.ceil(page.remaining.bytesMax / some.length)
     const share = { topic, bytesMax, scanBytesMax: selection && page.scanShare(some.length) }
     const results = await Promise.all(some.map((each) => page.read(each, positions.get(each)!, share)))
     for (const [at, result] of results.entries()) {

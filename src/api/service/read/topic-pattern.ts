@@ -10,7 +10,7 @@ export const PATTERN_TOPICS_MAX = 1_000
 /** The interval between checks for changed topics, so that a burst of changes produces only one new list. */
 const CHECK_MS = 500
 /** The units of the reader pool charged per pattern: a list of 1,000 long names takes the memory of this many partition readers. */
-const READER_PLACES = 10
+const READER_COST = 10
 const PAGE_TOPICS = 500
 /** The scheduling cost of checking the grants for one topic, which takes about as long as sending this many bytes. */
 const TOPIC_BYTES = 100
@@ -30,13 +30,13 @@ export async function* followPattern(
       hint: 'A pattern is a name, or the beginning of a name and then *, such as orders-*.',
     })
   const { ports, options, account } = caller
-  const places = account.take('readers', READER_PLACES)
+  const claim = account.take('readers', READER_COST)
   try {
     // This lookup makes the broker catch up with the controller.
     await ports.topics.find(AUDIT_TOPIC, { linearizable: true })
     let seen: { principal: unknown; changeCount: number; names: string } | undefined
     for (; !signal.aborted; await sleep(options.timers, CHECK_MS)) {
-      if (places.amount === 0) throw places.pool.overloaded()
+      if (claim.amount === 0) throw claim.pool.overloaded()
       const [principal, changeCount] = [caller.principal, ports.topics.changeCount()]
       if (principal === seen?.principal && changeCount === seen.changeCount) continue
       const names = await readableTopics(caller, pattern)
@@ -45,7 +45,7 @@ export async function* followPattern(
       if (seen.names !== before) yield names
     }
   } finally {
-    places.release()
+    claim.release()
   }
 }
 

@@ -24,7 +24,7 @@ export class ConnectionAccount {
   readonly #socket: Socket
   readonly #pools: Pools
   /** The connection's slot in its listener's pool. */
-  readonly #place: Claim
+  readonly #poolSlot: Claim
   readonly #backlog: Claim
   #holder: Holder
   /** How many times this connection holds each object. */
@@ -40,12 +40,12 @@ export class ConnectionAccount {
     this.onEvicted(error)
   }
 
-  constructor(socket: Socket, pools: Pools, place: Claim) {
+  constructor(socket: Socket, pools: Pools, poolSlot: Claim) {
     this.#socket = socket
     this.#pools = pools
-    this.#place = place
-    this.#holder = place.holder
-    this.#backlog = pools.backlogs.claim(place.holder, this.#evict)
+    this.#poolSlot = poolSlot
+    this.#holder = poolSlot.holder
+    this.#backlog = pools.backlogs.claim(poolSlot.holder, this.#evict)
     this.onEvicted = () => disconnect(socket)
   }
 
@@ -76,7 +76,7 @@ export class ConnectionAccount {
   /** Charges the connection to the caller of its latest request. Before the first request, it is charged to its IP address. */
   identify(holder: Holder): void {
     this.#holder = holder
-    this.#place.moveTo(holder)
+    this.#poolSlot.moveTo(holder)
     this.#backlog.moveTo(holder)
   }
 

@@ -1,4 +1,4 @@
-import type { RetryPolicy } from '../../client/patience.ts'
+import type { RetryPolicy } from '../../client/retry.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
 import { FolderStore } from './folder-store.ts'
 import { S3Store } from './s3-store.ts'

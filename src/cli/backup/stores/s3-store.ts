@@ -3,7 +3,7 @@ import type { defaultProvider } from '@aws-sdk/credential-provider-node'
 import { AwsClient } from 'aws4fetch'
 import { reasonOf } from 'synod-client/internal/reachability'
 import { variable } from '../../client/credentials.ts'
-import { keepTrying, type RetryPolicy } from '../../client/patience.ts'
+import { withRetries, type RetryPolicy } from '../../client/retry.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
 import { printable } from '../../process/text.ts'
 import { FILE_BYTES_MAX, type BackupStore, type StoredFile } from './store.ts'
@@ -104,7 +104,7 @@ export class S3Store implements BackupStore {
     const hash = createHash('sha256').update(body ?? '')
     const init = { method, body: body ?? null, headers: { 'x-amz-content-sha256': hash.digest('hex') } }
     // Retry here, because the retries of aws4fetch do not cover broken connections.
-    return keepTrying(this.#retry, async () => {
+    return withRetries(this.#retry, async () => {
       const request = await (await this.#signer()).sign(`${this.#bucketUrl}/${path}`, init)
       const { status, bytes } = await exchange(request)
       if (status < 300) return bytes

@@ -7,12 +7,12 @@ import {
   omissionText,
   readCatalog,
   type BackupSummary,
-  type BackupWish,
+  type BackupQuery,
 } from '../../backup/catalog.ts'
 import { readManifest, type Manifest, type SavedAccess, type SavedTopic } from '../../backup/format.ts'
 import type { BackupJob } from '../../backup/job.ts'
 import { isSameSeries } from '../../backup/prune.ts'
-import { planRestore, type RestorePlan, type RestoreWishes } from '../../backup/restore-plan.ts'
+import { planRestore, type RestorePlan, type RestoreSpec } from '../../backup/restore-plan.ts'
 import {
   expectedOutcome,
   restoreTopics,
@@ -28,7 +28,7 @@ import { namesText } from '../../process/text.ts'
 import { BackupRun, type ClusterRunOptions } from './run.ts'
 import { accessText, backupTitle, restoredText } from './text.ts'
 
-export interface RestoreOptions extends ClusterRunOptions, BackupWish, RestoreWishes {
+export interface RestoreOptions extends ClusterRunOptions, BackupQuery, RestoreSpec {
   readonly keys?: readonly string[]
   readonly onlyKeys?: boolean
   readonly dryRun?: boolean

@@ -1,10 +1,10 @@
 import type { SingleBar } from 'cli-progress'
 import { withCommas } from '../../../base/display/words.ts'
-import type { BackupJob, BackupReporter, LeftOut } from '../../backup/job.ts'
+import type { BackupJob, BackupReporter, SkippedItem } from '../../backup/job.ts'
 import { storeAt } from '../../backup/stores/open-store.ts'
 import type { BackupStore } from '../../backup/stores/store.ts'
 import type { ClusterClient } from '../../client/cluster-client.ts'
-import type { RetryPolicy } from '../../client/patience.ts'
+import type { RetryPolicy } from '../../client/retry.ts'
 import { RETRY_SECONDS } from '../../process/arguments.ts'
 import type { Output } from '../../process/output.ts'
 import { recordProgressBar } from '../../process/progress-bar.ts'
@@ -23,7 +23,7 @@ export interface ClusterRunOptions extends RunOptions {
 /** One backup command: its target, its progress bar, its warnings and its result. */
 export class BackupRun implements BackupReporter {
   readonly store: BackupStore
-  readonly leftOut: LeftOut[] = []
+  readonly leftOut: SkippedItem[] = []
   readonly #output: Output
   readonly #isJson: boolean
   readonly #retry: RetryPolicy
@@ -71,7 +71,7 @@ export class BackupRun implements BackupReporter {
     this.note(warningText(printable(sentence)))
   }
 
-  leaveOut(item: LeftOut): void {
+  leaveOut(item: SkippedItem): void {
     const { kind, name, topic, reason } = item
     this.leftOut.push(item)
     // Line breaks are removed, because untrusted text on its own line could pass for a suggested command.

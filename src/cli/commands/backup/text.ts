@@ -4,7 +4,7 @@ import { durationText } from '../../../base/time/duration.ts'
 import { omissionText, type BackupSummary, type TopicContents } from '../../backup/catalog.ts'
 import type { CreatedBackup } from '../../backup/create.ts'
 import type { SavedAccess } from '../../backup/format.ts'
-import type { LeftOut } from '../../backup/job.ts'
+import type { SkippedItem } from '../../backup/job.ts'
 import type { RestoredTopic } from '../../backup/restore.ts'
 import type { BackupVerdict } from '../../backup/verify.ts'
 import { outColors } from '../../process/output.ts'
@@ -165,7 +165,7 @@ interface RestoreResult {
   readonly until: string | undefined
   readonly isDryRun: boolean
   readonly failed: readonly unknown[]
-  readonly leftOut: readonly LeftOut[]
+  readonly leftOut: readonly SkippedItem[]
 }
 
 export function restoredText(

@@ -22,7 +22,7 @@ export function onPropose(core: Core, proposals: readonly Proposal[]): void {
   let count = 0
   for (; count < proposals.length; count++) {
     const proposal = proposals[count]
-    if (proposal === undefined || !hasRoom(core, proposal)) break
+    if (proposal === undefined || !hasCapacity(core, proposal)) break
     invariant(
       proposal.kind !== ENTRY_KIND.STOPSIGN,
       'A stop-sign comes from a reconfigure event, never from a proposal.',
@@ -73,7 +73,7 @@ function reject(core: Core, proposals: readonly Proposal[], reason: RefusalReaso
 }
 
 /** Whether the proposal fits the limits on uncommitted entries, which bound an AcceptSync's size. A single entry always fits. */
-function hasRoom(core: Core, proposal: Proposal): boolean {
+function hasCapacity(core: Core, proposal: Proposal): boolean {
   const { log, tuning } = core
   const count = log.lastSlot - log.commit
   if (count === 0) return true

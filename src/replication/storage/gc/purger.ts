@@ -1,4 +1,4 @@
-import { OneAtATime } from '../../../base/time/one-at-a-time.ts'
+import { SerialQueue } from '../../../base/time/serial-queue.ts'
 import { sharedRun } from '../../../base/time/shared-run.ts'
 import { firstSlotOf, type GroupLog } from '../index/group-log.ts'
 import type { IndexFlusher } from '../index/index-flusher.ts'
@@ -12,7 +12,7 @@ import { BackgroundPace } from './background-pace.ts'
 import type { GarbageCollector } from './collector.ts'
 import { TABLE_BYTES, type Reclaimer } from './reclaimer.ts'
 import { markLeaks } from './leaks.ts'
-import { blanked, findRemnants, type Remnant } from './remnants.ts'
+import { blanked, findPartialRuns, type PartialRun } from './partial-runs.ts'
 import type { Sweeper } from './sweeper.ts'
 
 /** The average rate at which automatic purges may rewrite live data. */
@@ -42,7 +42,7 @@ export class Purger {
   readonly #rest: BackgroundPace
   /** The log start up to which each group has been purged. */
   readonly #purgedTo = new WeakMap<GroupLog, number>()
-  readonly #turns = new OneAtATime()
+  readonly #turns = new SerialQueue()
   /** The time of the oldest deletion or trim that no purge has started to handle. */
   #noticedAtMs = Infinity
   #isScheduled = false
@@ -111,16 +111,16 @@ export class Purger {
     )
     await this.#flushIndex()
     if (findsLeaks && collector.mayHaveLeaks) await this.#findLeaks()
-    const remnants: Remnant[] = []
+    const partialRuns: PartialRun[] = []
     for (const { log, firstSlot } of trimmed) {
       this.#checkRunning()
-      remnants.push(...(await findRemnants(index.base, log, firstSlot)))
+      partialRuns.push(...(await findPartialRuns(index.base, log, firstSlot)))
     }
     // Flush again: a trim during this purge may have turned a partly trimmed journal record into garbage.
     await this.#flushIndex()
-    const rewrittenBytes = (await collector.freeAll()) + remnants.length * TABLE_BYTES
+    const rewrittenBytes = (await collector.freeAll()) + partialRuns.length * TABLE_BYTES
     this.#restsUntilMs.timed = nowMs() + Math.min(rewrittenBytes / BYTES_PER_MS, REST_MS_MAX)
-    const [damagedLsn] = await this.#blank(remnants)
+    const [damagedLsn] = await this.#blank(partialRuns)
     await reclaimer.confirm()
     await reclaimer.inTurn(() => this.#dropOldFiles())
     this.#checkRunning()
@@ -161,22 +161,22 @@ export class Purger {
    * Zeroes the dead entries in journal records that must stay, and returns the LSNs of damaged records. It never overlaps with the garbage
    * collector, or it could write back a record that was just deleted.
    */
-  async #blank(remnants: readonly Remnant[]): Promise<number[]> {
+  async #blank(partialRuns: readonly PartialRun[]): Promise<number[]> {
     const { journal, writer, reclaimer } = this.#parts
     const damaged: number[] = []
-    for (const remnant of remnants) {
+    for (const partial of partialRuns) {
       this.#checkRunning()
       await reclaimer.inTurn(async () => {
-        const key = recordKey(remnant.lsn)
+        const key = recordKey(partial.lsn)
         const old = await journal.get(key)
         if (old === undefined) return
-        const value = blanked(remnant, old)
-        if (value === undefined) damaged.push(remnant.lsn)
+        const value = blanked(partial, old)
+        if (value === undefined) damaged.push(partial.lsn)
         else if (!value.equals(old)) await reclaimer.supersede(() => writer.put(key, value))
       })
     }
     // Compact all these records, even unchanged ones: they may have been zeroed just before a crash.
-    for (const range of await reclaimer.join(remnants.map(({ lsn }) => ({ fromLsn: lsn, toLsn: lsn }))))
+    for (const range of await reclaimer.join(partialRuns.map(({ lsn }) => ({ fromLsn: lsn, toLsn: lsn }))))
       if (!reclaimer.isStopped) await reclaimer.inTurn(() => reclaimer.reclaim(range))
     return damaged
   }

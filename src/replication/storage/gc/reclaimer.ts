@@ -1,4 +1,4 @@
-import { OneAtATime } from '../../../base/time/one-at-a-time.ts'
+import { SerialQueue } from '../../../base/time/serial-queue.ts'
 import type { KeyRange, KeyValue } from '../key-value.ts'
 import { FLOOR_KEY, recordKey } from '../keys.ts'
 import { BackgroundPace, type BackgroundPaceOptions } from './background-pace.ts'
@@ -6,7 +6,7 @@ import { BackgroundPace, type BackgroundPaceOptions } from './background-pace.ts
 /** LevelDB rewrites whole tables of about this size. */
 export const TABLE_BYTES = 2 * 1024 * 1024
 /** Limits the range of one compaction, because closing the store waits for it. */
-const STRETCH_BYTES_MAX = 128 * 1024 * 1024
+const RANGE_BYTES_MAX = 128 * 1024 * 1024
 
 /** Both ends are included. */
 export interface LsnRange {
@@ -18,7 +18,7 @@ export interface LsnRange {
 export class Reclaimer extends BackgroundPace {
   readonly #journal: KeyValue
   readonly #nowMs: () => number
-  readonly #turns = new OneAtATime()
+  readonly #turns = new SerialQueue()
   /** The ranges that were compacted only once. `confirm` compacts them again, because one compaction can miss a table. */
   #unconfirmed: LsnRange[] = []
 
@@ -88,7 +88,7 @@ export class Reclaimer extends BackgroundPace {
       const isClose =
         last !== undefined &&
         (range.fromLsn <= last.toLsn || (await bytesOf(last.toLsn, range.fromLsn)) <= TABLE_BYTES) &&
-        (await bytesOf(last.fromLsn, range.toLsn)) <= STRETCH_BYTES_MAX
+        (await bytesOf(last.fromLsn, range.toLsn)) <= RANGE_BYTES_MAX
       if (isClose) joined[joined.length - 1] = { fromLsn: last.fromLsn, toLsn: range.toLsn }
       else joined.push(range)
     }

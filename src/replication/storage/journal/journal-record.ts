@@ -19,7 +19,7 @@ import {
   type EntryHeader,
 } from '../../paxos-codec.ts'
 import type { RowsWrite, Write } from '../../../consensus/paxos/effects.ts'
-import { chainOf, type ChainedFacts } from '../../../consensus/paxos/entry.ts'
+import { chainOf, type ChainedFields } from '../../../consensus/paxos/entry.ts'
 import type { Entry, StateRecord } from '../../../consensus/paxos/state.ts'
 import { NO_SLOT, type GroupId, type Slot } from '../../../base/ids.ts'
 import { invariant } from '../../../base/invariant.ts'
@@ -248,7 +248,7 @@ export function entryOf(record: PersistRecord, stored: StoredEntry): Entry | und
 }
 
 /** Whether this entry follows a log that ends with this chain value. */
-export function linksTo(chainBefore: number, stored: ChainedFacts & { readonly chain: number }): boolean {
+export function linksTo(chainBefore: number, stored: ChainedFields & { readonly chain: number }): boolean {
   return chainOf(chainBefore, stored, crc32) === stored.chain
 }
 

@@ -22,7 +22,7 @@ interface ReadTail {
 }
 
 /** Remaining memory budget for chosen but unapplied entries. */
-interface Room {
+interface ByteBudget {
   bytes: number
 }
 
@@ -32,7 +32,7 @@ interface Room {
  */
 export async function recoverGroup(
   source: LogSource,
-  found: { readonly isRebuilt: boolean; readonly suspects: readonly Slot[]; readonly room: Room },
+  found: { readonly isRebuilt: boolean; readonly suspects: readonly Slot[]; readonly budget: ByteBudget },
 ): Promise<RecoveredGroup> {
   const { index, log } = source
   const { group, state, applied, lastSlot } = log
@@ -59,7 +59,7 @@ export async function recoverGroup(
     const { replayedThrough, tail, damaged } = await readTail(source, {
       chainAtApplied,
       known,
-      room: found.room,
+      budget: found.budget,
     })
     return {
       group,
@@ -117,7 +117,7 @@ async function readSuspects(source: LogSource, suspects: readonly Slot[]): Promi
 /** Reads the unapplied entries and verifies their chain. Chosen entries that exceed the budget stay on disk. */
 async function readTail(
   source: LogSource,
-  { chainAtApplied, known, room }: { chainAtApplied: number; known: Slot; room: Room },
+  { chainAtApplied, known, budget }: { chainAtApplied: number; known: Slot; budget: ByteBudget },
 ): Promise<ReadTail> {
   const { log } = source
   const deferrable = Math.min(known, log.lastSlot - 1)
@@ -140,11 +140,11 @@ async function readTail(
     slot += part.length
     chain = part.at(-1)?.chain ?? chain
     // The caller cannot replay past a damaged entry, so all entries after one are returned in memory.
-    if (damaged.length > 0 || replayedThrough >= deferrable || bytesOf(tail) <= room.bytes) continue
+    if (damaged.length > 0 || replayedThrough >= deferrable || bytesOf(tail) <= budget.bytes) continue
     replayedThrough = Math.max(replayedThrough, Math.min(slot - 1, deferrable))
     tail = tail.filter((entry) => entry.slot > replayedThrough)
   }
-  room.bytes -= bytesOf(tail)
+  budget.bytes -= bytesOf(tail)
   return { replayedThrough: replayedThrough as Slot, tail, damaged }
 }
 

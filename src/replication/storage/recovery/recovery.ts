@@ -101,11 +101,11 @@ async function recoverOnce(
   await checkUnknownTags(index.base)
   await checkMachineRows(index.base, index.groups)
   const groups: RecoveredGroup[] = []
-  const room = { bytes: unappliedBytesMax }
+  const budget = { bytes: unappliedBytesMax }
   for (const log of index.groups.values()) {
     log.isAhead = false
     const suspects = replay.suspects.get(log.group) ?? []
-    groups.push(await recoverGroup({ journal, index, log }, { isRebuilt: found.isRebuilt, suspects, room }))
+    groups.push(await recoverGroup({ journal, index, log }, { isRebuilt: found.isRebuilt, suspects, budget }))
   }
   const lastGroupLsn = Math.max(await findLastGroupLsn(journal), lastSeenOf(index, replay.deleted))
   return { groups, lastLsn, lastGroupLsn, floor, deleted: replay.deleted }

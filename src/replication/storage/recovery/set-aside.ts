@@ -14,15 +14,15 @@ const OTHER_FILES = ['index', 'index-damaged', 'keys', 'clean.json', 'short-runs
  */
 export async function setStoreAside(folder: string, storeId: string): Promise<string> {
   const name = PREFIX + storeId
-  const place = join(folder, name)
-  await mkdir(place, { recursive: true, mode: 0o700 })
+  const target = join(folder, name)
+  await mkdir(target, { recursive: true, mode: 0o700 })
   // After a crash at any step, the next startup must see that a store was here, and must not open it. So move the journal first and
   // store.json last: even an empty store.json makes a missing journal count as damage.
   if (!(await exists(join(folder, 'store.json')))) await appendFile(join(folder, 'store.json'), '')
   await syncFolder(folder)
   for (const part of ['journal', ...OTHER_FILES, 'store.json']) {
-    if (await exists(join(folder, part))) await rename(join(folder, part), await freePath(join(place, part)))
-    await syncFolder(place)
+    if (await exists(join(folder, part))) await rename(join(folder, part), await freePath(join(target, part)))
+    await syncFolder(target)
     await syncFolder(folder)
   }
   return name

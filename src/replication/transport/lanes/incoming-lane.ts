@@ -101,7 +101,7 @@ export class IncomingLane {
       from: options.opening.from,
       onRequest: (from, request, more) => options.handlers.onRequest(from, request, more),
       context: options.context,
-      hasRoomFor: (byteLength) => this.#queue.hasRoomFor(byteLength + SMALL_RESPONSES_RESERVED_BYTES),
+      canFit: (byteLength) => this.#queue.canFit(byteLength + SMALL_RESPONSES_RESERVED_BYTES),
       reply: (frame) => this.#reply(frame),
     })
   }
@@ -156,7 +156,7 @@ export class IncomingLane {
    */
   #reply(frame: EncodedFrame): void {
     if (this.#hasEnded) return
-    if (!this.#queue.hasRoomFor(frame.byteLength)) return this.close()
+    if (!this.#queue.canFit(frame.byteLength)) return this.close()
     this.#queue.offer({ ...frame, rank: 'ordinary' })
     this.#writer.wake()
   }

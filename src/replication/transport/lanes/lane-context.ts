@@ -3,7 +3,7 @@ import type { Clock } from '../../../base/time/clock.ts'
 import type { TransportCounters } from '../counters.ts'
 import type { KeyRing } from '../key-ring.ts'
 import { IN_FLIGHT_BYTES_MAX, OUTSTANDING_REQUESTS_MAX, QUEUE_BYTES_MAX, type LaneName } from '../limits.ts'
-import type { QuietLog } from '../quiet-log.ts'
+import type { ThrottledLog } from '../throttled-log.ts'
 import type { Sockets } from '../sockets.ts'
 import type { PeerAddress } from '../transport.ts'
 import { flushTag, type FlushTuning } from './flush.ts'
@@ -32,7 +32,7 @@ export interface LaneContext {
   readonly sockets: Pick<Sockets, 'dial'>
   readonly tuning: LaneTuning
   readonly counters: TransportCounters
-  readonly log: QuietLog
+  readonly log: ThrottledLog
   clusterId(): string
   ownAddress(): PeerAddress | undefined
 }

@@ -58,7 +58,7 @@ export class LaneQueue {
   }
 
   /** Whether a frame of this size fits without dropping another. */
-  hasRoomFor(byteLength: number): boolean {
+  canFit(byteLength: number): boolean {
     return this.#bytes + byteLength + FRAME_OVERHEAD_BYTES <= this.#bytesMax
   }
 

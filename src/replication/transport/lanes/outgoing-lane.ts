@@ -66,8 +66,8 @@ export class OutgoingLane {
   }
 
   /** Whether a frame of this size fits without dropping another. */
-  hasRoomFor(byteLength: number): boolean {
-    return this.#queue.hasRoomFor(byteLength)
+  canFit(byteLength: number): boolean {
+    return this.#queue.canFit(byteLength)
   }
 
   /** Queues a frame. If the lane is down, calls the frame's `onDropped` and returns undefined. */

@@ -52,7 +52,7 @@ export class AuditLog implements Audit {
         { reason: String(error) },
         'Appends to the audit topic keep failing. The broker buffers the events and retries.',
       )
-    this.#writer = new TopicWriter({ clock, newId, onLoss, onStuck, onRoom: () => this.#recordLosses() })
+    this.#writer = new TopicWriter({ clock, newId, onLoss, onStuck, onCapacity: () => this.#recordLosses() })
   }
 
   /** The number of events that were dropped instead of being written to the audit topic. */

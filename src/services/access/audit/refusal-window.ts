@@ -5,9 +5,9 @@ import type { AuditEvent } from './events.ts'
 export const WINDOW_MS = 60_000
 /**
  * The most distinct refusals reported per minute. `perSource` applies to one unauthenticated address, or one operation of one principal.
- * The totals for unauthenticated (`strangers`) and authenticated `callers` are separate, because anyone can exhaust the first.
+ * The totals for unauthenticated (`anonymous`) and authenticated `callers` are separate, because anyone can exhaust the first.
  */
-export const KINDS_MAX = { perSource: 20, strangers: 500, callers: 5_000 }
+export const KINDS_MAX = { perSource: 20, anonymous: 500, callers: 5_000 }
 
 interface Tally {
   readonly event: AuditEvent
@@ -25,7 +25,7 @@ export class RefusalWindow {
   readonly #emit: (event: AuditEvent) => void
   readonly #tallies = new Map<string, Tally>()
   readonly #kindCounts = new Map<string, number>()
-  #totals = { strangers: 0, callers: 0 }
+  #totals = { anonymous: 0, callers: 0 }
   #timer: Timer | undefined
 
   constructor(timers: Timers, emit: (event: AuditEvent) => void) {
@@ -39,8 +39,8 @@ export class RefusalWindow {
     const network = networkOf(address ?? '')
     const kind = `${principal} ${name} ${network} ${event.event} ${event.code} ${event.scope} ${event.target}`
     if (this.#tallies.has(kind)) return this.#count(kind, event)
-    const side = (principal ?? ANONYMOUS_GROUP) === ANONYMOUS_GROUP ? 'strangers' : 'callers'
-    const source = side === 'strangers' ? network : `${principal} ${event.event}`
+    const side = (principal ?? ANONYMOUS_GROUP) === ANONYMOUS_GROUP ? 'anonymous' : 'callers'
+    const source = side === 'anonymous' ? network : `${principal} ${event.event}`
     const kindCount = this.#kindCounts.get(source) ?? 0
     if (kindCount >= KINDS_MAX.perSource)
       return this.#count(source, {
@@ -68,7 +68,7 @@ export class RefusalWindow {
       if (count > 0) this.#emit({ ...event, requestId: undefined, count })
     this.#tallies.clear()
     this.#kindCounts.clear()
-    this.#totals = { strangers: 0, callers: 0 }
+    this.#totals = { anonymous: 0, callers: 0 }
   }
 
   #count(kind: string, event: AuditEvent): void {

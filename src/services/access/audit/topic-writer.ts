@@ -27,7 +27,7 @@ export interface TopicWriterOptions {
   /** Called once for each period in which events are dropped. */
   readonly onLoss: () => void
   /** Called when the buffer is empty again after events were dropped. */
-  readonly onRoom: () => void
+  readonly onCapacity: () => void
   /** Called once for each period in which appends keep failing. */
   readonly onStuck: (error: unknown) => void
 }
@@ -159,7 +159,7 @@ export class TopicWriter {
     this.#failureCount = 0
     if (!this.#isLosing || this.#buffer.length > 0) return
     this.#isLosing = false
-    this.#options.onRoom()
+    this.#options.onCapacity()
   }
 }
 

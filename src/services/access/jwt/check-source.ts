@@ -4,7 +4,7 @@ import { SynodError } from '../../../base/errors.ts'
 import { isLoopbackUrl } from '../../../base/loopback.ts'
 import { fetchDiscovery, fetchKeys } from './fetch-keys.ts'
 import { sourceOf } from './issuer-keys.ts'
-import { ISSUER_KEYS_MAX, readKeySet, suits, type KeySet } from './public-keys.ts'
+import { ISSUER_KEYS_MAX, readKeySet, supports, type KeySet } from './public-keys.ts'
 
 /** A valid login URL. It is strict because browsers are sent there, and its host goes into the console's Content Security Policy. */
 const BROWSER_URL = /^https?:\/\/[\w.-]+(?::\d+)?(?:\/[^\s#]{0,2000})?$/
@@ -75,7 +75,7 @@ async function withEndpoints(
 }
 
 function requireKey(keySet: KeySet, { algorithms }: JwtIssuerSpec): KeySet {
-  if (keySet.keys.some((key) => algorithms.some((algorithm) => suits(key, algorithm)))) return keySet
+  if (keySet.keys.some((key) => algorithms.some((algorithm) => supports(key, algorithm)))) return keySet
   if (keySet.keys.length === 0 && keySet.skipped.length > 0) throw unusable(keySet.skipped)
   throw invalid(`The issuer has no key for ${algorithms.join(', ')}.`, 'Check its keys and `algorithms`.')
 }

@@ -56,7 +56,7 @@ function readKey(jwk: Readonly<Record<string, unknown>>): PublicJwk | string {
   const members = MEMBERS.filter((name) => jwk[name] !== undefined).map((name) => [name, jwk[name]])
   if (members.some(([, value]) => typeof value !== 'string')) return 'is malformed'
   const key = Object.fromEntries(members) as PublicJwk
-  if (!Object.keys(KEY_TYPES).some((algorithm) => suits(key, algorithm as Algorithm))) return FOREIGN.type
+  if (!Object.keys(KEY_TYPES).some((algorithm) => supports(key, algorithm as Algorithm))) return FOREIGN.type
   try {
     const details = createPublicKey({ key, format: 'jwk' }).asymmetricKeyDetails
     const { modulusLength: bits = RSA_BITS.min, publicExponent = 3n } = details ?? {}
@@ -69,7 +69,7 @@ function readKey(jwk: Readonly<Record<string, unknown>>): PublicJwk | string {
 }
 
 /** The key decides which algorithms it is good for. The JWT's header only chooses among them. */
-export function suits(key: PublicJwk, algorithm: Algorithm): boolean {
+export function supports(key: PublicJwk, algorithm: Algorithm): boolean {
   const type = key['kty'] === 'RSA' ? 'RSA' : key['crv']
   return KEY_TYPES[algorithm] === type && (key['alg'] ?? algorithm) === algorithm
 }

@@ -2,7 +2,7 @@ import { compactVerify } from 'jose/jws/compact/verify'
 import { ALGORITHMS, JWT_LENGTH_MAX, type Algorithm, type PublicJwk } from '../issuers.ts'
 import type { Claims } from '../statement.ts'
 import { SynodError } from '../../../base/errors.ts'
-import { suits } from './public-keys.ts'
+import { supports } from './public-keys.ts'
 
 /** The most keys tried for one JWT. A JWT without `kid` fits every key of its type, and each costs a verification. */
 const CANDIDATES_MAX = 10
@@ -58,7 +58,7 @@ export function readObject(bytes: Buffer): Claims {
 /** The keys that may have signed. A `kid` is only compared, never used as a path or a query. */
 export function candidatesFor({ algorithm, keyId }: Signed, keys: readonly PublicJwk[]): PublicJwk[] {
   return keys
-    .filter((key) => suits(key, algorithm) && (keyId === undefined || (key['kid'] ?? keyId) === keyId))
+    .filter((key) => supports(key, algorithm) && (keyId === undefined || (key['kid'] ?? keyId) === keyId))
     .slice(0, CANDIDATES_MAX)
 }
 

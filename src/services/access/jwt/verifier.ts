@@ -3,7 +3,7 @@ import type { Issuer, JwtIssuer, Jwts, KeyStatus, PublicJwk } from '../issuers.t
 import type { Claims, JwtIdentity } from '../statement.ts'
 import { SynodError } from '../../../base/errors.ts'
 import { WorkQueue } from '../../../base/pools/work-queue.ts'
-import { strangerAt } from '../../../base/pools/holder.ts'
+import { anonymousHolder } from '../../../base/pools/holder.ts'
 import { isStillValid, readingOf, statementOf } from './claims.ts'
 import { IssuerKeys, sourceOf, type IssuerKeysOptions } from './issuer-keys.ts'
 import { fingerprintOf } from './public-keys.ts'
@@ -148,7 +148,7 @@ export class JwtVerifier implements Jwts {
     address: string,
   ): Promise<PublicJwk | undefined> {
     if (candidatesFor(signed, keys).length === 0) return undefined
-    return this.checks.run(strangerAt(address), () => findSigningKey(signed, keys))
+    return this.checks.run(anonymousHolder(address), () => findSigningKey(signed, keys))
   }
 
   /** The cache only saves the verification of the signature. `Authenticator.resolve` checks expiry and rules. */

@@ -2,7 +2,7 @@ import { setMaxListeners } from 'node:events'
 import { SynodError } from '../../../base/errors.ts'
 import type { Heartbeats } from '../../../replication/hosting/heartbeats.ts'
 import type { Registry } from '../../../replication/hosting/registry.ts'
-import { standsInForLeader } from '../../log/partition-log.ts'
+import { mayAnswerForLeader } from '../../log/partition-log.ts'
 import { Partition } from '../../log/replica/partition.ts'
 import type { Call, CallContext } from '../../../replication/routing/call.ts'
 import type { Router } from '../../../replication/routing/router.ts'
@@ -68,7 +68,7 @@ export class RangeSources {
     const { router } = this.#parts
     const local = this.local(placement.group)
     // Use the local replica only if it reaches its leader. Otherwise it gets no new records, and waiting for them is futile.
-    return local !== undefined && standsInForLeader(local, router) && router.reachesLeader(local.group)
+    return local !== undefined && mayAnswerForLeader(local, router) && router.reachesLeader(local.group)
       ? router.calls.self
       : this.freshest(placement, hint)
   }

@@ -1,6 +1,6 @@
 import { SynodError } from '../../../base/errors.ts'
 import type { BrokerId, GroupId } from '../../../base/ids.ts'
-import type { Chore } from '../../../base/time/chore.ts'
+import type { BackgroundTask } from '../../../base/time/background-task.ts'
 import { isInternalTopic } from '../../../base/topic.ts'
 import type { Node } from '../../../replication/node.ts'
 import type { Call } from '../../../replication/routing/call.ts'
@@ -18,7 +18,7 @@ export class RemovalNotices {
   readonly #node: Node<Metadata>
   readonly #shardTopic: string
   readonly #call: Call<readonly string[], true>
-  readonly #chore: Chore
+  readonly #task: BackgroundTask
   #topicIds = new Set<string>()
 
   constructor(node: Node<Metadata>, shardTopic: string, onNotice: (topicIds: readonly string[]) => void) {
@@ -32,7 +32,7 @@ export class RemovalNotices {
         return true as const
       },
     })
-    this.#chore = node.chores.add({ subject: () => 'The notice of deleted records', run: () => this.#send() })
+    this.#task = node.tasks.add({ subject: () => 'The notice of deleted records', run: () => this.#send() })
   }
 
   add(log: GroupId): void {
@@ -40,11 +40,11 @@ export class RemovalNotices {
     const topic = metadata.partition(log)?.topic
     if (topic === undefined || isInternalTopic(topic.name) || !metadata.topic(this.#shardTopic)) return
     this.#topicIds.add(topic.id)
-    this.#chore.wake(DELAY_MS)
+    this.#task.wake(DELAY_MS)
   }
 
   stop(): void {
-    this.#chore.stop()
+    this.#task.stop()
   }
 
   async #send(): Promise<void> {

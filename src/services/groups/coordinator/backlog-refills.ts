@@ -1,7 +1,7 @@
 import { yieldTurn } from '../../../base/time/clock.ts'
 import type { Backlog, ConsumerGroup } from '../machine/state.ts'
 import { hasCode } from '../../../base/errors.ts'
-import { GroupChores } from './group-chores.ts'
+import { GroupTasks } from './group-tasks.ts'
 import type { ShardLeadership } from './leadership.ts'
 import { isSelected, keyHashes } from './lease-logs.ts'
 
@@ -21,7 +21,7 @@ export function refillBacklogs(leadership: ShardLeadership): void {
     }
     for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason
   }
-  new GroupChores(leadership, {
+  new GroupTasks(leadership, {
     subject: 'The search for the next records of busy keys',
     isDue: (group) => group.backlogCount > 0 && hasDueBacklog(leadership, group),
     step,

@@ -10,7 +10,7 @@ import { isCompacted } from '../../../base/topic-settings.ts'
 import type { Topic } from '../../../base/topic.ts'
 import { parkedRecords } from '../machine/queries.ts'
 import type { ConsumerGroup } from '../machine/state.ts'
-import { GroupChores } from './group-chores.ts'
+import { GroupTasks } from './group-tasks.ts'
 import type { CoordinatorHost, ShardLeadership } from './leadership.ts'
 import { isSelected } from './lease-logs.ts'
 import { skipGaps } from './lost-records.ts'
@@ -31,7 +31,7 @@ export class DeadLetters {
   }
 
   start(): void {
-    new GroupChores(this.#leadership, {
+    new GroupTasks(this.#leadership, {
       subject: 'The copying to the dead-letter topic',
       isDue: hasDeadLetters,
       step: (group) => this.#moveBatch(group),
@@ -107,14 +107,14 @@ export class DeadLetters {
   }
 }
 
-export type DeadLetterObstacle = 'gone' | 'compacted' | { readonly whyForbidden: string }
+export type DeadLetterBlocker = 'gone' | 'compacted' | { readonly whyForbidden: string }
 
 /** Why parked records cannot be copied to the dead-letter topic: it is missing, forbidden, or compacted (which could drop some). */
-export function deadLetterObstacle(
+export function deadLetterBlocker(
   { topics, owners }: CoordinatorHost,
   group: ConsumerGroup,
   source: Topic,
-): DeadLetterObstacle | undefined {
+): DeadLetterBlocker | undefined {
   const name = group.config.deadLetterTopic
   if (name === null) return undefined
   const target = topics.known(name)

@@ -1,7 +1,7 @@
 // The messages about fetches between a broker and a coordinator. DESIGN.md explains the protocol.
 import type { Settled } from '../port/groups.ts'
-import type { GroupMode, LeaseTerms } from '../port/settings.ts'
-import type { Lease, SettleCommand, WhyEmpty } from '../machine/commands.ts'
+import type { GroupMode, LeaseSettings } from '../port/settings.ts'
+import type { Lease, SettleCommand, EmptyReason } from '../machine/commands.ts'
 import type { GroupKey } from './leadership.ts'
 
 /** How long a broker's long poll for the outcomes of its waiting fetches (`collect`) waits at the coordinator. */
@@ -33,12 +33,12 @@ export interface Granted extends Lease {
   readonly kind: 'granted'
   /** When the lease ends, on the local monotonic clock. Between brokers, it is sent as the time after the request's arrival instead. */
   readonly endsMs: number
-  readonly terms: LeaseTerms
+  readonly terms: LeaseSettings
 }
 
 export type FetchOutcome =
   | Granted
-  | { readonly kind: 'empty'; readonly why: WhyEmpty }
+  | { readonly kind: 'empty'; readonly why: EmptyReason }
   /** The calling broker must send the fetch again. This outcome carries no error: if one persists, the new fetch fails with it. */
   | { readonly kind: 'retry' }
 

@@ -1,6 +1,6 @@
 import { ignoreExpected } from '../../../base/errors.ts'
 import type { Timer } from '../../../base/time/clock.ts'
-import { GROUP_LIMITS, termsOf } from '../port/settings.ts'
+import { GROUP_LIMITS, leaseSettingsOf } from '../port/settings.ts'
 import type { TopicRanges } from '../consumed/topic-ranges.ts'
 import type { LogRange } from '../machine/commands.ts'
 import { lowerBound } from '../machine/runs.ts'
@@ -32,7 +32,7 @@ interface Waiter {
 }
 
 /** A fetch request waiting in the queue. Retries with the same request id join this entry instead of queuing again. */
-interface Place extends LeaseRequest {
+interface QueuedFetch extends LeaseRequest {
   readonly waiters: Set<Waiter>
 }
 
@@ -47,7 +47,7 @@ export class FetchQueue {
   readonly #readers: LogReaders
   readonly #group: ConsumerGroup
   readonly #partitions: readonly number[] | undefined
-  readonly #places = new Map<string, Place>()
+  readonly #queue = new Map<string, QueuedFetch>()
   /** Lease commands that are not applied yet, by request. */
   readonly #leasing = new Map<string, Promise<Granted | undefined>>()
   readonly #alarm: Alarm
@@ -81,7 +81,7 @@ export class FetchQueue {
   }
 
   has(request: string): boolean {
-    return this.#places.has(request) || this.#leasing.has(request)
+    return this.#queue.has(request) || this.#leasing.has(request)
   }
 
   availability(): Availability {
@@ -97,7 +97,7 @@ export class FetchQueue {
   async #catchUp(): Promise<void> {
     const { lookahead, removals } = this.#readers
     await lookahead.catchUp(this.#group, CALL_SCAN_BYTES, () => this.availability().records > 0)
-    if (this.availability().why === 'open-full') await removals.makeRoom(this.#group)
+    if (this.availability().why === 'open-full') await removals.freeCapacity(this.#group)
   }
 
   #logs(): readonly LogRange[] {
@@ -141,17 +141,17 @@ export class FetchQueue {
 
   /** Calls `resolve` once, unless the returned function withdraws the fetch first. */
   wait({ request, worker, limit }: LeaseRequest, waitMs: number, resolve: Waiter['resolve']): () => void {
-    const place = this.#places.get(request) ?? { request, worker, limit, waiters: new Set() }
+    const queued = this.#queue.get(request) ?? { request, worker, limit, waiters: new Set() }
     const timeOut = async () => {
       await this.#leasing.get(request)?.catch(ignoreExpected)
-      if (this.#remove(place, waiter)) resolve(this.empty())
+      if (this.#remove(queued, waiter)) resolve(this.empty())
     }
     const waiter = { resolve, timer: this.#leadership.clock.later(() => void timeOut(), waitMs) }
-    this.#places.set(request, place)
-    place.waiters.add(waiter)
+    this.#queue.set(request, queued)
+    queued.waiters.add(waiter)
     this.#waiterCount++
     this.wake()
-    return () => this.#remove(place, waiter)
+    return () => this.#remove(queued, waiter)
   }
 
   /** Ends all attempts of a request, and releases the records that were leased for it. */
@@ -181,7 +181,7 @@ export class FetchQueue {
     this.#isWoken = true
     this.#leadership.clock.soon(() => {
       this.#isWoken = false
-      if (this.#group.isDeleted) for (const request of this.#places.keys()) this.#resolve(request, RETRY)
+      if (this.#group.isDeleted) for (const request of this.#queue.keys()) this.#resolve(request, RETRY)
       if (this.#waiterCount > 0) this.#serve()
     })
   }
@@ -193,11 +193,11 @@ export class FetchQueue {
     this.recordTrims()
     const share = this.#share(available)
     let needsRecords = false
-    for (const place of this.#places.values()) {
-      if (this.#leasing.has(place.request)) continue
+    for (const queued of this.#queue.values()) {
+      if (this.#leasing.has(queued.request)) continue
       needsRecords = !this.hasSpare(available)
       if (needsRecords) break
-      const { request, worker, limit } = place
+      const { request, worker, limit } = queued
       this.lease({ request, worker, limit: Math.min(limit, share) }).catch((error: unknown) => {
         ignoreExpected(error)
         this.#resolve(request, RETRY)
@@ -215,7 +215,7 @@ export class FetchQueue {
   /** The most records that each waiting fetch gets. Without this cap, one worker could take a whole burst while others stay idle. */
   #share({ records }: Availability): number {
     if (this.#group.mode === 'ordered') return Infinity
-    const share = Math.ceil((records - this.#reserved) / Math.max(1, this.#places.size - this.#leasing.size))
+    const share = Math.ceil((records - this.#reserved) / Math.max(1, this.#queue.size - this.#leasing.size))
     return Math.max(share, records < GROUP_LIMITS.recordsPerDelivery ? 1 : BACKLOG_SHARE_MIN)
   }
 
@@ -248,7 +248,7 @@ export class FetchQueue {
       })
       if (!('why' in result)) {
         const endsMs = result.expiresAt + toClockMs
-        const granted: Granted = { kind: 'granted', endsMs, terms: termsOf(group.config), ...result }
+        const granted: Granted = { kind: 'granted', endsMs, terms: leaseSettingsOf(group.config), ...result }
         this.#resolve(request, granted)
         return granted
       }
@@ -264,14 +264,14 @@ export class FetchQueue {
   }
 
   #resolve(request: string, outcome: FetchOutcome): void {
-    const place = this.#places.get(request)
-    for (const waiter of place?.waiters ?? []) if (this.#remove(place!, waiter)) waiter.resolve(outcome)
+    const queued = this.#queue.get(request)
+    for (const waiter of queued?.waiters ?? []) if (this.#remove(queued!, waiter)) waiter.resolve(outcome)
   }
 
-  #remove(place: Place, waiter: Waiter): boolean {
-    if (!place.waiters.delete(waiter)) return false
+  #remove(queued: QueuedFetch, waiter: Waiter): boolean {
+    if (!queued.waiters.delete(waiter)) return false
     waiter.timer.cancel()
-    if (place.waiters.size === 0) this.#places.delete(place.request)
+    if (queued.waiters.size === 0) this.#queue.delete(queued.request)
     if (--this.#waiterCount === 0) {
       this.ranges.unwatch(this.wake)
       this.#alarm.clear()

@@ -1,6 +1,6 @@
 import { groupConfigDiffers, hasCode, overloaded, SynodError } from '../../../base/errors.ts'
 import type { Settled } from '../port/groups.ts'
-import { groupDifferences, termsOf } from '../port/settings.ts'
+import { groupDifferences, leaseSettingsOf } from '../port/settings.ts'
 import type { SettleCommand } from '../machine/commands.ts'
 import type { ConsumerGroup } from '../machine/state.ts'
 import {
@@ -62,7 +62,7 @@ export class Fetches {
       settled,
       lost,
       leaseMs: expiresAt && expiresAt - at,
-      ...(command.extend === true && { terms: termsOf(group.config) }),
+      ...(command.extend === true && { terms: leaseSettingsOf(group.config) }),
       ...(command.extend === true && group.paused && { paused: true }),
     }
   }

@@ -2,7 +2,7 @@ import { EventEmitter } from 'node:events'
 import { SynodError } from '../../../base/errors.ts'
 import type { Logger } from '../../../base/observability/logger.ts'
 import { notLeader } from '../../../replication/errors.ts'
-import type { Chores } from '../../../base/time/chore.ts'
+import type { TaskRunner } from '../../../base/time/background-task.ts'
 import { sleep, type Clock } from '../../../base/time/clock.ts'
 import { sharedRun } from '../../../base/time/shared-run.ts'
 import type { BrokerId, GroupId } from '../../../base/ids.ts'
@@ -31,7 +31,7 @@ export interface CoordinatorHost {
   readonly wallMs: () => number
   readonly newId: () => string
   readonly logger: Logger
-  readonly chores: Chores
+  readonly tasks: TaskRunner
   readonly metadata: Pick<Metadata, 'level'>
   readonly owners: Owners
   readonly log: PartitionLog

@@ -39,7 +39,7 @@ export function usableLogs(
   }
   logs = inTurn(group, logs)
   // Sort partitions at their limit of unfinished records last. Keep them, since an ack in the same entry may free capacity.
-  const isFull = ({ partition }: LogRange) => Number(!machine.hasRoom(group, partition))
+  const isFull = ({ partition }: LogRange) => Number(!machine.hasSpace(group, partition))
   if (group.mode === 'queue' && logs.length > 1 && logs.some(isFull))
     logs = logs.toSorted((a, b) => isFull(a) - isFull(b))
   logs = logs.slice(0, countMax)

@@ -1,6 +1,6 @@
 import { mapConcurrently } from '../../../base/collections.ts'
 import { SynodError } from '../../../base/errors.ts'
-import type { Chore } from '../../../base/time/chore.ts'
+import type { BackgroundTask } from '../../../base/time/background-task.ts'
 import { sleep } from '../../../base/time/clock.ts'
 import type { ConsumerGroup } from '../machine/state.ts'
 import type { Coordinator } from './coordinator.ts'
@@ -25,17 +25,17 @@ export class LogFollower {
   readonly #stale = new Set<string>()
   readonly #unchecked = new Map<ConsumerGroup, Coordinator>()
   readonly #unscanned = new Map<ConsumerGroup, Coordinator>()
-  readonly #refreshing: Chore
-  readonly #checking: Chore
-  readonly #scanning: Chore
+  readonly #refreshing: BackgroundTask
+  readonly #checking: BackgroundTask
+  readonly #scanning: BackgroundTask
 
   constructor(host: CoordinatorHost, coordinators: () => readonly Coordinator[]) {
     this.#host = host
     this.#coordinators = coordinators
     const spec = { subject: () => "The check of the groups' logs", pauseMs: { min: CHECK_MS, max: SCAN_MS } }
-    this.#refreshing = host.chores.add({ ...spec, run: () => this.#refresh() })
-    this.#checking = host.chores.add({ ...spec, run: () => this.#check() })
-    this.#scanning = host.chores.add({ ...spec, run: () => this.#scan() })
+    this.#refreshing = host.tasks.add({ ...spec, run: () => this.#refresh() })
+    this.#checking = host.tasks.add({ ...spec, run: () => this.#check() })
+    this.#scanning = host.tasks.add({ ...spec, run: () => this.#scan() })
   }
 
   /** Call it for each new coordinator. */
@@ -55,7 +55,7 @@ export class LogFollower {
   }
 
   stop(): void {
-    for (const chore of [this.#refreshing, this.#checking, this.#scanning]) chore.stop()
+    for (const task of [this.#refreshing, this.#checking, this.#scanning]) task.stop()
   }
 
   #add(group: ConsumerGroup, coordinator: Coordinator, delayMs: number): void {

@@ -2,7 +2,7 @@ import { groupConfigDiffers, hasCode, SynodError } from '../../../base/errors.ts
 import { Waiters } from '../../../base/time/waiters.ts'
 import type { MemberCommit } from '../port/groups.ts'
 import { consumerTimes } from '../port/kafka-settings.ts'
-import { groupDifferences, termsOf } from '../port/settings.ts'
+import { groupDifferences, leaseSettingsOf } from '../port/settings.ts'
 import type { MemberInstance } from '../machine/commands.ts'
 import type { GroupKey, ShardLeadership } from './leadership.ts'
 import { MemberLeases } from './member-leases.ts'
@@ -53,7 +53,7 @@ export class MemberRequests {
       ...(await this.#reply([id], 0)),
       group: group.id,
       paused: group.paused,
-      ...termsOf(group.config),
+      ...leaseSettingsOf(group.config),
     }
   }
 

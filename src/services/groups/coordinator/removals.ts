@@ -7,7 +7,7 @@ import type { LogRange } from '../machine/commands.ts'
 import { toRuns } from '../machine/runs.ts'
 import type { ConsumerGroup, GroupPartition } from '../machine/state.ts'
 import type { RecordId } from '../port/status.ts'
-import { GroupChores } from './group-chores.ts'
+import { GroupTasks } from './group-tasks.ts'
 import type { ShardLeadership } from './leadership.ts'
 import { skipGaps } from './lost-records.ts'
 
@@ -27,14 +27,14 @@ interface Sweeps {
 /** Finds waiting and parked records that have left the log. No lease reads a parked one, and a waiting one may block its key for hours. */
 export class Removals {
   readonly #leadership: ShardLeadership
-  readonly #chores: GroupChores
+  readonly #tasks: GroupTasks
   /** The records that were found in the log after its last compaction. */
   readonly #present = new WeakMap<GroupPartition, { compaction: Compaction; offsets: Set<number> }>()
   readonly #sweeps = new WeakMap<ConsumerGroup, Sweeps>()
 
   constructor(leadership: ShardLeadership) {
     this.#leadership = leadership
-    this.#chores = new GroupChores(leadership, {
+    this.#tasks = new GroupTasks(leadership, {
       subject: 'The search for removed records',
       isDue: (group) => this.#hasTrims(group) || this.#hasUnchecked(group),
       step: async (group) => {
@@ -47,7 +47,7 @@ export class Removals {
 
   /** Starts a background task, if one is needed, that drops the group's unfinished records that are no longer in the log. */
   check(group: ConsumerGroup): void {
-    this.#chores.check(group)
+    this.#tasks.check(group)
   }
 
   /** Drops the group's records that are no longer in the log, right now. This writes, so it is only for requests that write anyway. */
@@ -57,14 +57,13 @@ export class Removals {
   }
 
   /** Frees capacity in a full group by dropping records that left the log. Rate-limited, as thousands of fetches may call it. */
-  makeRoom(group: ConsumerGroup): Promise<void> | undefined {
+  freeCapacity(group: ConsumerGroup): Promise<void> | undefined {
     return this.#restMs(group) === 0 ? this.#sweepsOf(group).run().catch(ignoreExpected) : undefined
   }
 
   /** Waits briefly for the background task to drop deleted records from the group, so that a query right after a trim reflects it. */
   awaited(group: ConsumerGroup): Promise<void> {
-    const isOver = () =>
-      this.#chores.hasFailed(group) || !(this.#hasTrims(group) || this.#hasUnchecked(group))
+    const isOver = () => this.#tasks.hasFailed(group) || !(this.#hasTrims(group) || this.#hasUnchecked(group))
     return this.#leadership.waitUntil(isOver, AWAITED_MS)
   }
 

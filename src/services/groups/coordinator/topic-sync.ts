@@ -1,4 +1,4 @@
-import type { Chore } from '../../../base/time/chore.ts'
+import type { BackgroundTask } from '../../../base/time/background-task.ts'
 import type { ShardLeadership } from './leadership.ts'
 
 const RETRY_MS = { min: 1_000, max: 5_000 }
@@ -6,16 +6,16 @@ const RETRY_MS = { min: 1_000, max: 5_000 }
 /** Adds new partitions to the groups of a shard, and deletes the groups of deleted topics. */
 export class TopicSync {
   readonly #leadership: ShardLeadership
-  readonly #chore: Chore
+  readonly #task: BackgroundTask
 
   constructor(leadership: ShardLeadership) {
     this.#leadership = leadership
-    this.#chore = leadership.host.chores.add({
+    this.#task = leadership.host.tasks.add({
       subject: () => 'The update of groups after a change of their topics',
       run: () => Promise.all([this.#grow(), this.#delete()]),
       pauseMs: RETRY_MS,
     })
-    leadership.signal.addEventListener('abort', () => this.#chore.stop())
+    leadership.signal.addEventListener('abort', () => this.#task.stop())
     const check = ({ topicId, partitions }: { topicId: string; partitions: number }) => {
       if (leadership.host.topics.byId(topicId)?.partitions.length !== partitions) this.wake()
     }
@@ -30,7 +30,7 @@ export class TopicSync {
   }
 
   wake(): void {
-    this.#chore.wake(0)
+    this.#task.wake(0)
   }
 
   async #grow(): Promise<void> {

@@ -206,7 +206,7 @@ export type ShardCommand =
   | TickCommand
   | KafkaCommand
 
-export type WhyEmpty = NonNullable<Fetched['why']>
+export type EmptyReason = NonNullable<Fetched['why']>
 
 export interface Lease {
   /** The delivery's id, unique in the shard even if `request` is reused. In ordered mode it is also the fencing token. */
@@ -238,7 +238,7 @@ export interface Results extends KafkaResults {
   marker: Empty
   tick: Empty
   recover: Empty
-  lease: Lease | { readonly why: WhyEmpty }
+  lease: Lease | { readonly why: EmptyReason }
   /** `expiresAt` is set if the lease was extended. */
   settle: {
     readonly settled: number

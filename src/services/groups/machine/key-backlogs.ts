@@ -4,9 +4,9 @@ import { UNTRIED } from './open-records.ts'
 import type { ShardState } from './shard-state.ts'
 import type { Backlog, ConsumerGroup, GroupPartition } from './state.ts'
 
-/** The most waiting records of one key that are tracked individually. `ROOM_SHARE` of the group's free capacity caps it too. */
+/** The most waiting records of one key that are tracked individually. `HEADROOM_SHARE` of the group's free capacity caps it too. */
 const WAITING_PER_KEY_MAX = 32
-const ROOM_SHARE = 1 / 100
+const HEADROOM_SHARE = 1 / 100
 
 /**
  * Keeps a busy key from filling `openMax`. Only its next few records are tracked individually (open). The rest are its backlog, stored as a
@@ -53,7 +53,7 @@ export class KeyBacklogs {
   /** How many records to load from a key's backlog. It is 0 until half of the key's tracked records are gone, to keep loads rare. */
   wantedCount({ group, partition, key }: Backlog): number {
     const { records, seekTo } = group.partitions[partition]!
-    if (seekTo !== undefined || this.#state.room(group) === 0) return 0
+    if (seekTo !== undefined || this.#state.headroom(group) === 0) return 0
     const waitingMax = this.#waitingMax(group)
     if (records?.isKeyBusy(key) !== true) return Math.max(1, waitingMax)
     const waiting = records.waitingCountOf(key)
@@ -111,6 +111,6 @@ export class KeyBacklogs {
   }
 
   #waitingMax(group: ConsumerGroup): number {
-    return Math.min(WAITING_PER_KEY_MAX, Math.floor(this.#state.room(group) * ROOM_SHARE))
+    return Math.min(WAITING_PER_KEY_MAX, Math.floor(this.#state.headroom(group) * HEADROOM_SHARE))
   }
 }

@@ -100,7 +100,7 @@ export class OrderedPartitions {
     if (next < partition.start) return this.skipTo(partition, partition.start)
     if (outcome.as === 'released') return this.#holdBack(partition, outcome.delayMs ?? 0)
     // Do not park the record while an open transaction may still acknowledge it.
-    const mayPark = state.room(group) > 0 && partition.stagedCount === 0
+    const mayPark = state.headroom(group) > 0 && partition.stagedCount === 0
     if ((outcome.park === true || isExhausted(group.config, attempts)) && mayPark) {
       state.setRecord(partition, next, { ...UNTRIED, state: 'parked', attempts, time: state.wallMs, reason })
       return this.#moveTo(partition, next + 1)

@@ -1,7 +1,7 @@
 // Rules for leases and retries that both modes share.
 import { GROUP_LIMITS, type GroupConfig } from '../port/settings.ts'
 import type { RecordId } from '../port/status.ts'
-import type { LogRange, WhyEmpty } from './commands.ts'
+import type { LogRange, EmptyReason } from './commands.ts'
 import { lowerBound, type RecordOutcome } from './runs.ts'
 import type { Delivery, ConsumerGroup, GroupPartition } from './state.ts'
 import type { Availability } from './views.ts'
@@ -113,6 +113,6 @@ export function available(count: number, deliveries = count): Availability {
   return { records, deliveries: Math.min(records, deliveries), why: undefined, retryAt: undefined }
 }
 
-export function unavailable(why: WhyEmpty, retryAt = Infinity): Availability {
+export function unavailable(why: EmptyReason, retryAt = Infinity): Availability {
   return { records: 0, deliveries: 0, why, retryAt: retryAt === Infinity ? undefined : retryAt }
 }

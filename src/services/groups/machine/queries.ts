@@ -1,5 +1,5 @@
 // Read-only views of a group. `at` is the coordinator's current shard time, which is newer than the last entry.
-import { termsOf } from '../port/settings.ts'
+import { leaseSettingsOf } from '../port/settings.ts'
 import type { GroupInfo, GroupStatus, GroupMemberStatus, ParkedRecord } from '../port/status.ts'
 import type { LogRange, MemberInstance } from './commands.ts'
 import { newPartition, sortedPartitions, type ConsumerGroup, type GroupPartition } from './state.ts'
@@ -44,7 +44,7 @@ export function memberView(
     releaseBy: partition.releaseBy,
     isBackingOff: partition.retryAt !== undefined,
   }))
-  return { paused: group.paused, ...termsOf(group.config), partitions }
+  return { paused: group.paused, ...leaseSettingsOf(group.config), partitions }
 }
 
 /** The oldest member comes first. */

@@ -56,10 +56,10 @@ export class QueueLeases {
       if (count === 0) continue
       // A partition at its limit of unfinished records normally offers no new ones. If its log was trimmed, report one anyway: that
       // triggers a lease command, which drops the trimmed records and so may free capacity.
-      const mayGetRoom = partition?.records !== undefined && log.start > partition.start
-      fresh += Math.min(count, this.#state.roomForNew(group, partition) || Number(mayGetRoom))
+      const mayGainHeadroom = partition?.records !== undefined && log.start > partition.start
+      fresh += Math.min(count, this.#state.headroomForNew(group, partition) || Number(mayGainHeadroom))
     }
-    const count = due + Math.min(fresh, this.#state.room(group) || 1)
+    const count = due + Math.min(fresh, this.#state.headroom(group) || 1)
     const allowed = allowedCount(group, at)
     if (count > 0 && allowed > 0) return available(Math.min(count, allowed))
     if (count > 0) return unavailable('limited', group.rateAt > at ? Math.ceil(group.rateAt) : Infinity)
@@ -119,10 +119,10 @@ export class QueueLeases {
     const keyless = leased(UNTRIED, draft)
     let index = sparse === undefined ? first - (keys?.from ?? 0) : lowerBound(sparse.offsets, first)
     let offset = sparse === undefined ? first : (sparse.offsets[index] ?? end)
-    // `room` is how many more unfinished records are allowed. Each iteration adds at most one, so it is recomputed only at 0.
-    for (let room = 0; offset < end && draft.remaining > 0; room--) {
-      if (room <= 0) room = state.roomForNew(group, partition)
-      if (room <= 0) break
+    // `headroom` is how many more unfinished records are allowed. Each iteration adds at most one, so it is recomputed only at 0.
+    for (let headroom = 0; offset < end && draft.remaining > 0; headroom--) {
+      if (headroom <= 0) headroom = state.headroomForNew(group, partition)
+      if (headroom <= 0) break
       const key = group.config.order === 'key' ? keys?.hashes[index] : null
       if (key === undefined) break
       if (key !== null && this.#backlogs.isBusy(partition, key))

@@ -12,7 +12,7 @@ const NO_REPLAY: ShardRefusal = {
   detail: 'An ordered group cannot replay parked records, because they would be out of order.',
   hint: 'Dismiss them, or seek back.',
 }
-const NO_ROOM: ShardRefusal = {
+const NO_CAPACITY: ShardRefusal = {
   error: 'invalid-field',
   detail: 'The group has no room to park these records.',
   hint: 'Dismiss parked records, or raise openMax.',
@@ -59,7 +59,7 @@ export class RecordActions {
   ): ShardRefusal | undefined {
     if (group.mode === 'queue') return undefined
     if (action !== 'park') return action === 'replay' ? NO_REPLAY : undefined
-    return atPositions(group, records).size > this.#state.room(group) ? NO_ROOM : undefined
+    return atPositions(group, records).size > this.#state.headroom(group) ? NO_CAPACITY : undefined
   }
 
   #applyTo(group: ConsumerGroup, action: RecordAction, records: readonly RecordId[]): number {

@@ -170,13 +170,13 @@ export class ShardMachine extends RowMachine<AppliedEntry> {
   }
 
   /** Whether the limits on unfinished records let the group start a new record of this partition. */
-  hasRoom(group: ConsumerGroup, partition: number): boolean {
-    return this.#parts.state.roomForNew(group, group.partitions[partition]) > 0
+  hasSpace(group: ConsumerGroup, partition: number): boolean {
+    return this.#parts.state.headroomForNew(group, group.partitions[partition]) > 0
   }
 
   blockedBy(group: ConsumerGroup): GroupStatus['blockedBy'] {
     const { state } = this.#parts
-    if (group.partitions.every((partition) => state.roomForNew(group, partition) > 0)) return undefined
+    if (group.partitions.every((partition) => state.headroomForNew(group, partition) > 0)) return undefined
     // An ordered group needs capacity only to park a failing record.
     if (
       group.mode === 'ordered' &&

@@ -238,7 +238,7 @@ export class ShardState {
   }
 
   /** How many more unfinished records the group may have, under both its `openMax` and the shard's limit. */
-  room({ open, config }: ConsumerGroup): number {
+  headroom({ open, config }: ConsumerGroup): number {
     return Math.max(0, Math.min(config.openMax - open, this.shareOf(open)))
   }
 
@@ -250,7 +250,7 @@ export class ShardState {
 
   /** Whether the shard's limit leaves the group less capacity than its own `openMax` does. */
   isLimitedByShard(group: ConsumerGroup): boolean {
-    return this.room(group) < group.config.openMax - group.open
+    return this.headroom(group) < group.config.openMax - group.open
   }
 
   /**
@@ -258,12 +258,13 @@ export class ShardState {
    * for each key with a `Backlog`, so that new records cannot starve it. The last tenth of the limit is reserved for partitions that use
    * less than an even share, so that a partition whose records all fail cannot stop the rest.
    */
-  roomForNew(group: ConsumerGroup, partition: GroupPartition | undefined): number {
+  headroomForNew(group: ConsumerGroup, partition: GroupPartition | undefined): number {
     const { config, partitions, backlogCount } = group
-    const room = this.room(group) - backlogCount
-    const ownRoom = Math.ceil(config.openMax / partitions.length) - (partition?.records?.byOffset.size ?? 0)
-    const sharedRoom = Math.ceil(config.openMax * 0.9) - group.open
-    return Math.max(0, Math.min(room, Math.max(ownRoom, sharedRoom)))
+    const headroom = this.headroom(group) - backlogCount
+    const ownHeadroom =
+      Math.ceil(config.openMax / partitions.length) - (partition?.records?.byOffset.size ?? 0)
+    const sharedHeadroom = Math.ceil(config.openMax * 0.9) - group.open
+    return Math.max(0, Math.min(headroom, Math.max(ownHeadroom, sharedHeadroom)))
   }
 
   /** Sets the metadata and leader epoch of a Kafka offset, and updates the shard's byte total. The caller saves the partition. */

@@ -138,12 +138,12 @@ export interface StoredMember {
   /** The member is stopping, so its share of the partitions is 0. */
   isDraining?: true | undefined
   /** Set for a member of KIP-848. It has a session in its Kafka group instead of a lease. */
-  kafka?: KafkaTerms | undefined
+  kafka?: KafkaMemberSpec | undefined
   /** Derived from `GroupPartition.owner`. */
   readonly partitions: Set<GroupPartition>
 }
 
-export interface KafkaTerms {
+export interface KafkaMemberSpec {
   /** How long the member may take to release a partition. */
   readonly releaseMs: number
   readonly assignor?: Assignor | undefined

@@ -1,8 +1,8 @@
 // What the queries of a shard return.
 import type { Assignment } from '../port/groups.ts'
-import type { LeaseTerms } from '../port/settings.ts'
+import type { LeaseSettings } from '../port/settings.ts'
 import type { GroupPartitionStatus } from '../port/status.ts'
-import type { WhyEmpty } from './commands.ts'
+import type { EmptyReason } from './commands.ts'
 
 export interface Availability {
   /** At most this many records can be leased, capped at `recordsPerDelivery`. */
@@ -10,7 +10,7 @@ export interface Availability {
   /** The most fetches that could get records now. In ordered mode, this is the number of free partitions with records. */
   readonly deliveries: number
   /** Set if `records` is 0. */
-  readonly why: WhyEmpty | undefined
+  readonly why: EmptyReason | undefined
   /** If `records` is 0: when to ask again, even if neither the group nor a log changes. */
   readonly retryAt: number | undefined
 }
@@ -36,7 +36,7 @@ export interface OwnedPartition extends Omit<Assignment, 'source'> {
   readonly isBackingOff: boolean
 }
 
-export interface MemberView extends LeaseTerms {
+export interface MemberView extends LeaseSettings {
   readonly paused: boolean
   readonly partitions: readonly OwnedPartition[]
 }

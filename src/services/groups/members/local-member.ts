@@ -1,7 +1,7 @@
 import { hasCode, ignoreExpected, isTransient, SynodError } from '../../../base/errors.ts'
 import { sleep, type Clock } from '../../../base/time/clock.ts'
 import type { GroupMember, MemberCommit, MemberListener } from '../port/groups.ts'
-import { termsOf } from '../port/settings.ts'
+import { leaseSettingsOf } from '../port/settings.ts'
 import {
   digestOf,
   TRUST_SHARE,
@@ -14,7 +14,7 @@ import { CommitQueue } from './commit-queue.ts'
 import { HeldPartitions, SAFE_SHARE } from './held-partitions.ts'
 import {
   coordinatorRetryMs,
-  type Beating,
+  type HeartbeatSource,
   type MemberReport,
   type ShardHeartbeats,
 } from './shard-heartbeats.ts'
@@ -46,7 +46,7 @@ interface MemberLink {
 }
 
 /** A member of an ordered group, at the broker that serves its client. See DESIGN.md. */
-export class LocalMember implements GroupMember, Beating {
+export class LocalMember implements GroupMember, HeartbeatSource {
   readonly #link: MemberLink
   readonly #partitions: HeldPartitions
   readonly #commits = new CommitQueue((commit) => this.#send(commit))
@@ -70,7 +70,7 @@ export class LocalMember implements GroupMember, Beating {
     this.#listener = listener
     this.#id = admission.id
     this.#latest = reportOf(admission)
-    this.#config = { paused: admission.reply.paused, ...termsOf(admission.reply) }
+    this.#config = { paused: admission.reply.paused, ...leaseSettingsOf(admission.reply) }
     this.#partitions = new HeldPartitions({
       clock: link.clock,
       listener: () => this.#listener,
@@ -154,7 +154,7 @@ export class LocalMember implements GroupMember, Beating {
     this.#latest = report
     if (typeof state !== 'string') {
       const { paused } = state
-      const { leaseMs, timeoutMs } = termsOf(state)
+      const { leaseMs, timeoutMs } = leaseSettingsOf(state)
       if (beat.client !== 'silent') {
         this.#renewedAtMs = Math.max(this.#renewedAtMs, sentAtMs)
         this.#leaseEndMs = Math.max(this.#leaseEndMs, sentAtMs + SAFE_SHARE * leaseMs)

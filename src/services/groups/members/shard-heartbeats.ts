@@ -16,7 +16,7 @@ export interface MemberReport extends Pick<MemberReply, 'slot' | 'heldMs'> {
   readonly state: MemberState
 }
 
-export interface Beating {
+export interface HeartbeatSource {
   beat(): MemberBeat
   /** How long the reply to a heartbeat that is sent now may take. */
   waitMs(): number
@@ -29,7 +29,7 @@ type Send = (heartbeat: Omit<MemberHeartbeat, 'broker'>) => Promise<MemberReply>
 export class ShardHeartbeats {
   readonly #clock: Clock
   readonly #send: Send
-  readonly #members = new Set<Beating>()
+  readonly #members = new Set<HeartbeatSource>()
   #coordinator: string | undefined
   #sentAtMs = -Infinity
   #sentCount = 0
@@ -41,12 +41,12 @@ export class ShardHeartbeats {
   }
 
   /** Adds a member and sends a heartbeat soon. Call it after a rejoin too, since the pending heartbeat names the old instance. */
-  add(member: Beating): void {
+  add(member: HeartbeatSource): void {
     this.#members.add(member)
     this.#beatWithin(0)
   }
 
-  delete(member: Beating): void {
+  delete(member: HeartbeatSource): void {
     this.#members.delete(member)
     if (this.#members.size > 0) return
     this.#next?.timer.cancel()

@@ -1,6 +1,6 @@
 import { whyStopped, type Owner, type Owners } from '../../access/owner.ts'
 import type { WaitSignal } from '../../../base/time/light-abort.ts'
-import type { GroupConfig, GroupMode, LeaseTerms } from './settings.ts'
+import type { GroupConfig, GroupMode, LeaseSettings } from './settings.ts'
 import type {
   ErrorSummary,
   GroupInfo,
@@ -12,7 +12,7 @@ import type {
   RecordAction,
   RecordId,
   RecordPage,
-  RecordPlace,
+  RecordPosition,
   RecordState,
 } from './status.ts'
 import type { CommittedBatch, StoredRecord } from '../../log/port/record.ts'
@@ -166,7 +166,7 @@ export interface RecordSelection {
 }
 
 export interface RecordQuery extends RecordSelection {
-  readonly after: RecordPlace | undefined
+  readonly after: RecordPosition | undefined
   readonly limit: number
 }
 
@@ -210,7 +210,7 @@ export interface Fetched {
   readonly leaseMs: number
   readonly records: readonly LeasedRecord[]
   /** The group's settings when the records were leased. */
-  readonly terms?: LeaseTerms | undefined
+  readonly terms?: LeaseSettings | undefined
   readonly why:
     | 'no-records'
     | 'paused'
@@ -278,7 +278,7 @@ export interface Settled {
   /** The new lease, if it was extended. */
   readonly leaseMs: number | undefined
   /** The group's settings, if an extension was requested. */
-  readonly terms?: LeaseTerms | undefined
+  readonly terms?: LeaseSettings | undefined
   /** Set if an extension was requested, and the group is paused. */
   readonly paused?: true | undefined
 }
@@ -317,7 +317,7 @@ export interface MemberListener {
   /** The member must finish its records and release the partitions within `inMs`. */
   revoking(claims: readonly PartitionClaim[], inMs: number): void
   revoked(claims: readonly PartitionClaim[], reason: (typeof REVOKE_REASONS)[number]): void
-  configured(state: LeaseTerms & { readonly paused: boolean }): void
+  configured(state: LeaseSettings & { readonly paused: boolean }): void
   /** 'member-fenced', 'group-not-found' and 'topic-deleted' are final. After other errors the client can join again. */
   ended(error: Error): void
 }

@@ -101,9 +101,9 @@ export const GROUP_SETTINGS = {
 export type GroupConfig = ConfigOf<typeof GROUP_SETTINGS>
 
 /** The settings that a worker must know. */
-export type LeaseTerms = Pick<GroupConfig, 'leaseMs' | 'timeoutMs'>
+export type LeaseSettings = Pick<GroupConfig, 'leaseMs' | 'timeoutMs'>
 
-export function termsOf({ leaseMs, timeoutMs }: LeaseTerms): LeaseTerms {
+export function leaseSettingsOf({ leaseMs, timeoutMs }: LeaseSettings): LeaseSettings {
   return { leaseMs, timeoutMs }
 }
 

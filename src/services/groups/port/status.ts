@@ -168,13 +168,13 @@ export const RECORD_ACTIONS = {
 export type RecordAction = keyof typeof RECORD_ACTIONS
 
 /** A position in a list of records. */
-export interface RecordPlace extends RecordId {
+export interface RecordPosition extends RecordId {
   /** The id of the delivery that holds the record. An older delivery has a lower one. */
   readonly delivery?: number | undefined
 }
 
 /** A leased, waiting or parked record, as operators see it. Times are epoch milliseconds. */
-export interface UnfinishedRecord extends RecordPlace {
+export interface UnfinishedRecord extends RecordPosition {
   readonly state: RecordState
   /** The number of attempts, including a running one. */
   readonly attempts: number

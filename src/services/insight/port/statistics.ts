@@ -11,10 +11,10 @@ export interface Statistics {
   /** Contains the brokers that responded. */
   brokers(): Promise<ReadonlyMap<BrokerId, BrokerStats>>
   /** This broker's own disk. */
-  disk(): DiskFigures & { replicaBytes(group: GroupId): number }
+  disk(): DiskStats & { replicaBytes(group: GroupId): number }
 }
 
-export interface DiskFigures {
+export interface DiskStats {
   readonly freeBytes: number | undefined
   readonly sizeBytes: number | undefined
 }

@@ -301,7 +301,7 @@ export class ReplicaBatches {
       const taken = takeUpTo(batches, 0, offset, limits.recordsMax, limits.bytesMax)
       pages.add(this.#pageOwner, batches, taken.at(-1))
       // Pace the loads while others are pending. Otherwise they would lengthen every iteration of the event loop.
-      if (loads.places.used > 0) await pace?.(batches.reduce((sum, { byteLength }) => sum + byteLength, 0))
+      if (loads.pool.used > 0) await pace?.(batches.reduce((sum, { byteLength }) => sum + byteLength, 0))
       return this.#continuedInTail(taken, offset, limits)
     })
   }

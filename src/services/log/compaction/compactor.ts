@@ -1,13 +1,13 @@
 import { isLeaderless, SynodError } from '../../../base/errors.ts'
-import type { Chore } from '../../../base/time/chore.ts'
+import type { BackgroundTask } from '../../../base/time/background-task.ts'
 import { isCompacted } from '../../../base/topic-settings.ts'
 import { HELD_BACK_HINT, heldBackText } from '../port/transaction.ts'
 import { ABORTED_COUNT } from '../records/partition-transactions.ts'
 import { trustedInMs } from '../retention/checkpoint-ages.ts'
-import type { OneAtATime } from '../../../base/time/one-at-a-time.ts'
+import type { SerialQueue } from '../../../base/time/serial-queue.ts'
 import { ageLimit } from '../retention/retention.ts'
-import type { AddChore } from '../retention/trimming.ts'
-import { liesAhead, Round, type Erased, type Erasure, type RoundParts } from './round.ts'
+import type { AddTask } from '../retention/trimming.ts'
+import { isInFuture, Round, type Erased, type Erasure, type RoundParts } from './round.ts'
 
 /** A log below this size is not compacted merely because it has grown. */
 const GROWTH_BYTES_MIN = 1024 * 1024
@@ -23,8 +23,8 @@ const UNASKED_MS = 30_000
 
 interface Parts extends Omit<RoundParts, 'advanced'> {
   /** The broker-wide queue of compaction rounds. Running one at a time bounds their memory and bandwidth. */
-  readonly turns: OneAtATime
-  readonly addChore: AddChore
+  readonly turns: SerialQueue
+  readonly addTask: AddTask
   /** The bytes that may still be appended before the partition rejects records as full. */
   readonly freeBytes: () => number
 }
@@ -34,7 +34,7 @@ export class Compactor {
   readonly #parts: Parts
   readonly #waiting = new Map<string, Erasure & { readonly askedAtMs: number }>()
   readonly #ended = new Map<string, Erased>()
-  readonly #chore: Chore
+  readonly #task: BackgroundTask
   #restsUntilMs = 0
   /** The first record that no round has compacted. Its time is in epoch milliseconds. */
   #oldest: { readonly from: number; readonly appendedAtMs: number } | undefined
@@ -44,7 +44,7 @@ export class Compactor {
 
   constructor(parts: Parts) {
     this.#parts = parts
-    this.#chore = parts.addChore('rewrite', () => this.#nextStep(), PAUSE_MS)
+    this.#task = parts.addTask('rewrite', () => this.#nextStep(), PAUSE_MS)
   }
 
   /** Starts or polls an erasure; undefined until it is done. Errors: 'overloaded', also thrown while compaction keeps failing. */
@@ -62,7 +62,7 @@ export class Compactor {
     const [held, { slot, below }] = [transactions.heldBack(nextOffset), rounds.state.unfinished]
     if (!isNew && held !== undefined && slot > 0 && held.offset < below)
       throw new SynodError('overloaded', heldBackText(held), { hint: HELD_BACK_HINT })
-    const { error } = this.#chore
+    const { error } = this.#task
     if (isNew || error === undefined) return undefined
     throw error instanceof SynodError
       ? new SynodError('overloaded', error.message, { hint: error.hint ?? 'Its leader keeps trying.' })
@@ -71,8 +71,8 @@ export class Compactor {
 
   turnEnded(isLeader: boolean): void {
     this.dueMs = Infinity
-    if (isLeader) return this.#chore.poll()
-    this.#chore.recovered()
+    if (isLeader) return this.#task.poll()
+    this.#task.recovered()
     if (this.#waiting.size > 0) this.#waiting.clear()
   }
 
@@ -125,7 +125,7 @@ export class Compactor {
     if (!isCompacted(config())) return freeInMs
     const { tombstoneMs } = config()
     const { tombstonesBelow, tombstonesSinceMs } = machine.rounds.state
-    if (tombstonesBelow > bounds.logStart && liesAhead(tombstonesSinceMs, time)) return 0
+    if (tombstonesBelow > bounds.logStart && isInFuture(tombstonesSinceMs, time)) return 0
     const expireInMs =
       tombstonesBelow <= bounds.logStart
         ? Infinity
@@ -181,24 +181,24 @@ export class Compactor {
   }
 
   async #runRound(isOnlyErasing: boolean): Promise<void> {
-    const { replica, room, host } = this.#parts
+    const { replica, reservation, host } = this.#parts
     try {
-      await room.checkRefused()
+      await reservation.checkRefused()
       await this.#rewrite(isOnlyErasing)
     } catch (error) {
       // A change of the leader or of the settings does not count as a failure.
       if (!isLeaderless(error) && !replica.isStopped) throw error
       this.#restsUntilMs = host.loop.clock.nowMs() + PAUSE_MS.min
     } finally {
-      await room.release()
+      await reservation.release()
     }
   }
 
   async #rewrite(isOnlyErasing: boolean): Promise<void> {
-    const { turns, machine, host, room } = this.#parts
+    const { turns, machine, host, reservation } = this.#parts
     const { clock } = host.loop
     const erasures = this.#mayErase ? [...this.#waiting.values()] : []
-    const parts = { ...this.#parts, advanced: () => this.#chore.recovered() }
+    const parts = { ...this.#parts, advanced: () => this.#task.recovered() }
     let round!: Round
     let workMs = 0
     const inTurn = (work: () => Promise<void>) =>
@@ -213,7 +213,7 @@ export class Compactor {
     await inTurn(() => (round = new Round(parts, erasures)).run(mayKeepLog))
     // While waiting for open transactions, which can take minutes, release the disk reservation and let other partitions compact.
     if (round.isWaiting) {
-      await room.release()
+      await reservation.release()
       await round.transactionsEnded()
       await inTurn(() => round.resume())
     }

@@ -21,7 +21,7 @@ import { nextAppendTime } from '../records/time-steps.ts'
 import { trustedInMs, type RecordTime } from '../retention/checkpoint-ages.ts'
 import { DroppedOffsets } from './dropped-offsets.ts'
 import { LatestOffsets } from './latest-offsets.ts'
-import type { RoundRoom } from './round-room.ts'
+import type { RoundReservation } from './round-reservation.ts'
 
 const STEP_TIMEOUT_MS = 10_000
 const RETRY_MS = 200
@@ -62,7 +62,7 @@ export interface RoundParts {
   readonly machine: RecordMachine
   readonly host: ReplicaHost
   readonly time: RecordTime
-  readonly room: RoundRoom
+  readonly reservation: RoundReservation
   /** Called each time the round has appended a batch of survivors. */
   readonly advanced: () => void
   readonly bounds: LogBounds
@@ -163,7 +163,7 @@ export class Round {
   }
 
   #reserve(startedAtMs: number): Promise<void> {
-    const { replica, machine, bounds, room } = this.#parts
+    const { replica, machine, bounds, reservation } = this.#parts
     const { rounds, nextOffset, shownFrom } = machine
     const logBytes = replica.logBytes - bounds.stored.logBytes
     const unusedBytes = Math.max(0, rounds.copiedBytes(shownFrom) - rounds.survivorBytes)
@@ -175,7 +175,7 @@ export class Round {
       this.#continues
         ? new Round(this.#parts, []).#measure(this.#copiedBelow, rounds.state.unfinished.below)
         : new Round(this.#parts, this.#erasures).#measure(0, machine.stableOffset)
-    return room.reserve({ bytesMax, logBytes, hasBegun: this.#continues, measure }, startedAtMs)
+    return reservation.reserve({ bytesMax, logBytes, hasBegun: this.#continues, measure }, startedAtMs)
   }
 
   async #measure(from: number, below: number): Promise<number> {
@@ -220,7 +220,7 @@ export class Round {
   }
 
   async #copySurvivors(round: number, below: number) {
-    const { machine, time, room, advanced } = this.#parts
+    const { machine, time, reservation, advanced } = this.#parts
     const before = machine.rounds.state
     const compactedBelow = isCompacted(this.#config) ? await this.#noteLatest(below) : before.compactedBelow
     let firstTombstone = Infinity
@@ -230,7 +230,7 @@ export class Round {
       const batch = batchBody(sparseBatch(waiting.splice(0)))
       bytes = 0
       await this.#propose({ kind: 'copy', round, index: batchCount++, batch })
-      await room.renew(batch.length)
+      await reservation.renew(batch.length)
       advanced()
       await this.#pause(batch.length / COPIED_BYTES_PER_MS)
     }
@@ -248,7 +248,7 @@ export class Round {
     // All tombstones below `tombstonesBelow` share one expiry timer. The timer restarts for newer tombstones only when those are gone, so
     // each tombstone stays for 1 to 2 times `tombstoneMs`.
     const { tombstonesBelow, tombstonesSinceMs } =
-      firstTombstone < before.tombstonesBelow && !liesAhead(before.tombstonesSinceMs, time)
+      firstTombstone < before.tombstonesBelow && !isInFuture(before.tombstonesSinceMs, time)
         ? before
         : {
             tombstonesBelow: firstTombstone < compactedBelow ? compactedBelow : 0,
@@ -368,7 +368,7 @@ export class Round {
   async #pause(ms: number): Promise<void> {
     await sleep(this.#parts.host.loop.clock, ms)
     this.#check()
-    await this.#parts.room.renew(0)
+    await this.#parts.reservation.renew(0)
   }
 
   #check(): void {
@@ -395,7 +395,7 @@ function progressOf({ compactedBelow, tombstonesBelow, tombstonesSinceMs }: Comp
 }
 
 /** Whether the time is in the future because a clock was wrong. Such a time would delay the expiry of tombstones. */
-export function liesAhead(timeMs: number, time: RecordTime): boolean {
+export function isInFuture(timeMs: number, time: RecordTime): boolean {
   return nextAppendTime(timeMs, time.nowMs()) < timeMs
 }
 

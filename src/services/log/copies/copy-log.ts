@@ -11,7 +11,7 @@ import {
   type CopyBounds,
   type CopyInput,
   type CopyPage,
-  type CopyPlace,
+  type CopyRef,
   type CopyReceipt,
   type LogCopies,
   type Segment,
@@ -21,7 +21,7 @@ import { readableEnd } from '../port/log.ts'
 import { transactionOf } from '../records/record-batch.ts'
 import { batchBody, encodedRecords, type EncodedRecord } from '../records/committed-batch.ts'
 import { checkedRecords, packSegments, segmentsBetween } from '../records/segments.ts'
-import type { ScanTools } from '../scan/scan.ts'
+import type { ScanParts } from '../scan/scan.ts'
 import { defineCopyCalls } from './copy-calls.ts'
 
 /** The limits of one page that a backup reads. A page takes several reads of the log if the batches are small. */
@@ -37,7 +37,7 @@ interface Parts {
   readonly log: PartitionLog
   readonly ownWrites: OwnWritesLog
   readonly disk: { readonly refusesWrites: boolean }
-  readonly pace: ScanTools['pace']
+  readonly pace: ScanParts['pace']
   readonly timeoutMs: number
   readonly requireWritable: () => void
 }
@@ -54,8 +54,8 @@ export class CopyLog implements LogCopies {
     this.#calls = defineCopyCalls(node.router.calls, node.registry, parts.disk)
   }
 
-  async bounds(place: CopyPlace, history?: string): Promise<CopyBounds> {
-    const { topic, partition, holder } = place
+  async bounds(ref: CopyRef, history?: string): Promise<CopyBounds> {
+    const { topic, partition, holder } = ref
     const { readBytes, ...bounds } = await this.#parts.log.atLeader(
       topic,
       partition,
@@ -64,22 +64,17 @@ export class CopyLog implements LogCopies {
       READ_TIMEOUT_MS,
       { holder },
     )
-    await this.#pace(place, readBytes, 0)
+    await this.#pace(ref, readBytes, 0)
     return bounds
   }
 
-  async read(
-    place: CopyPlace,
-    from: number,
-    until: number | undefined,
-    isUndecided = false,
-  ): Promise<CopyPage> {
+  async read(ref: CopyRef, from: number, until: number | undefined, isUndecided = false): Promise<CopyPage> {
     const spans: TransactionSpan[] = []
     const records: EncodedRecord[] = []
     let [next, byteCount, readCount] = [from, 0, 0]
     do {
       const read = await this.#parts.log.read({
-        ...place,
+        ...ref,
         fromOffset: next,
         recordsMax: Math.max(1, Math.min(PAGE.records - records.length, (until ?? Infinity) - next)),
         bytesMax: PAGE.bytes - byteCount,
@@ -94,7 +89,7 @@ export class CopyLog implements LogCopies {
       until ??= Math.max(from, end)
       if (until > end) throw outOfRange(until, end)
       for (const batch of read.batches) {
-        await this.#pace(place, batch.byteLength, batch.recordCount)
+        await this.#pace(ref, batch.byteLength, batch.recordCount)
         records.push(...encodedRecords(batch, next, until))
         byteCount += batch.byteLength
         const transaction = transactionOf(batchBody(batch))
@@ -111,12 +106,12 @@ export class CopyLog implements LogCopies {
     )
     const segments = next > from ? packSegments(from, next, records) : []
     const body = Buffer.concat(segments.map(({ bytes }) => bytes))
-    if (records.length > 0) this.#node.traffic.read(place.topic.name, records.length, body.length)
+    if (records.length > 0) this.#node.traffic.read(ref.topic.name, records.length, body.length)
     return { body, next, spans }
   }
 
-  async append(place: CopyPlace, { body, start = 0, beforeMs = Infinity }: CopyInput): Promise<CopyReceipt> {
-    const { topic, partition, holder } = place
+  async append(ref: CopyRef, { body, start = 0, beforeMs = Infinity }: CopyInput): Promise<CopyReceipt> {
+    const { topic, partition, holder } = ref
     const { log, ownWrites, timeoutMs, requireWritable } = this.#parts
     requireWritable()
     rejectInternalTopic(topic.name)
@@ -124,7 +119,7 @@ export class CopyLog implements LogCopies {
     const all = segmentsOf(body, COPY_SEGMENTS_MAX)
     let cut: number | undefined
     for (const segment of all) {
-      await this.#pace(place, segment.bytes.length + COST.segment, segment.recordCount)
+      await this.#pace(ref, segment.bytes.length + COST.segment, segment.recordCount)
       const records = checkedRecords(segment)
       cut ??= records.find(({ offset, appendedAtMs }) => offset >= start && appendedAtMs >= beforeMs)?.offset
     }
@@ -140,7 +135,7 @@ export class CopyLog implements LogCopies {
     return { nextOffset, recordCount, isCut: cut !== undefined }
   }
 
-  #pace({ holder }: CopyPlace, byteCount: number, recordCount: number): Promise<void> | undefined {
+  #pace({ holder }: CopyRef, byteCount: number, recordCount: number): Promise<void> | undefined {
     return this.#parts.pace?.(
       byteCount + recordCount * COST.record,
       holder === undefined ? '' : turnOf(holder),

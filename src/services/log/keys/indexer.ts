@@ -1,7 +1,7 @@
 import { SynodError } from '../../../base/errors.ts'
 import { invariant } from '../../../base/invariant.ts'
 import type { WorkQueue } from '../../../base/pools/work-queue.ts'
-import type { Chore } from '../../../base/time/chore.ts'
+import type { BackgroundTask } from '../../../base/time/background-task.ts'
 import { yieldTurn } from '../../../base/time/clock.ts'
 import { hasKeyIndex, type TopicConfig } from '../../../base/topic-settings.ts'
 import type { Node } from '../../../replication/node.ts'
@@ -33,7 +33,7 @@ interface Progress {
   readonly isBehind: boolean
 }
 
-type IndexerNode = Pick<Node, 'store' | 'clock' | 'logger' | 'metadata' | 'chores'>
+type IndexerNode = Pick<Node, 'store' | 'clock' | 'logger' | 'metadata' | 'tasks'>
 
 /** Keeps the key indexes of a broker up to date, in the background and one write at a time. It has no timer while idle. */
 export class Indexer implements IndexHost {
@@ -45,12 +45,12 @@ export class Indexer implements IndexHost {
   readonly #indexes = new Set<KeyIndex>()
   /** The indexes that have pending work, in the order in which they are served. */
   readonly #due = new Set<KeyIndex>()
-  /** The indexes whose logs could not be read, with the error. A separate chore retries them, so its backoff delays no other index. */
+  /** The indexes whose logs could not be read, with the error. A separate task retries them, so its backoff delays no other index. */
   readonly #unreadable = new Map<KeyIndex, Error>()
   #verification: { readonly steps: AsyncGenerator<void, void>; readonly database: KeyDatabase } | undefined
   #verifyAtMs: number
-  readonly #writing: Chore
-  readonly #rereading: Chore
+  readonly #writing: BackgroundTask
+  readonly #rereading: BackgroundTask
   /** The database may hold index data that belongs to no replica on this broker. */
   #mayHaveOrphans = false
   #mustDestroy = false
@@ -66,8 +66,8 @@ export class Indexer implements IndexHost {
     this.pace = reads.pace
     this.#disk = disk
     const spec = { subject: () => 'The key index', pauseMs: RETRY_MS }
-    this.#writing = node.chores.add({ ...spec, run: () => this.#run() })
-    this.#rereading = node.chores.add({ ...spec, run: () => this.#reread() })
+    this.#writing = node.tasks.add({ ...spec, run: () => this.#run() })
+    this.#rereading = node.tasks.add({ ...spec, run: () => this.#reread() })
     this.#verifyAtMs = node.clock.nowMs() + VERIFY_EVERY_MS
   }
 

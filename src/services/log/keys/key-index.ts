@@ -9,7 +9,7 @@ import { hashPartition, type Partitioner } from '../port/partitioner.ts'
 import type { AppliedBatch } from '../records/record-machine.ts'
 import type { PartitionKeys } from '../replica/partition-keys.ts'
 import type { Partition } from '../replica/partition.ts'
-import type { ScanTools } from '../scan/scan.ts'
+import type { ScanParts } from '../scan/scan.ts'
 import { eachKey } from './batch-keys.ts'
 import type { KeyDatabase } from './key-database.ts'
 import { ConditionGuards } from './guards.ts'
@@ -23,7 +23,7 @@ export interface IndexHost {
   /** The database of all key indexes. Undefined until it is open, and no index is usable until then. */
   readonly database: KeyDatabase | undefined
   readonly diskReads: WorkQueue
-  readonly pace: ScanTools['pace']
+  readonly pace: ScanParts['pace']
   hash(key: Buffer): KeyHash
   /** Notifies the indexer that this index has pending work. */
   wake(index: KeyIndex): void

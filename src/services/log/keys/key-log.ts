@@ -4,7 +4,7 @@ import { hasKeyIndex } from '../../../base/topic-settings.ts'
 import type { Topic } from '../../../base/topic.ts'
 import type { Node } from '../../../replication/node.ts'
 import type { Call } from '../../../replication/routing/call.ts'
-import { READ_TIMEOUT_MS, standsInForLeader, type PartitionLog } from '../partition-log.ts'
+import { READ_TIMEOUT_MS, mayAnswerForLeader, type PartitionLog } from '../partition-log.ts'
 import { keyIndexRequired, type TablePart, type TableRequest, type ValueRequest } from '../port/keys.ts'
 import type { AppendReceipt, AppendRequest, Freshness } from '../port/log.ts'
 import type { CommittedBatch, TextOrBytes } from '../port/record.ts'
@@ -26,7 +26,7 @@ interface Survey {
   running?: Promise<void>
 }
 
-interface Place {
+interface LogRef {
   readonly topic: Topic
   readonly partition: number
   readonly freshness?: Freshness | undefined
@@ -83,7 +83,7 @@ export class KeyLog {
   }
 
   /** Throws if one of the keys also has a record in a wrong partition, which is possible if the topic got its index later. */
-  async #checkKeys({ topic, partition: home, holder }: Place, keys: readonly TextOrBytes[]): Promise<void> {
+  async #checkKeys({ topic, partition: home, holder }: LogRef, keys: readonly TextOrBytes[]): Promise<void> {
     if (!hasKeyIndex(topic.config)) throw keyIndexRequired(topic)
     if (topic.partitions.length === 1 || topic.revision === 1) return
     const others = (await this.#partitionsWithStrays(topic)).filter((partition) => partition !== home)
@@ -126,14 +126,14 @@ export class KeyLog {
         if (outcome.status === 'rejected') throw outcome.reason
   }
 
-  async #latest(place: Place, key: TextOrBytes): Promise<CommittedBatch | undefined> {
+  async #latest(ref: LogRef, key: TextOrBytes): Promise<CommittedBatch | undefined> {
     const keyBase64 = Buffer.from(key).toString('base64')
-    return (await this.#ask(place, this.#calls.latest, { keyBase64 })).batch
+    return (await this.#ask(ref, this.#calls.latest, { keyBase64 })).batch
   }
 
   /** Runs the call at the local replica or the leader. A replica that has not caught up is never used, as it may lack newer values. */
   async #ask<Request, Reply>(
-    { topic, partition, freshness, holder }: Place,
+    { topic, partition, freshness, holder }: LogRef,
     call: Call<Request & KeyReadCall, Reply>,
     request: Request,
     untilOffset = 0,
@@ -149,7 +149,7 @@ export class KeyLog {
       (freshness?.consistency ?? 'local') === 'local' &&
       local?.isCurrent === true &&
       local.highWatermark >= neededEnd(untilOffset, freshness)
-    if (mayServe() && standsInForLeader(local!, router))
+    if (mayServe() && mayAnswerForLeader(local!, router))
       return here().catch((error: unknown) => {
         const isOwnFault = (['key-index-behind', 'replica-damaged', 'replica-behind'] as const).some((code) =>
           hasCode(error, code),

@@ -65,7 +65,7 @@ export interface CopyPage {
   readonly spans: readonly TransactionSpan[]
 }
 
-export interface CopyPlace {
+export interface CopyRef {
   readonly topic: Topic
   readonly partition: number
   readonly holder?: Holder | undefined
@@ -95,17 +95,17 @@ export interface CopyReceipt {
  */
 export interface LogCopies {
   /** Reads the partition's bounds, linearizably. Pass `history` from an earlier result to check that this is still the same log. */
-  bounds(place: CopyPlace, history?: string): Promise<CopyBounds>
+  bounds(ref: CopyRef, history?: string): Promise<CopyBounds>
   /**
    * Reads about 1 MiB of segments for a backup, linearizably, from offset `from` to at most `until` (default: the high watermark). With
    * `isUndecided`, it may read to the end of the log, and includes the records of open transactions.
    */
-  read(place: CopyPlace, from: number, until: number | undefined, isUndecided?: boolean): Promise<CopyPage>
+  read(ref: CopyRef, from: number, until: number | undefined, isUndecided?: boolean): Promise<CopyPage>
   /**
    * Restores segments of a backup, skipping offsets that the partition already has. It is not atomic: after an error, the first segments
    * may have been appended. Errors: 'invalid-copy', 'topic-not-restoring', 'offset-mismatch' {highWatermark}, 'disk-full'.
    */
-  append(place: CopyPlace, input: CopyInput): Promise<CopyReceipt>
+  append(ref: CopyRef, input: CopyInput): Promise<CopyReceipt>
 }
 
 /** Splits a copy without decoding its records. Each segment must begin where the previous one ends. Error: 'invalid-copy'. */

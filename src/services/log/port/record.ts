@@ -40,7 +40,7 @@ export interface StoredRecord {
 }
 
 /** Where Paxos stored a batch. */
-export interface LogPlace {
+export interface SlotRef {
   readonly slot?: number | undefined
   /** The ballot that first proposed the batch, as `config.round.broker`. */
   readonly ballot?: string | undefined
@@ -50,7 +50,7 @@ export interface LogPlace {
  * Committed records of one partition, in the order of their offsets. There may be gaps between them. While a batch is cached,
  * all readers get the same object, so they can share its encodings.
  */
-export interface CommittedBatch extends LogPlace {
+export interface CommittedBatch extends SlotRef {
   /** The offset of the first record. */
   readonly baseOffset: number
   /** The offset after the last record. */

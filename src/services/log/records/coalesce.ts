@@ -28,9 +28,9 @@ export function coalesceBatches(queue: readonly WaitingBatch[]): readonly Waitin
   for (const waiting of queue) {
     const isPlain = waiting.kind === ENTRY_KIND.DATA && isPlainBatch(waiting.body)
     const ownBytes = waiting.body.length - BATCH_FIXED_BYTES
-    const hasRoom =
+    const hasCapacity =
       bytes + ownBytes <= COALESCED_BYTES_MAX && records + waiting.recordCount <= RECORDS_PER_BATCH_MAX
-    if (!isPlain || !hasRoom) endRun()
+    if (!isPlain || !hasCapacity) endRun()
     if (!isPlain) {
       result.push(waiting)
       continue

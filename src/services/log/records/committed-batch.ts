@@ -1,7 +1,7 @@
 import { asBuffer, writeU32 } from '../../../base/codec/bytes.ts'
 import { invariant } from '../../../base/invariant.ts'
 import type { RecordSpans } from '../port/record-spans.ts'
-import type { CommittedBatch, Idempotency, LogPlace, StoredRecord } from '../port/record.ts'
+import type { CommittedBatch, Idempotency, SlotRef, StoredRecord } from '../port/record.ts'
 import {
   appendedAtOf,
   BATCH_FIXED_BYTES,
@@ -28,10 +28,10 @@ class DenseBatch implements CommittedBatch {
   readonly ballot: string | undefined
   #records: WeakRef<readonly StoredRecord[]> | undefined
 
-  constructor(body: Buffer, baseOffset: number, place: LogPlace) {
+  constructor(body: Buffer, baseOffset: number, slotRef: SlotRef) {
     this.body = body
-    this.slot = place.slot
-    this.ballot = place.ballot
+    this.slot = slotRef.slot
+    this.ballot = slotRef.ballot
     this.baseOffset = baseOffset
     this.byteLength = body.length
     this.appendedAtMs = appendedAtOf(body)
@@ -105,8 +105,8 @@ class GapBatch extends DenseBatch {
   static readonly #body = encodeMarker({ producerId: 0, serial: 0, isCommit: false, takesOffset: true })
   readonly #endOffset: number
 
-  constructor(from: number, next: number, place: LogPlace) {
-    super(GapBatch.#body, from, place)
+  constructor(from: number, next: number, slotRef: SlotRef) {
+    super(GapBatch.#body, from, slotRef)
     this.#endOffset = next
   }
 
@@ -120,8 +120,8 @@ class GapBatch extends DenseBatch {
 }
 
 /** A placeholder batch for the offsets from `from` up to `next`, where a restore left a gap. The caches need contiguous batches. */
-export function gapBatch(from: number, next: number, place: LogPlace): CommittedBatch {
-  return new GapBatch(from, next, place)
+export function gapBatch(from: number, next: number, slotRef: SlotRef): CommittedBatch {
+  return new GapBatch(from, next, slotRef)
 }
 
 /**
@@ -129,13 +129,13 @@ export function gapBatch(from: number, next: number, place: LogPlace): Committed
  * can be many times larger than their bytes, and no cache accounts for them.
  * Throws `MalformedBatchError` if the fixed header is invalid.
  */
-export function committedBatch(body: Uint8Array, baseOffset: number, place: LogPlace = {}): CommittedBatch {
+export function committedBatch(body: Uint8Array, baseOffset: number, slotRef: SlotRef = {}): CommittedBatch {
   invariant(
     Number.isSafeInteger(baseOffset) && baseOffset >= 0,
     'An offset is a whole number from 0.',
     baseOffset,
   )
-  return new (body[1] === SPARSE ? SparseBatch : DenseBatch)(asBuffer(body), baseOffset, place)
+  return new (body[1] === SPARSE ? SparseBatch : DenseBatch)(asBuffer(body), baseOffset, slotRef)
 }
 
 /** The bytes that were passed to `committedBatch`. Do not modify them. */

@@ -24,7 +24,7 @@ import { PartitionTransactions } from './partition-transactions.ts'
 import { isMarker } from './record-batch.ts'
 import { Rounds } from './rounds.ts'
 import { offeredSegment } from './segments.ts'
-import { Stretches } from './stretches.ts'
+import { TimestampIndex } from './timestamp-index.ts'
 import { nextAppendTime, TimeSteps } from './time-steps.ts'
 
 /** The result of applying an entry. Only 'appended' and 'restored' add records. 'control' is any entry without a valid batch. */
@@ -47,7 +47,7 @@ export class RecordMachine extends RowMachine<AppliedBatch> implements Duplicate
   readonly timeSteps = new TimeSteps(this.stored)
   readonly rounds = new Rounds(this.stored)
   readonly transactions = new PartitionTransactions(this.stored)
-  readonly stretches = new Stretches(this.stored)
+  readonly timestampIndex = new TimestampIndex(this.stored)
   readonly #producers = new ProducerTable(this.stored, (id) => this.hasOpenTransaction(id))
   readonly #keys: KeyTable
   #appliedSlot: Slot = NO_SLOT
@@ -183,7 +183,7 @@ export class RecordMachine extends RowMachine<AppliedBatch> implements Duplicate
     if (highestMs !== undefined) {
       const topMs = batch.hasUntimed ? Math.max(highestMs, appendedAtMs) : highestMs
       const times = { highestMs: topMs, leadMs: topMs - appendedAtMs }
-      this.stretches.add(
+      this.timestampIndex.add(
         { from: baseOffset, end: this.#nextOffset, bytes: entry.body.length, ...times },
         beforeMs,
       )
@@ -211,15 +211,15 @@ export class RecordMachine extends RowMachine<AppliedBatch> implements Duplicate
     this.#restoredBelow.raise(next)
     if (segment.recordCount < next - from) this.transactions.addGapsBelow(next)
     if (stamps !== undefined)
-      this.stretches.add({ from, end: next, bytes: stored.length, ...stamps }, beforeMs)
-    else if (segment.recordCount === 0) this.stretches.passOver(from, next)
+      this.timestampIndex.add({ from, end: next, bytes: stored.length, ...stamps }, beforeMs)
+    else if (segment.recordCount === 0) this.timestampIndex.passOver(from, next)
     return { kind: 'restored', baseOffset: from }
   }
 
   #applyMarker(marker: Marker, slot: Slot): AppliedBatch {
     const baseOffset = this.#nextOffset
     if (!this.transactions.mark(marker, baseOffset)) return { kind: 'marked', baseOffset: undefined }
-    this.stretches.passOver(baseOffset)
+    this.timestampIndex.passOver(baseOffset)
     this.#nextOffset++
     this.#location = { slot, baseOffset, recordCount: 1, appendedAtMs: this.#lastAppendedAtMs }
     return { kind: 'marked', baseOffset }
@@ -275,7 +275,7 @@ export class RecordMachine extends RowMachine<AppliedBatch> implements Duplicate
     if (before <= this.#shownFrom.value) return
     this.#shownFrom.raise(before)
     this.transactions.forgetBelow(before)
-    this.stretches.forgetBelow(before)
+    this.timestampIndex.forgetBelow(before)
   }
 
   override restore(rows: readonly Row[], applied: AppliedPoint): void {

@@ -3,7 +3,7 @@ import { asBuffer, writeU32 } from '../../../base/codec/bytes.ts'
 import { hasCode } from '../../../base/errors.ts'
 import { COPY_OFFSET_MAX, invalidCopy, SEGMENT_HEAD_BYTES, segmentsOf, type Segment } from '../port/copy.ts'
 import { contentFault } from '../port/record-content.ts'
-import type { CommittedBatch, LogPlace } from '../port/record.ts'
+import type { CommittedBatch, SlotRef } from '../port/record.ts'
 import {
   batchBody,
   committedBatch,
@@ -152,15 +152,15 @@ export function latestAppendMs({ from, recordCount, bytes }: Segment): number {
 }
 
 /** Batches that cover the whole range of a stored segment, because the caches allow no gap between two batches. */
-export function batchesOfSegment(stored: Uint8Array, place: LogPlace): CommittedBatch[] {
+export function batchesOfSegment(stored: Uint8Array, slotRef: SlotRef): CommittedBatch[] {
   const { from, next, recordCount, bytes } = segmentsOf(asBuffer(stored))[0]!
-  if (recordCount === 0) return [gapBatch(from, next, place)]
+  if (recordCount === 0) return [gapBatch(from, next, slotRef)]
   const body = bytes.subarray(SEGMENT_HEAD_BYTES)
-  const batch = committedBatch(body, committedBatch(body, from).offsetOf(0), place)
+  const batch = committedBatch(body, committedBatch(body, from).offsetOf(0), slotRef)
   return [
-    ...(from < batch.baseOffset ? [gapBatch(from, batch.baseOffset, place)] : []),
+    ...(from < batch.baseOffset ? [gapBatch(from, batch.baseOffset, slotRef)] : []),
     batch,
-    ...(batch.endOffset < next ? [gapBatch(batch.endOffset, next, place)] : []),
+    ...(batch.endOffset < next ? [gapBatch(batch.endOffset, next, slotRef)] : []),
   ]
 }
 

@@ -1,26 +1,26 @@
 import { afterChange } from '../../../base/errors.ts'
 import type { GroupId } from '../../../base/ids.ts'
-import type { Chore, Chores } from '../../../base/time/chore.ts'
-import type { OneAtATime } from '../../../base/time/one-at-a-time.ts'
+import type { BackgroundTask, TaskRunner } from '../../../base/time/background-task.ts'
+import type { SerialQueue } from '../../../base/time/serial-queue.ts'
 import { cleanupOf, type TopicConfig } from '../../../base/topic-settings.ts'
 import { ENTRY_KIND } from '../../../consensus/paxos/state.ts'
 import { outOfRange } from '../../../replication/errors.ts'
-import type { DiskRoom } from '../../../replication/routing/disk-room.ts'
+import type { DiskReservations } from '../../../replication/routing/disk-reservations.ts'
 import { Compactor } from '../compaction/compactor.ts'
-import { RoundRoom } from '../compaction/round-room.ts'
+import { RoundReservation } from '../compaction/round-reservation.ts'
 import type { RoundParts } from '../compaction/round.ts'
 import { encodeStep } from '../records/compaction-steps.ts'
 import { RecordMachine } from '../records/record-machine.ts'
 import { LateCheckpoints } from '../retention/late-checkpoints.ts'
-import { Trimming, type AddChore } from '../retention/trimming.ts'
+import { Trimming, type AddTask } from '../retention/trimming.ts'
 import type { CommittedRecords } from './committed-records.ts'
 
 /** Shared by all partitions of a broker. */
 export interface CleanupResources {
-  readonly diskRoom: Pick<DiskRoom, 'reserve' | 'release'>
-  readonly chores: Chores
-  readonly replays: OneAtATime
-  readonly rounds: OneAtATime
+  readonly reservations: Pick<DiskReservations, 'reserve' | 'release'>
+  readonly tasks: TaskRunner
+  readonly replays: SerialQueue
+  readonly rounds: SerialQueue
   /** Called inside the turn in which a trim or a round has removed records from a replica. */
   readonly onRemoval?: ((group: GroupId) => void) | undefined
   /** The partition's display name, such as `orders/0`. */
@@ -32,7 +32,7 @@ interface Parts extends Pick<RoundParts, 'replica' | 'machine' | 'bounds' | 'hos
 }
 
 /**
- * Removes records from one replica: by retention, trims, compaction and erasure. Its chores run at the end of the replica's turns and
+ * Removes records from one replica: by retention, trims, compaction and erasure. Its tasks run at the end of the replica's turns and
  * use the replica's deadline, so an idle partition has no timer.
  */
 export class Cleanup {
@@ -41,7 +41,7 @@ export class Cleanup {
   readonly #lateCheckpoints: LateCheckpoints
   readonly #parts: Parts
   readonly #onRemoval: CleanupResources['onRemoval']
-  readonly #chores: Chore[] = []
+  readonly #tasks: BackgroundTask[] = []
   /** The topic's settings, as `cleanupOf` returns them. */
   #config: TopicConfig
   /** A number that grows with each trim and each round. */
@@ -51,33 +51,33 @@ export class Cleanup {
 
   constructor(parts: Parts, config: TopicConfig, resources: CleanupResources) {
     const { replica, records, host } = parts
-    const { chores, nameOf } = resources
+    const { tasks, nameOf } = resources
     const { clock } = host.loop
     this.#parts = parts
     this.#onRemoval = resources.onRemoval
     this.#config = cleanupOf(config)
-    const addChore: AddChore = (work, run, pauseMs) => {
+    const addTask: AddTask = (work, run, pauseMs) => {
       const subject = () => `The ${work} of ${nameOf(replica.group)}`
-      this.#chores.push(chores.add({ subject, run, pauseMs, onFree: () => replica.wake() }))
-      return this.#chores.at(-1)!
+      this.#tasks.push(tasks.add({ subject, run, pauseMs, onFree: () => replica.wake() }))
+      return this.#tasks.at(-1)!
     }
     const search = {
       offsetAt: (timeMs: number) => records.offsetAt(timeMs),
       offsetAfter: async (bytes: number) =>
         (await host.store.findBytes(replica.group, bytes))?.baseOffset ?? 0,
     }
-    this.trimming = new Trimming({ ...parts, addChore, config: this.#config, clock, search })
+    this.trimming = new Trimming({ ...parts, addTask, config: this.#config, clock, search })
     this.#lateCheckpoints = new LateCheckpoints({
       ...parts,
-      addChore,
+      addTask,
       replays: resources.replays,
       newMachine: () => new RecordMachine(config),
       mayDrop: (last) => this.trimming.mayDrop(last),
     })
     this.compactor = new Compactor({
       ...parts,
-      addChore,
-      room: new RoundRoom(resources.diskRoom, replica, clock),
+      addTask,
+      reservation: new RoundReservation(resources.reservations, replica, clock),
       freeBytes: () => this.trimming.freeBytes,
       turns: resources.rounds,
       config: () => this.#config,
@@ -85,14 +85,14 @@ export class Cleanup {
     })
   }
 
-  /** The monotonic time at which a chore needs a turn of the replica. */
+  /** The monotonic time at which a background task needs a turn of the replica. */
   get dueMs(): number {
     return Math.min(this.trimming.dueMs, this.#lateCheckpoints.dueMs, this.compactor.dueMs)
   }
 
-  /** Why a chore has failed. */
+  /** Why a background task has failed. */
   get problem(): string | undefined {
-    return this.#chores.find(({ error }) => error !== undefined)?.problem
+    return this.#tasks.find(({ error }) => error !== undefined)?.problem
   }
 
   configure(config: TopicConfig): void {
@@ -131,7 +131,7 @@ export class Cleanup {
   }
 
   stop(): void {
-    for (const chore of this.#chores) chore.stop()
+    for (const task of this.#tasks) task.stop()
   }
 
   #reportRemovals(): void {

@@ -149,14 +149,14 @@ export class CommittedRecords {
     return this.#retried(from, async () => {
       const { below } = this.#parts.machine.rounds.state.active
       const older = from < below ? await this.#survivorsFrom(from, limits) : { batches: [], nextOffset: from }
-      const room = roomAfter(older.batches, from, limits)
+      const remaining = limitsAfter(older.batches, from, limits)
       if (
         older.nextOffset < below ||
         older.nextOffset >= this.#parts.machine.nextOffset ||
-        room === undefined
+        remaining === undefined
       )
         return older
-      const newer = await this.batches.from(older.nextOffset, room)
+      const newer = await this.batches.from(older.nextOffset, remaining)
       return {
         batches: [...older.batches, ...newer],
         nextOffset: newer.at(-1)?.endOffset ?? older.nextOffset,
@@ -170,7 +170,7 @@ export class CommittedRecords {
     const { survivors, state } = rounds
     const batches: CommittedBatch[] = []
     let index = rounds.indexAt(from)
-    for (; index < survivors.length && roomAfter(batches, from, limits) !== undefined; index++) {
+    for (; index < survivors.length && limitsAfter(batches, from, limits) !== undefined; index++) {
       if (batches.length > 0 && limits.signal?.aborted === true) break
       batches.push(await this.#survivorBatch(survivors[index]!, limits))
     }
@@ -347,7 +347,7 @@ function recordLocations(
 }
 
 /** The limits that remain for a read after these batches, or undefined if it is full. */
-function roomAfter(
+function limitsAfter(
   batches: readonly CommittedBatch[],
   from: number,
   limits: ReadLimits,

@@ -21,7 +21,7 @@ import { AllInSyncAcks, proposalsDecided, RunningAppends } from './pending-appen
 import { coalesceBatches } from '../records/coalesce.ts'
 import type { PartitionKeys } from './partition-keys.ts'
 import { decide, earlierAttempt, readOffered } from '../records/duplicates.ts'
-import { OneAtATime } from '../../../base/time/one-at-a-time.ts'
+import { SerialQueue } from '../../../base/time/serial-queue.ts'
 import { OwnLag } from './own-lag.ts'
 import { isMarkerBatch, encodeMarker, recordCountOf, setAppendedAt } from '../records/record-batch.ts'
 import { outcomeOf } from '../records/append-outcome.ts'
@@ -33,7 +33,7 @@ import { nextAppendTime } from '../records/time-steps.ts'
 import type { Erased, Erasure } from '../compaction/round.ts'
 import { isCompactionStep, type DroppedRange } from '../records/compaction-steps.ts'
 import { CommittedRecords, type Found } from './committed-records.ts'
-import type { Stretch } from '../records/stretches.ts'
+import type { TimestampBlock } from '../records/timestamp-index.ts'
 import { WaitingReaders } from './waiting-readers.ts'
 
 /** Shared by all partitions of a broker. */
@@ -48,7 +48,7 @@ type PartitionOptions = GroupStart & RecordResources & { readonly config: TopicC
 
 /** Defines how to open and replay the Paxos groups that hold users' records. */
 export function recordsKind(resources: Omit<RecordResources, 'replays' | 'rounds'>): GroupKind<Partition> {
-  const turns = { replays: new OneAtATime(), rounds: new OneAtATime() }
+  const turns = { replays: new SerialQueue(), rounds: new SerialQueue() }
   return {
     open: (start, config) => new Partition({ ...start, ...resources, ...turns, config }),
     replayMachine: (config) => new RecordMachine(config),
@@ -163,8 +163,8 @@ export class Partition implements HostedGroup, Participant {
     return this.#records.entryAt(at)
   }
 
-  get stretches(): readonly Stretch[] {
-    return this.#machine.stretches.upTo(this.logEnd, this.#machine.lastAppendedAtMs)
+  get timestampBlocks(): readonly TimestampBlock[] {
+    return this.#machine.timestampIndex.upTo(this.logEnd, this.#machine.lastAppendedAtMs)
   }
 
   /** The first readable offset. Older records may still be on disk. */
@@ -213,7 +213,7 @@ export class Partition implements HostedGroup, Participant {
     body: Uint8Array,
     options: { readonly acks: 'majority' | 'all'; readonly timeoutMs: number },
   ): Promise<AppendReceipt> {
-    this.#cleanup.trimming.checkRoom(body)
+    this.#cleanup.trimming.checkCapacity(body)
     this.keys?.checkPlacement(body)
     const { acks, timeoutMs } = options
     const proposal = { kind: ENTRY_KIND.DATA, recordCount: recordCountOf(body), body, timeoutMs }

@@ -3,14 +3,14 @@ import type { Checkpoint } from '../../../consensus/paxos/state.ts'
 import { decodeRows } from '../../../replication/storage/index/checkpoint-rows.ts'
 import { slot } from '../../../base/ids.ts'
 import { invariant } from '../../../base/invariant.ts'
-import type { Chore } from '../../../base/time/chore.ts'
-import type { OneAtATime } from '../../../base/time/one-at-a-time.ts'
+import type { BackgroundTask } from '../../../base/time/background-task.ts'
+import type { SerialQueue } from '../../../base/time/serial-queue.ts'
 import type { LogBounds } from '../records/log-bounds.ts'
 import type { AppliedBatch, RecordMachine } from '../records/record-machine.ts'
 import type { ReplicaHost } from '../../../replication/replica/replica-host.ts'
 import type { Replica } from '../../../replication/replica/replica.ts'
 import { TrimmedSlotError } from '../../../replication/storage/storage-errors.ts'
-import type { AddChore } from './trimming.ts'
+import type { AddTask } from './trimming.ts'
 
 /** The delay before the log is replayed to free trimmed records, so that trims in quick succession share one replay. */
 const DELAY_MS = 1_000
@@ -25,8 +25,8 @@ interface Parts {
   readonly bounds: LogBounds
   readonly host: ReplicaHost
   /** Replays run one at a time, because each holds a second copy of a state machine. */
-  readonly replays: OneAtATime
-  readonly addChore: AddChore
+  readonly replays: SerialQueue
+  readonly addTask: AddTask
   newMachine(): RecordMachine
   /** Whether no in-sync follower needs the entries up to this slot from this replica. */
   mayDrop(slot: number): boolean
@@ -39,20 +39,20 @@ interface Parts {
  */
 export class LateCheckpoints {
   readonly #parts: Parts
-  readonly #chore: Chore
+  readonly #task: BackgroundTask
   /** The monotonic time of the next replay. */
   dueMs = Infinity
 
   constructor(parts: Parts) {
     this.#parts = parts
-    this.#chore = parts.addChore('freeing of deleted records', () => this.#nextStep(), {
+    this.#task = parts.addTask('freeing of deleted records', () => this.#nextStep(), {
       min: DELAY_MS,
       max: 10 * DELAY_MS,
     })
   }
 
   turnEnded(): void {
-    this.#chore.poll()
+    this.#task.poll()
   }
 
   #nextStep(): Promise<void> | undefined {
@@ -63,7 +63,7 @@ export class LateCheckpoints {
     }
     const nowMs = host.loop.clock.nowMs()
     this.dueMs = Math.min(this.dueMs, nowMs + DELAY_MS)
-    if (nowMs < this.dueMs && this.#chore.error === undefined) return undefined
+    if (nowMs < this.dueMs && this.#task.error === undefined) return undefined
     this.dueMs = Infinity
     return replays
       .run(() => this.#step())
@@ -77,7 +77,7 @@ export class LateCheckpoints {
     const { replica, host, bounds } = this.#parts
     const { shownFrom, rounds } = this.#parts.machine
     const { freeThrough } = rounds.state
-    if (this.#chore.isStopped || !bounds.holdsRemoved) return
+    if (this.#task.isStopped || !bounds.holdsRemoved) return
     const base = replica.paxos.checkpoints.findLast((each) => bounds.mayBeginAt(each)) ?? bounds.stored
     const machine = await this.#restore(base)
     const end = machine && (await this.#replay(machine, base, shownFrom, freeThrough))
@@ -125,7 +125,7 @@ export class LateCheckpoints {
     ) {
       const from = slot(machine.appliedSlot + 1)
       const to = slot(Math.min(from + PAGE_SLOTS - 1, replica.appliedSlot))
-      const page = this.#chore.isStopped
+      const page = this.#task.isStopped
         ? []
         : await host.store.readEntries(replica.group, from, to, PAGE_BYTES)
       if (page.length === 0) return undefined

@@ -1,7 +1,7 @@
 import { SynodError } from '../../../base/errors.ts'
 import { ENTRY_KIND } from '../../../consensus/paxos/state.ts'
 import { encodeTrim, type Trim } from '../../../consensus/paxos/trim/trim-body.ts'
-import type { Chore, ChoreSpec } from '../../../base/time/chore.ts'
+import type { BackgroundTask, TaskSpec } from '../../../base/time/background-task.ts'
 import type { Clock } from '../../../base/time/clock.ts'
 import { isCompacted, type TopicConfig } from '../../../base/topic-settings.ts'
 import type { LogBounds } from '../records/log-bounds.ts'
@@ -32,11 +32,11 @@ const KEY_BYTES = 120
 const ABORTED_BYTES = 40
 
 /** Creates a background task of a partition; `work` names it ('retention'). Poll it after each turn. Each run wakes the replica. */
-export type AddChore = (
+export type AddTask = (
   work: string,
-  run: ChoreSpec['run'],
-  pauseMs: NonNullable<ChoreSpec['pauseMs']>,
-) => Chore
+  run: TaskSpec['run'],
+  pauseMs: NonNullable<TaskSpec['pauseMs']>,
+) => BackgroundTask
 
 /** Finds the offset to trim the log to, by append time or by the number of bytes to remove. */
 interface Search {
@@ -57,7 +57,7 @@ export class Trimming {
   readonly #ages: CheckpointAges
   readonly #search: Search
   #config: TopicConfig
-  readonly #chore: Chore
+  readonly #task: BackgroundTask
   /** The bytes of the tombstones that this replica has accepted since the partition became full. */
   #deletionBytes = 0
   /** Set when the retention settings change: the next trim by size or by age then applies the limit exactly, without tolerance. */
@@ -77,9 +77,9 @@ export class Trimming {
     readonly clock: Clock
     readonly time: RecordTime
     readonly search: Search
-    readonly addChore: AddChore
+    readonly addTask: AddTask
   }) {
-    this.#chore = options.addChore('retention', () => this.#nextStep(), { min: RETRY_MS, max: 4 * RETRY_MS })
+    this.#task = options.addTask('retention', () => this.#nextStep(), { min: RETRY_MS, max: 4 * RETRY_MS })
     this.#search = options.search
     this.#replica = options.replica
     this.#machine = options.machine
@@ -114,7 +114,7 @@ export class Trimming {
   }
 
   /** Throws 'topic-full' if the partition is full. A compacted one still takes some tombstones, because deleting keys frees space. */
-  checkRoom(batch: Uint8Array): void {
+  checkCapacity(batch: Uint8Array): void {
     const { freeBytes } = this
     if (freeBytes > 0) {
       this.#deletionBytes = 0
@@ -162,8 +162,8 @@ export class Trimming {
   turnEnded(isLeader: boolean): void {
     this.#dueMs = Infinity
     this.#ages.observe(this.#replica.paxos)
-    if (isLeader) this.#chore.poll()
-    else this.#chore.recovered()
+    if (isLeader) this.#task.poll()
+    else this.#task.recovered()
   }
 
   #nextStep(): Promise<void> | undefined {

@@ -15,7 +15,7 @@ const OFFSETS_MAX = 32
 const PAUSE_MS = 100
 
 /** What the watches of one broker share. */
-export interface WatchCommons {
+export interface WatchResources {
   readonly timers: Timers
   /** A hash seed, which keeps callers from choosing keys that collide. */
   readonly seed: number
@@ -52,13 +52,13 @@ export class KeyWatch {
   state: ReadResult
   /** Resolves when the watch has ended. */
   readonly ended: Promise<void>
-  readonly #commons: WatchCommons
+  readonly #commons: WatchResources
   readonly #keys = new Map<number, WatchedKey>()
   readonly #waiters = new Waiters<KeyReader>()
   readonly #abort = new AbortController()
   #failure: { readonly error: unknown } | undefined
 
-  constructor(commons: WatchCommons, start: ReadResult, follow: Follow) {
+  constructor(commons: WatchResources, start: ReadResult, follow: Follow) {
     this.#commons = commons
     this.state = withoutRecords(start)
     this.ended = this.#run(follow).catch((error: unknown) => this.stop(error))

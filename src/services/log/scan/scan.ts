@@ -18,7 +18,7 @@ export function scanFieldsOf(request: ScanRequest): Partial<ScanRequest> | undef
   return { selection, isBackward, untilOffset, scanBytesMax, candidates, holder }
 }
 
-export interface ScanTools {
+export interface ScanParts {
   readonly nowMs: () => number
   /** Throttles CPU work; returns a promise if it must wait. One unit of `cost` is the work of sending a byte. `turn` is the caller's id. */
   readonly pace?: ((cost: number, turn: string) => Promise<void> | undefined) | undefined
@@ -37,7 +37,7 @@ export class RecordScan {
   /** All records between the start and this position have been looked at. */
   position: number
   readonly #request: ScanRequest
-  readonly #tools: ScanTools
+  readonly #tools: ScanParts
   readonly #startedMs: number
   readonly #bytesMax: number
   readonly #found: EncodedRecord[] = []
@@ -47,7 +47,7 @@ export class RecordScan {
   #credit = 0
   #isLate = false
 
-  constructor(request: ScanRequest, tools: ScanTools) {
+  constructor(request: ScanRequest, tools: ScanParts) {
     this.matcher = request.selection && matcherOf(request.selection)
     this.isBackward = request.isBackward === true
     this.position = request.fromOffset

@@ -6,7 +6,7 @@ import type { CommittedBatch } from '../port/record.ts'
 import { selectedKeys } from '../port/selection.ts'
 import type { Partition } from '../replica/partition.ts'
 import type { KeyOffsets } from './key-offsets.ts'
-import { RecordScan, type ScanRequest, type ScanTools } from './scan.ts'
+import { RecordScan, type ScanRequest, type ScanParts } from './scan.ts'
 import { TimestampSearch, type TimestampPosition } from './timestamp-search.ts'
 
 /** The size of each plain read. */
@@ -27,10 +27,10 @@ export class Scanner {
     capacity: 50_000,
     runningMax: 8,
   })
-  readonly #tools: ScanTools
+  readonly #tools: ScanParts
   readonly #index: KeyOffsets | undefined
 
-  constructor(tools: ScanTools, index?: KeyOffsets) {
+  constructor(tools: ScanParts, index?: KeyOffsets) {
     this.#tools = tools
     this.#index = index
   }

@@ -3,11 +3,11 @@ import type { GroupId } from '../../../base/ids.ts'
 import type { Timers } from '../../../base/time/clock.ts'
 import type { Freshness, ReadRequest, ReadResult } from '../port/log.ts'
 import { matcherOf, SCAN_LIMITS, type Selection } from '../port/selection.ts'
-import { KEY_LINGER_MS, KeyWatch, type KeyReader, type WatchCommons } from './key-watch.ts'
-import { RecordScan, type ScanRequest, type ScanTools } from './scan.ts'
+import { KEY_LINGER_MS, KeyWatch, type KeyReader, type WatchResources } from './key-watch.ts'
+import { RecordScan, type ScanRequest, type ScanParts } from './scan.ts'
 import { SCAN_STEP } from './scanner.ts'
 
-interface Parts extends ScanTools {
+interface Parts extends ScanParts {
   /** A plain read, or a scan at a replica. */
   readonly log: { read(request: ReadRequest & ScanRequest): Promise<ReadResult> }
   readonly timers: Timers
@@ -21,7 +21,7 @@ type SelectedRequest = ReadRequest & { readonly selection: Selection }
  */
 export class SelectedReads {
   readonly parts: Parts
-  readonly #commons: WatchCommons
+  readonly #commons: WatchResources
   readonly #watches = new Map<GroupId, KeyWatch>()
   #stopError: SynodError | undefined
 

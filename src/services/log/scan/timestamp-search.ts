@@ -4,9 +4,9 @@ import type { WorkQueue } from '../../../base/pools/work-queue.ts'
 import { NO_RECORD, readableEnd, type LogPosition } from '../port/log.ts'
 import { encodedRecords } from '../records/committed-batch.ts'
 import { timestampOfRecord } from '../records/record-codec.ts'
-import type { Stretch } from '../records/stretches.ts'
+import type { TimestampBlock } from '../records/timestamp-index.ts'
 import type { Partition } from '../replica/partition.ts'
-import type { ScanTools } from './scan.ts'
+import type { ScanParts } from './scan.ts'
 
 export type TimestampPosition = Extract<LogPosition, { kind: 'timestamp' }>
 
@@ -21,7 +21,7 @@ interface Timed {
   readonly timestampMs: number
 }
 
-interface SearchTools extends ScanTools {
+interface SearchTools extends ScanParts {
   readonly queue: WorkQueue
   readonly holder: Holder
 }
@@ -44,18 +44,18 @@ export class TimestampSearch {
   /** Returns the offset of the matching record, or `NO_RECORD`. Fails with 'overloaded' if the search takes too long. */
   async run(): Promise<number> {
     const { timestampMs, isUncommitted } = this.#position
-    const { logStart, stretches } = this.#partition
+    const { logStart, timestampBlocks } = this.#partition
     const last = readableEnd(this.#partition, isUncommitted)
-    const readable = stretches
+    const readable = timestampBlocks
       .map((each) => ({ ...each, from: Math.max(each.from, logStart), end: Math.min(each.end, last) }))
       .filter(({ from, end }) => from < end)
     return timestampMs === 'highest' ? this.#highest(readable) : this.#firstAt(timestampMs, readable)
   }
 
-  async #firstAt(timeMs: number, stretches: readonly Stretch[]): Promise<number> {
-    for (const stretch of stretches) {
-      if (stretch.highestMs < timeMs) continue
-      for await (const page of this.#pages(await this.#startFor(timeMs, stretch), stretch.end)) {
+  async #firstAt(timeMs: number, timestampBlocks: readonly TimestampBlock[]): Promise<number> {
+    for (const block of timestampBlocks) {
+      if (block.highestMs < timeMs) continue
+      for await (const page of this.#pages(await this.#startFor(timeMs, block), block.end)) {
         const found = page.find(({ timestampMs }) => timestampMs >= timeMs)
         if (found !== undefined) return found.offset
       }
@@ -63,10 +63,9 @@ export class TimestampSearch {
     return NO_RECORD
   }
 
-  async #highest(stretches: readonly Stretch[]): Promise<number> {
-    for (const stretch of stretches.toSorted((a, b) => b.highestMs - a.highestMs))
-      if (this.#beatsBest({ offset: stretch.from, timestampMs: stretch.highestMs }))
-        await this.#improveIn(stretch)
+  async #highest(timestampBlocks: readonly TimestampBlock[]): Promise<number> {
+    for (const block of timestampBlocks.toSorted((a, b) => b.highestMs - a.highestMs))
+      if (this.#beatsBest({ offset: block.from, timestampMs: block.highestMs })) await this.#improveIn(block)
     return this.#best.offset
   }
 
@@ -74,14 +73,14 @@ export class TimestampSearch {
    * Searches one offset range for a timestamp above the best so far. It first reads only the records that could have the range's indexed
    * maximum, and then ever earlier ones, because the record with that maximum may be removed or hidden.
    */
-  async #improveIn(stretch: Stretch): Promise<void> {
-    for (let [end, belowMs] = [stretch.end, 0]; end > stretch.from; belowMs = 16 * belowMs || 1_000) {
-      const timeMs = Math.max(stretch.highestMs - belowMs, this.#best.timestampMs)
-      const from = await this.#startFor(timeMs, stretch)
+  async #improveIn(block: TimestampBlock): Promise<void> {
+    for (let [end, belowMs] = [block.end, 0]; end > block.from; belowMs = 16 * belowMs || 1_000) {
+      const timeMs = Math.max(block.highestMs - belowMs, this.#best.timestampMs)
+      const from = await this.#startFor(timeMs, block)
       for await (const page of this.#pages(from, end)) {
         for (const record of page) if (this.#beatsBest(record)) this.#best = record
         if (
-          this.#best.timestampMs === stretch.highestMs &&
+          this.#best.timestampMs === block.highestMs &&
           this.#best.offset >= from &&
           this.#best.offset < end
         )
@@ -98,7 +97,7 @@ export class TimestampSearch {
   }
 
   /** Where in the offset range to start searching. Earlier records were appended too early for their timestamps to reach `timeMs`. */
-  async #startFor(timeMs: number, { from, leadMs }: Stretch): Promise<number> {
+  async #startFor(timeMs: number, { from, leadMs }: TimestampBlock): Promise<number> {
     return Math.max(from, await this.#step(() => this.#partition.offsetAt(timeMs - leadMs)))
   }
 

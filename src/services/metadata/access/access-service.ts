@@ -122,7 +122,7 @@ export class AccessService implements Access {
   }
 
   get pools(): Pool[] {
-    return [this.#jwts.checks.places, this.#tickets.store.bytes]
+    return [this.#jwts.checks.pool, this.#tickets.store.bytes]
   }
 
   onChange(listener: ChangeListener): () => void {

@@ -1,4 +1,4 @@
-import type { Chore } from '../../../base/time/chore.ts'
+import type { BackgroundTask } from '../../../base/time/background-task.ts'
 import { retryNextRound } from '../operations/reconciler-host.ts'
 import { ErasureRun, type ErasureHost } from './erasure-run.ts'
 
@@ -8,23 +8,23 @@ const PARTITIONS_PER_ROUND = 64
 /** Drives the running erasures while this broker is the controller. */
 export class Eraser {
   readonly #host: ErasureHost
-  readonly #chore: Chore
+  readonly #task: BackgroundTask
   readonly #retryNextRound: (error: unknown) => void
   #runs = new Map<string, ErasureRun>()
 
   constructor(host: ErasureHost) {
     this.#host = host
     this.#retryNextRound = retryNextRound(host)
-    this.#chore = host.chores.add({ subject: () => 'The work on erasures', run: () => this.#round() })
+    this.#task = host.tasks.add({ subject: () => 'The work on erasures', run: () => this.#round() })
   }
 
   /** Starts the loop over the running erasures, if it is idle. The loop stops by itself when none is left. */
   wake(): void {
-    if (this.#runs.size === 0) this.#chore.wake()
+    if (this.#runs.size === 0) this.#task.wake()
   }
 
   stop(): void {
-    this.#chore.stop()
+    this.#task.stop()
   }
 
   async #round(): Promise<void> {
@@ -40,6 +40,6 @@ export class Eraser {
         return run.advance(operation, budget).catch(this.#retryNextRound)
       }),
     )
-    if (erasures.length > 0) this.#chore.wake(ROUND_MS)
+    if (erasures.length > 0) this.#task.wake(ROUND_MS)
   }
 }

@@ -12,7 +12,7 @@ import type { DiskChecks, DiskState, LogBound } from './disk-checks.ts'
 /** The most partitions that one erasure works on at a time. It is low because each partition is rewritten. */
 const PARTITIONS_AT_ONCE = 8
 /** How long an erasure must be blocked before the reason is reported. Most problems resolve themselves. */
-const PATIENCE_MS = 2_000
+const REPORT_AFTER_MS = 2_000
 const WHOLE_LOG = Number.MAX_SAFE_INTEGER
 
 export interface ErasureHost extends ReconcilerHost {
@@ -27,7 +27,7 @@ export interface PollBudget {
 
 interface Progress {
   readonly stepsDone: number
-  readonly obstacle: string | undefined
+  readonly blocker: string | undefined
   readonly isDone?: boolean
 }
 
@@ -50,7 +50,7 @@ export class ErasureRun {
   readonly #dropped = new Set<BrokerId>()
   /** The id of the current request to purge deleted data from disk files, and the brokers in `#dropped` when it was made. */
   #purge: { readonly name: string; readonly brokers: string } | undefined
-  #obstacle: { readonly text: string | undefined; readonly sinceMs: number } = { text: undefined, sinceMs: 0 }
+  #blocker: { readonly text: string | undefined; readonly sinceMs: number } = { text: undefined, sinceMs: 0 }
   #dueMs = 0
 
   constructor(host: ErasureHost, id: string, erasure: ErasureScope) {
@@ -62,21 +62,17 @@ export class ErasureRun {
   async advance(operation: Operation, budget: PollBudget): Promise<void> {
     const { clock, metadataGroup } = this.#host
     if (clock.nowMs() < this.#dueMs) return
-    const {
-      stepsDone: done,
-      obstacle,
-      isDone,
-    } = (await this.#runRounds(budget)) ?? (await this.#checkDisks())
+    const { stepsDone: done, blocker, isDone } = (await this.#runRounds(budget)) ?? (await this.#checkDisks())
     const recordCount = [...this.#recordCounts.values()].reduce((sum, count) => sum + count, 0)
     const { subject } = operation
     const hasCounted = subject.kind === 'erase' && recordCount > (subject.recordCount ?? 0)
     if (isDone === true && !hasCounted) return this.#end()
     const nowMs = clock.nowMs()
-    if (obstacle !== this.#obstacle.text) this.#obstacle = { text: obstacle, sinceMs: nowMs }
-    const isLasting = obstacle !== undefined && nowMs - this.#obstacle.sinceMs >= PATIENCE_MS
+    if (blocker !== this.#blocker.text) this.#blocker = { text: blocker, sinceMs: nowMs }
+    const isLasting = blocker !== undefined && nowMs - this.#blocker.sinceMs >= REPORT_AFTER_MS
     // Poll less often while blocked: a broker may be down for days, while more and more erasures wait for it.
-    if (isLasting && done <= operation.stepsDone) this.#dueMs = nowMs + PATIENCE_MS / 2
-    const problem = isLasting ? `The operation is waiting. ${obstacle}`.slice(0, 1_000) : undefined
+    if (isLasting && done <= operation.stepsDone) this.#dueMs = nowMs + REPORT_AFTER_MS / 2
+    const problem = isLasting ? `The operation is waiting. ${blocker}`.slice(0, 1_000) : undefined
     const stepsDone = Math.min(done, operation.stepsTotal - 1)
     if (hasCounted || stepsDone !== operation.stepsDone || problem !== operation.problem)
       await metadataGroup.submit({
@@ -130,7 +126,7 @@ export class ErasureRun {
     const noMajority =
       stuck &&
       `Partition ${stuck.placement.partition} of '${stuck.topic.name}' has no majority. Start its brokers (${stuck.placement.replicas.join(', ')}).`
-    return { stepsDone: partitions.length - open.length, obstacle: noMajority ?? failure }
+    return { stepsDone: partitions.length - open.length, blocker: noMajority ?? failure }
   }
 
   /**
@@ -152,7 +148,7 @@ export class ErasureRun {
     if (asked?.brokers !== brokers) this.#purge = { name: newId(), brokers }
     return {
       stepsDone: this.#erasure.partitions.length + purgedCount,
-      obstacle: members.map((id) => this.#obstacleAt(id, states.get(id))).find((text) => text !== undefined),
+      blocker: members.map((id) => this.#blockerAt(id, states.get(id))).find((text) => text !== undefined),
       isDone: asked === this.#purge && purgedCount === members.length,
     }
   }
@@ -164,7 +160,7 @@ export class ErasureRun {
     })
   }
 
-  #obstacleAt(broker: BrokerId, state: DiskState | undefined): string | undefined {
+  #blockerAt(broker: BrokerId, state: DiskState | undefined): string | undefined {
     if (state === undefined)
       return `Broker ${broker} does not respond, and its disk may hold the records. Start it. If it is permanently lost: ${sh`synod broker remove ${broker} --force`}`
     if (state.kind === 'failed') return `Broker ${broker} cannot clear its data folder. ${state.reason}`

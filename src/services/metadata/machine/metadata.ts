@@ -26,9 +26,9 @@ import {
   type MetadataApplied,
   type MetadataEvent,
 } from './outcomes.ts'
-import { presentStore } from './store-replacement.ts'
+import { currentStore } from './store-replacement.ts'
 import type { AccessTable } from './tables/access-table.ts'
-import type { FormerRequest } from './tables/request-history.ts'
+import type { PastRequest } from './tables/request-history.ts'
 import { Tables } from './tables/tables.ts'
 import type { AssignedLoad } from './tables/topic-table.ts'
 
@@ -120,9 +120,9 @@ export class Metadata extends RowMachine<MetadataApplied> {
   }
 
   /** The store that the broker last reported. It may still be waiting to replace the registered one. */
-  presentStore(id: BrokerId): StoreId | undefined {
+  currentStore(id: BrokerId): StoreId | undefined {
     const member = this.#tables.members.get(id)
-    return member === undefined ? undefined : storeId(presentStore(member))
+    return member === undefined ? undefined : storeId(currentStore(member))
   }
 
   /** Sorted by id, without removed brokers. */
@@ -179,7 +179,7 @@ export class Metadata extends RowMachine<MetadataApplied> {
     return this.#tables.operations.startedBy(requestId)
   }
 
-  formerRequest(requestId: string): FormerRequest | undefined {
+  formerRequest(requestId: string): PastRequest | undefined {
     return this.#tables.formerRequests.find(requestId)
   }
 

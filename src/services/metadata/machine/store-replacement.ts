@@ -1,6 +1,6 @@
 import type { Operation, OperationSubject } from '../port/operation.ts'
 import type { Member, PartitionPlacement, Topic } from '../../../base/topic.ts'
-import { storeOnRecord } from '../placement/placement-change.ts'
+import { recordedStore } from '../placement/placement-change.ts'
 
 export type Replacement = Extract<OperationSubject, { kind: 'replace-store' }>
 
@@ -12,14 +12,14 @@ export function isReplacement(operation: Operation): operation is ReplaceOperati
 }
 
 /** The store that the broker runs on. It may still be waiting to replace the registered one. */
-export function presentStore({ store, pendingStore }: Member): string {
+export function currentStore({ store, pendingStore }: Member): string {
   return pendingStore ?? store
 }
 
 /** Whether the metadata records a store other than `store` as this broker's voter in the partition. */
 export function isOnOtherStore(placement: PartitionPlacement, member: Member, store: string): boolean {
   const { replicas } = placement
-  return replicas.includes(member.id) && (storeOnRecord(placement, member.id) ?? member.store) !== store
+  return replicas.includes(member.id) && (recordedStore(placement, member.id) ?? member.store) !== store
 }
 
 /** The partitions in which this broker's vote belongs to a store other than `store`, in the order of topic names. */

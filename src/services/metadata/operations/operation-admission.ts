@@ -1,7 +1,7 @@
 import { sh } from '../../../base/codec/shell-word.ts'
 import type { BrokerId } from '../../../base/ids.ts'
 import { SynodError } from '../../../base/errors.ts'
-import { missingBroker, missingMajority, missingSpareBroker, type LiveView } from './operation-obstacles.ts'
+import { missingBroker, missingMajority, missingSpareBroker, type LiveView } from './operation-blockers.ts'
 import type { OperationSpec } from '../machine/commands/definition.ts'
 
 /**

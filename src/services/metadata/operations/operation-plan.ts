@@ -9,7 +9,7 @@ import {
   type Topic,
 } from '../../../base/topic.ts'
 import type { Metadata } from '../machine/metadata.ts'
-import type { BrokerConditions } from './operation-obstacles.ts'
+import type { BrokerConditions } from './operation-blockers.ts'
 import { hasMajority } from './operation-steps.ts'
 import { machineOfLoad, type BrokerLoad } from '../placement/placement.ts'
 
@@ -179,29 +179,29 @@ export function controllerVoters(now: {
   const { voters, staying, self, isVoting } = now
   invariant(staying.length > 0, 'A cluster keeps a broker.')
   // Allow one voter per machine. With under three machines, allow one per process: that at least survives the failure of a process.
-  const placeOf = new Set(staying.map(now.machineOf)).size >= 3 ? now.machineOf : String
+  const domainOf = new Set(staying.map(now.machineOf)).size >= 3 ? now.machineOf : String
   // Rank the voters to keep: first the controller, because it makes the change, then live brokers, then those that are down.
   const kept = voters
     .filter((broker) => staying.includes(broker))
     .sort(
       (a, b) => Number(b === self) - Number(a === self) || Number(isVoting(b)) - Number(isVoting(a)) || a - b,
     )
-  const keptCount = firstOfEachPlace(kept, placeOf).length
-  const wanted = votersWanted(firstOfEachPlace(staying, placeOf).length)
+  const keptCount = firstPerDomain(kept, domainOf).length
+  const wanted = votersWanted(firstPerDomain(staying, domainOf).length)
   if (keptCount === voters.length && keptCount >= wanted) return undefined
   const size = atMostOdd(Math.max(keptCount, wanted))
   const spare = staying.filter((broker) => !kept.includes(broker) && isVoting(broker))
   // Prefer one voter per machine, and fill the remaining seats with current voters that share a machine. If too few brokers are alive to
   // fill all seats, the number of voters may be even.
-  const ranked = [...new Set([...firstOfEachPlace([...kept, ...spare], placeOf), ...kept])]
+  const ranked = [...new Set([...firstPerDomain([...kept, ...spare], domainOf), ...kept])]
   const next = ranked.slice(0, size).toSorted((a, b) => a - b)
   const isSame = next.length === voters.length && next.every((broker) => voters.includes(broker))
   return next.length === 0 || isSame ? undefined : next
 }
 
-function firstOfEachPlace(brokers: readonly BrokerId[], placeOf: (broker: BrokerId) => string): BrokerId[] {
-  const places = new Set<string>()
-  return brokers.filter((broker) => !places.has(placeOf(broker)) && places.add(placeOf(broker)))
+function firstPerDomain(brokers: readonly BrokerId[], domainOf: (broker: BrokerId) => string): BrokerId[] {
+  const domains = new Set<string>()
+  return brokers.filter((broker) => !domains.has(domainOf(broker)) && domains.add(domainOf(broker)))
 }
 
 /** Rounds an even count above 2 down, because an even number of voters tolerates no more failures than one voter fewer. */

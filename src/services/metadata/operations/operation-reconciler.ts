@@ -1,5 +1,5 @@
 import { hasCode } from '../../../base/errors.ts'
-import type { Chore } from '../../../base/time/chore.ts'
+import type { BackgroundTask } from '../../../base/time/background-task.ts'
 import type { BrokerId, ReplicaId } from '../../../base/ids.ts'
 import { invariant } from '../../../base/invariant.ts'
 import { machineOf } from '../../../base/topic.ts'
@@ -13,7 +13,7 @@ import {
   type PlanningSnapshot,
   type PlannedChange,
 } from './operation-plan.ts'
-import { plannedMoves, isCaughtUp, movesTo, newBrokersOf, votersOnRecord } from './operation-steps.ts'
+import { plannedMoves, isCaughtUp, movesTo, newBrokersOf, recordedVoters } from './operation-steps.ts'
 import {
   endOperation,
   PartitionPoller,
@@ -21,7 +21,7 @@ import {
   startAutomatic,
   type ReconcilerHost,
 } from './reconciler-host.ts'
-import { releaseMove, renewMove, reserveMove } from './move-room.ts'
+import { releaseMove, renewMove, reserveMove } from './move-space.ts'
 import { planRebalance } from './rebalance-plan.ts'
 import { StoreReplacer } from './store-replacer.ts'
 import { isReplacement } from '../machine/store-replacement.ts'
@@ -46,7 +46,7 @@ export class OperationReconciler {
   readonly #downBrokers: DownBrokerTracker
   readonly #replacements: StoreReplacer
   readonly #downLearners = new DownBrokerTracker(ABANDON_AFTER_MS)
-  readonly #chore: Chore
+  readonly #task: BackgroundTask
   readonly #poller: PartitionPoller
   readonly #levels: LevelRaiser
   readonly #retryNextRound: (error: unknown) => void
@@ -54,7 +54,7 @@ export class OperationReconciler {
   constructor(host: ReconcilerHost) {
     this.#host = host
     this.#retryNextRound = retryNextRound(host)
-    this.#chore = host.chores.add({ subject: () => 'The work on operations', run: () => this.#tick() })
+    this.#task = host.tasks.add({ subject: () => 'The work on operations', run: () => this.#tick() })
     this.#downBrokers = new DownBrokerTracker(host.config.replaceAfterMs)
     this.#replacements = new StoreReplacer(host)
     this.#poller = new PartitionPoller(host)
@@ -62,16 +62,16 @@ export class OperationReconciler {
   }
 
   start(): void {
-    this.#chore.wake(IDLE_MS)
+    this.#task.wake(IDLE_MS)
   }
 
   stop(): void {
-    this.#chore.stop()
+    this.#task.stop()
   }
 
   async #tick(): Promise<void> {
     await this.#round()
-    this.#chore.wake(this.#isBusy ? ROUND_MS : IDLE_MS)
+    this.#task.wake(this.#isBusy ? ROUND_MS : IDLE_MS)
   }
 
   get #isBusy(): boolean {
@@ -101,7 +101,7 @@ export class OperationReconciler {
   }
 
   async #attempt(step: () => Promise<void>): Promise<void> {
-    if (this.#chore.isStopped || !this.#host.metadataGroup.isController) return
+    if (this.#task.isStopped || !this.#host.metadataGroup.isController) return
     await step().catch(this.#retryNextRound)
   }
 
@@ -149,7 +149,7 @@ export class OperationReconciler {
       // up although that broker has lost its store since.
       if (!newBrokersOf(placement).every((broker) => peers.isVoting(broker))) return
       if (change.phase === 'switching')
-        await admin.reconfigure(routed, votersOnRecord(placement, change.target, metadata), configuration)
+        await admin.reconfigure(routed, recordedVoters(placement, change.target, metadata), configuration)
       else if (!learners.every((broker) => isCaughtUp(state, broker)))
         await renewMove(this.#host, placement, state)
       else {
@@ -217,7 +217,7 @@ export class OperationReconciler {
   /** Begins the moves that fit on their target disks. If a move does not fit, the operation reports why it waits. */
   async #begin(operation: string, planned: readonly PlannedChange[]): Promise<void> {
     const { metadata, metadataGroup } = this.#host
-    const obstacles = planned.map(async (change) => {
+    const blockers = planned.map(async (change) => {
       const { topic, placement } = metadata.partition(change.group)!
       try {
         await reserveMove(this.#host, topic.name, placement, change.target)
@@ -230,7 +230,7 @@ export class OperationReconciler {
         await metadataGroup.submit({ kind: 'changeReplicas', operation, ...change })
       return undefined
     })
-    const problem = (await Promise.all(obstacles)).find((text) => text !== undefined)
+    const problem = (await Promise.all(blockers)).find((text) => text !== undefined)
     if (problem !== metadata.operation(operation)?.problem)
       await metadataGroup.submit({ kind: 'reportProgress', operation, stepsDone: 0, recordCount: 0, problem })
   }
@@ -331,7 +331,7 @@ export class OperationReconciler {
 
   #replicasOf(brokers: readonly BrokerId[]): ReplicaId[] {
     return brokers.map((broker) => {
-      const store = this.#host.metadata.presentStore(broker)
+      const store = this.#host.metadata.currentStore(broker)
       invariant(store !== undefined, 'A broker is registered before it gets replicas.', broker)
       return { broker, store }
     })

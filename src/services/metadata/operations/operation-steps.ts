@@ -5,7 +5,7 @@ import type { PartitionPlacement } from '../../../base/topic.ts'
 import type { PaxosGroupState } from '../../../replication/routing/inspect.ts'
 import type { Metadata } from '../machine/metadata.ts'
 import type { CommandOf } from '../machine/commands.ts'
-import { storeOnRecord } from '../placement/placement-change.ts'
+import { recordedStore } from '../placement/placement-change.ts'
 
 /** Whether the leader reports this learner as in sync. */
 export function isCaughtUp(state: PaxosGroupState, broker: BrokerId): boolean {
@@ -14,7 +14,7 @@ export function isCaughtUp(state: PaxosGroupState, broker: BrokerId): boolean {
   )
 }
 
-type Members = Pick<Metadata, 'broker' | 'presentStore'>
+type Members = Pick<Metadata, 'broker' | 'currentStore'>
 type Changes = Pick<Metadata, 'changing' | 'operation'>
 
 /** Whether a majority of the voters is alive. A broker on a new store cannot cast its old store's vote. */
@@ -25,7 +25,7 @@ export function hasMajority(
 ): boolean {
   const hasVote = (broker: BrokerId) =>
     isVoting(broker) &&
-    (storeOnRecord(placement, broker) ?? metadata.broker(broker)?.store) === metadata.presentStore(broker)
+    (recordedStore(placement, broker) ?? metadata.broker(broker)?.store) === metadata.currentStore(broker)
   return placement.replicas.filter(hasVote).length >= majority(placement.replicas.length)
 }
 
@@ -68,17 +68,17 @@ export function recordOf(
 }
 
 /** Pairs brokers with stores. Current voters keep their recorded store; new ones use the store that they run on. */
-export function votersOnRecord(
+export function recordedVoters(
   placement: PartitionPlacement,
   brokers: readonly BrokerId[],
   metadata: Members,
 ): ReplicaId[] {
   return brokers.map((broker) => {
     const member = metadata.broker(broker)
-    const present = metadata.presentStore(broker)
+    const present = metadata.currentStore(broker)
     invariant(member !== undefined && present !== undefined, 'Every voter is registered.', broker)
     const isVoter = placement.replicas.includes(broker)
-    const store = isVoter ? (storeOnRecord(placement, broker) ?? storeId(member.store)) : present
+    const store = isVoter ? (recordedStore(placement, broker) ?? storeId(member.store)) : present
     return { broker, store }
   })
 }

@@ -3,12 +3,12 @@ import type { BrokerId } from '../../../base/ids.ts'
 import { invariant } from '../../../base/invariant.ts'
 import type { Operation, PlannedMove } from '../port/operation.ts'
 import type { Topic } from '../../../base/topic.ts'
-import { committedBut, type ControllerCalls } from '../controller-calls.ts'
+import { errorAfterCommit, type ControllerCalls } from '../controller-calls.ts'
 import type { MetadataGroup } from '../machine/metadata-group.ts'
-import { liveViewOf, whyWaiting, type LiveView, type BrokerConditions } from './operation-obstacles.ts'
+import { liveViewOf, whyWaiting, type LiveView, type BrokerConditions } from './operation-blockers.ts'
 import { checkAdmission } from './operation-admission.ts'
 import { snapshotOf } from './operation-plan.ts'
-import { reserveMove, type MoveRoomParts } from './move-room.ts'
+import { reserveMove, type MoveSpaceParts } from './move-space.ts'
 import { planRebalance } from './rebalance-plan.ts'
 import type { CommandOf, CommandRequest } from '../machine/commands.ts'
 import type { OperationSpec } from '../machine/commands/definition.ts'
@@ -18,10 +18,10 @@ export class Operations {
   readonly #group: MetadataGroup
   readonly #calls: ControllerCalls
   readonly #health: BrokerConditions
-  readonly #room: MoveRoomParts
+  readonly #space: MoveSpaceParts
 
-  constructor(group: MetadataGroup, calls: ControllerCalls, health: BrokerConditions, room: MoveRoomParts) {
-    this.#room = room
+  constructor(group: MetadataGroup, calls: ControllerCalls, health: BrokerConditions, space: MoveSpaceParts) {
+    this.#space = space
     this.#group = group
     this.#calls = calls
     this.#health = health
@@ -53,7 +53,7 @@ export class Operations {
     // Reserve disk space only if the partition exists and is not moving. Otherwise the controller rejects the move, and says why.
     if (placement !== undefined && placement.change === undefined)
       await reserveMove(
-        this.#room,
+        this.#space,
         topic.name,
         placement,
         target.filter((broker) => !this.#health.isFull(broker)),
@@ -120,7 +120,7 @@ export class Operations {
     invariant(id !== undefined, 'The response names the operation.')
     const operation = this.#group.metadata.operation(id)
     if (operation !== undefined) return operation
-    throw committedBut(`operation ${id} has ended and is no longer stored`, {
+    throw errorAfterCommit(`operation ${id} has ended and is no longer stored`, {
       hint: 'See GET /v1/cluster for its effect.',
     })
   }

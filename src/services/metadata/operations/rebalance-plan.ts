@@ -29,7 +29,7 @@ export function planRebalance(snapshot: PlanningSnapshot, countMax: number): Pla
     for (const draft of evenLeaders(drafts)) changed.add(draft)
   return [...changed]
     .filter(({ placement, replicas }) =>
-      replicas.some((broker, place) => broker !== placement.replicas[place]),
+      replicas.some((broker, index) => broker !== placement.replicas[index]),
     )
     .slice(0, countMax)
     .map(({ placement: { group, configuration }, replicas }) => ({ group, configuration, target: replicas }))

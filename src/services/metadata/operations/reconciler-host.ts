@@ -10,8 +10,8 @@ import type { MetadataCommand } from '../machine/commands.ts'
 import type { OperationSpec } from '../machine/commands/definition.ts'
 import type { Metadata } from '../machine/metadata.ts'
 import { assignedBrokers } from '../placement/placement-change.ts'
-import type { MoveRoomParts } from './move-room.ts'
-import type { BrokerConditions } from './operation-obstacles.ts'
+import type { MoveSpaceParts } from './move-space.ts'
+import type { BrokerConditions } from './operation-blockers.ts'
 import { recordOf } from './operation-steps.ts'
 
 const PARTITIONS_PER_ROUND = 64
@@ -20,7 +20,7 @@ const LOG_EVERY_MS = 60_000
 
 /** The parts of the broker that the reconciler uses. Their calls reject with a SynodError. */
 export interface ReconcilerHost
-  extends Pick<Node<Metadata>, 'self' | 'metadata' | 'clock' | 'wallMs' | 'newId' | 'chores'>, MoveRoomParts {
+  extends Pick<Node<Metadata>, 'self' | 'metadata' | 'clock' | 'wallMs' | 'newId' | 'tasks'>, MoveSpaceParts {
   readonly config: {
     /** The replicas of a broker that is down for this long are rebuilt elsewhere; undefined: never. */
     readonly replaceAfterMs?: number | undefined

@@ -1,6 +1,6 @@
 import { storeId, type ReplicaId } from '../../../base/ids.ts'
 import { endOperation, PartitionPoller, startAutomatic, type ReconcilerHost } from './reconciler-host.ts'
-import { isCaughtUp, votersOnRecord } from './operation-steps.ts'
+import { isCaughtUp, recordedVoters } from './operation-steps.ts'
 import { isReplacement, onOtherStores, type ReplaceOperation } from '../machine/store-replacement.ts'
 
 /**
@@ -41,7 +41,7 @@ export class StoreReplacer {
     const settled = left.filter(({ change }) => change === undefined)
     await this.#poller.poll(settled, async (placement, state, routed) => {
       if (!peers.isVoting(broker) || !isCaughtUp(state, broker)) return
-      const recorded = votersOnRecord(placement, placement.replicas, metadata)
+      const recorded = recordedVoters(placement, placement.replicas, metadata)
       const next = recorded.map((voter) => (voter.broker === broker ? { broker, store } : voter))
       await admin.reconfigure(routed, next, placement.configuration)
     })
@@ -59,8 +59,8 @@ export class StoreReplacer {
     const present = metadataGroup.voterReplicas
     const next = present.map(({ broker, store }) => ({
       broker,
-      store: peers.isVoting(broker) ? (metadata.presentStore(broker) ?? store) : store,
+      store: peers.isVoting(broker) ? (metadata.currentStore(broker) ?? store) : store,
     }))
-    return next.every(({ store }, place) => store === present[place]?.store) ? undefined : next
+    return next.every(({ store }, index) => store === present[index]?.store) ? undefined : next
   }
 }

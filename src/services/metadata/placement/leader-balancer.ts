@@ -1,4 +1,4 @@
-import type { Chore } from '../../../base/time/chore.ts'
+import type { BackgroundTask } from '../../../base/time/background-task.ts'
 import { SynodError } from '../../../base/errors.ts'
 import type { Logger } from '../../../base/observability/logger.ts'
 import type { Peers } from '../../../replication/hosting/heartbeats.ts'
@@ -14,7 +14,7 @@ import { TransferBackoff } from './transfer-backoff.ts'
 const IDLE_MS = 10_000
 const ROUND_MS = 1_000
 
-export interface BalanceOptions extends Pick<Node, 'clock' | 'chores'> {
+export interface BalanceOptions extends Pick<Node, 'clock' | 'tasks'> {
   readonly logger: Pick<Logger, 'info'>
   readonly peers: Pick<Peers, 'isVoting'>
   readonly metadata: Pick<Metadata, 'brokers' | 'load'>
@@ -27,23 +27,23 @@ export interface BalanceOptions extends Pick<Node, 'clock' | 'chores'> {
 export class LeaderBalancer {
   readonly #options: BalanceOptions
   readonly #backoff = new TransferBackoff()
-  readonly #chore: Chore
+  readonly #task: BackgroundTask
 
   constructor(options: BalanceOptions) {
     this.#options = options
-    this.#chore = options.chores.add({ subject: () => 'The balancing of leaders', run: () => this.#tick() })
+    this.#task = options.tasks.add({ subject: () => 'The balancing of leaders', run: () => this.#tick() })
   }
 
   start(): void {
-    this.#chore.wake(IDLE_MS)
+    this.#task.wake(IDLE_MS)
   }
 
   stop(): void {
-    this.#chore.stop()
+    this.#task.stop()
   }
 
   async #tick(): Promise<void> {
-    this.#chore.wake((await this.#round()) > 0 ? ROUND_MS : IDLE_MS)
+    this.#task.wake((await this.#round()) > 0 ? ROUND_MS : IDLE_MS)
   }
 
   /** Returns the number of requested transfers. */
@@ -53,7 +53,7 @@ export class LeaderBalancer {
     const brokers = () => metadata.brokers().map(({ id }) => id)
     // A broker that does not respond is left out of this round.
     const reports = await leaderships.of(brokers().filter(peers.isVoting))
-    if (this.#chore.isStopped || !this.#options.metadataGroup.isController) return 0
+    if (this.#task.isStopped || !this.#options.metadataGroup.isController) return 0
     for (const broker of this.#backoff.update(reports, clock.nowMs()))
       logger.info({ broker }, 'Pausing leader transfers to a broker, because most recent ones failed.')
     for (const [broker, report] of reports)

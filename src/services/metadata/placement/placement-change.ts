@@ -22,7 +22,7 @@ export function assignedBrokers(placement: PartitionPlacement): readonly BrokerI
 }
 
 /** The broker's store in the recorded configuration; undefined means its registered store. */
-export function storeOnRecord({ voters }: PartitionPlacement, broker: BrokerId): StoreId | undefined {
+export function recordedStore({ voters }: PartitionPlacement, broker: BrokerId): StoreId | undefined {
   return voters?.find((voter) => voter.broker === broker)?.store
 }
 

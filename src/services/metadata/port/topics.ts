@@ -3,7 +3,7 @@ import type { PaxosState } from '../../../base/status.ts'
 import type { TopicTerm } from '../../../base/terms.ts'
 import type { Topic, TopicChange, TopicQuery, TopicSpec } from '../../../base/topic.ts'
 import type { Episode } from '../../../consensus/trace/event.ts'
-import type { RecentPast } from '../../../consensus/trace/recent-past.ts'
+import type { RecentHistory } from '../../../consensus/trace/recent-history.ts'
 import type { Author } from '../../access/principal.ts'
 import type { HeldBack } from '../../log/port/transaction.ts'
 
@@ -69,7 +69,7 @@ export interface Topics {
    */
   trim(topic: Topic, partition: number, beforeOffset: number): Promise<number>
   /** The Paxos state at the leader, or at the local replica if the leader is unreachable. */
-  paxos(topic: Topic, partition: number): Promise<PaxosState & RecentPast>
+  paxos(topic: Topic, partition: number): Promise<PaxosState & RecentHistory>
   /**
    * Streams the replicas' Paxos traces: first the retained history, then anything new twice a second. With `slot`, it includes the trace of
    * that slot if it is still retained. Errors: 'topic-not-found' once the topic is deleted.

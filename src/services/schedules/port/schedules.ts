@@ -11,7 +11,7 @@ export const SCHEDULE_YEARS_MAX = 10
 export const SCHEDULE_LIMITS = {
   perTopic: 1_000_000,
   /** The capacity of one shard, which all its topics share. */
-  roomBytes: 1.5 * 2 ** 30,
+  quotaBytes: 1.5 * 2 ** 30,
   /** How long the end of a schedule is remembered, for retries and late cancellations. */
   endedMs: 10 * 60_000,
   endedPerTopic: 100_000,
@@ -117,10 +117,10 @@ export interface Schedule {
 }
 
 /** The position of a schedule in the list of its topic. Each change gives it a new offset. */
-export type SchedulePlace = readonly [dueMs: number, offset: number]
+export type DuePosition = readonly [dueMs: number, offset: number]
 
 /** A paging cursor. With `ScheduleQuery.isComplete`, `since` is where the shard's log ended when the first page was read. */
-export type ListPlace = readonly [...SchedulePlace, since?: number]
+export type ListPosition = readonly [...DuePosition, since?: number]
 
 /** A sentinel due time for paging cursors. It marks the last phase of a listing: the schedules that changed during the paging. */
 export const CHANGES_DUE_MS = 10 ** 15 - 1
@@ -128,7 +128,7 @@ export const CHANGES_DUE_MS = 10 ** 15 - 1
 export const CHANGES_PER_PAGE = 2_000
 
 export interface ScheduleQuery {
-  readonly from: ListPlace
+  readonly from: ListPosition
   readonly limit: number
   /** If true, the last pages add the schedules that changed during the paging, so one that moved to an earlier page is not missed. */
   readonly isComplete?: boolean | undefined
@@ -137,7 +137,7 @@ export interface ScheduleQuery {
 export interface SchedulePage {
   /** A page has fewer schedules than the limit if they are large. */
   readonly items: readonly Schedule[]
-  readonly next?: ListPlace | undefined
+  readonly next?: ListPosition | undefined
   readonly total: number
   /** Why schedules that are due have not been appended. */
   readonly problem?: string | undefined

@@ -2,7 +2,7 @@ import type { GroupId } from '../../../base/ids.ts'
 import type { Owner } from '../../access/owner.ts'
 import type { TransactionRef } from '../../log/port/transaction.ts'
 import type { ProducerEpoch } from '../port/transactions.ts'
-import type { Account } from './room.ts'
+import type { Account } from './quota.ts'
 
 // Each command must be safe to repeat, because the router sends it again after a lost reply.
 

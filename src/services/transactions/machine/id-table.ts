@@ -5,7 +5,7 @@ import type { StoredState } from '../../../replication/replica/row-machine.ts'
 import { Table } from '../../../replication/replica/table.ts'
 import type { Owner } from '../../access/owner.ts'
 import { TRANSACTION_LIMITS, type ProducerEpoch } from '../port/transactions.ts'
-import { accountName, Room, type Account } from './room.ts'
+import { accountName, Quota, type Account } from './quota.ts'
 
 /** The first letter of each stored id. It separates Kafka's transactional ids from the ids of single-call transactions. */
 export const ID_PREFIX = { kafka: 'k', single: 's' } as const
@@ -93,7 +93,7 @@ const byTime = () => new DeadlineHeap<string>((a, b) => (a < b ? -1 : 1))
 
 /** The ids of one shard, with their indexes. */
 export class IdTable extends Table<string, IdState> {
-  readonly room = new Room()
+  readonly quota = new Quota()
   /** The transactions that are open or still sending markers, by serial number. */
   readonly unfinished = new Map<number, IdState>()
   /** The open transactions, by deadline in shard time. */
@@ -128,7 +128,7 @@ export class IdTable extends Table<string, IdState> {
 
   #add(state: IdState): void {
     const { id, account, usedAtMs } = state
-    this.room.add(account, stateBytes(state))
+    this.quota.add(account, stateBytes(state))
     if (isOpen(state)) this.timeouts.set(id, state.unfinished.deadline)
     if (state.unfinished !== undefined) return void this.unfinished.set(state.serial, state)
     if (isSingle(state)) return this.expiries.set(id, usedAtMs + TRANSACTION_LIMITS.receiptsMs)
@@ -140,7 +140,7 @@ export class IdTable extends Table<string, IdState> {
 
   #remove(state: IdState): void {
     const { id, account } = state
-    this.room.add(account, -stateBytes(state))
+    this.quota.add(account, -stateBytes(state))
     this.unfinished.delete(state.serial)
     this.timeouts.delete(id)
     this.expiries.delete(id)

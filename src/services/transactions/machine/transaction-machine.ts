@@ -169,7 +169,7 @@ export class TransactionMachine extends RowMachine<AppliedCommands> {
     const fields = { id, account, owner, timeoutMs, request: freshId, usedAtMs: 0, previous, last: undefined }
     if (state === undefined) {
       const created = { ...fields, producerId: freshId, epoch: 0, serial: 0 }
-      return this.#makeRoom(created) ? this.#save(created) : 'no-room'
+      return this.#freeQuota(created) ? this.#save(created) : 'no-room'
     }
     const isOwn = belongsTo(state, ownerKey(owner))
     if (!isOwn && takesFrom !== ANY_OWNER && !belongsTo(state, takesFrom)) return 'other-owner'
@@ -181,7 +181,7 @@ export class TransactionMachine extends RowMachine<AppliedCommands> {
       if (isOwn && state.epoch <= EPOCH_MAX) return granted(state)
     }
     // Charge the id to the new caller. If its quota is full, it still gets the id, and the previous account stays charged.
-    const keeper = this.#ids.room.fits(account, stateBytes(state)) ? account : state.account
+    const keeper = this.#ids.quota.fits(account, stateBytes(state)) ? account : state.account
     const aborted = isOpen(state) ? this.#decide(state, 'aborted') : state
     return this.#save({ ...aborted, ...fields, account: keeper, ...nextEpoch(state, freshId) })
   }
@@ -232,7 +232,7 @@ export class TransactionMachine extends RowMachine<AppliedCommands> {
       serial,
       unfinished: { ...open, participants, ...(groups.length > 0 && { groups }) },
     }
-    if (!this.#makeRoom(grown)) return 'no-room'
+    if (!this.#freeQuota(grown)) return 'no-room'
     this.#serial.raise(serial)
     return this.#save(grown)
   }
@@ -283,11 +283,11 @@ export class TransactionMachine extends RowMachine<AppliedCommands> {
   }
 
   /** Whether the new state fits the caller's quota. If necessary, it first evicts that caller's long-idle transactional ids. */
-  #makeRoom(state: IdState): boolean {
+  #freeQuota(state: IdState): boolean {
     const ids = this.#ids
     const before = ids.get(state.id)
     const bytes = stateBytes(state) - (before === undefined ? 0 : stateBytes(before))
-    while (bytes > 0 && !ids.room.fits(state.account, bytes)) {
+    while (bytes > 0 && !ids.quota.fits(state.account, bytes)) {
       const idle = ids.longestIdle(state.account)
       if (idle === undefined || this.#wallMs - idle.usedAtMs < EVICTABLE_MS) return false
       if (idle.id === state.id) this.#save(idle)

@@ -37,7 +37,7 @@ export interface Transactions {
   /** Returns an id for a producer without transactions. Nothing is stored. */
   newProducerId(): number
   /** Finds the shard that coordinates this transactional id. Creates the shards on first use. */
-  coordinatorOf(id: string): Promise<ShardPlace>
+  coordinatorOf(id: string): Promise<ShardInfo>
   /**
    * Fences all earlier producers of the id, and resolves when their last transaction has ended.
    * Errors: 'too-many-transactions', and 'forbidden' if the id has another owner that can still use it.
@@ -67,7 +67,7 @@ export interface Transactions {
   end(producer: TransactionalProducer, request: EndRequest): Promise<ProducerEpoch>
   describe(id: string, holder: Holder): Promise<TransactionStatus | undefined>
   /** Lists the transactional ids of the shards that `isWanted` accepts, in batches of about 2,000. */
-  list(isWanted: (shard: ShardPlace) => boolean, holder: Holder): AsyncIterable<readonly TransactionSummary[]>
+  list(isWanted: (shard: ShardInfo) => boolean, holder: Holder): AsyncIterable<readonly TransactionSummary[]>
   /** A linearizable snapshot of which transactions each shard has decided. Empty if there are no shards yet. */
   cut(holder: Holder): Promise<ShardCut[]>
   /**
@@ -85,7 +85,7 @@ export interface Transactions {
 }
 
 /** Where a shard is, as far as this broker knows. It is only a hint. */
-export interface ShardPlace {
+export interface ShardInfo {
   readonly leader: BrokerId | undefined
   readonly replicas: readonly BrokerId[]
 }

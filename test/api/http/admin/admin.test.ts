@@ -204,7 +204,7 @@ test('probes and metrics respond', async (t) => {
     ready: false,
     started: false,
     reason: 'no controller was heard yet',
-    writeObstacle: 'no majority is linked',
+    writeBlocker: 'no majority is linked',
   })
   await api.get('/readyz').expect(503, { status: 'unavailable', reason: 'no controller was heard yet' })
   await api.get('/writez').expect(503, { status: 'unavailable', reason: 'no majority is linked' })

@@ -5,7 +5,7 @@ import type { AccountedRequest } from '../../../../src/api/http/server/accounted
 import { ConnectionTracker, type AccountedResponse } from '../../../../src/api/http/server/http-connection.ts'
 import { DEFAULT_GATEWAY_OPTIONS } from '../../../../src/api/http/options.ts'
 import { createPools } from '../../../../src/api/service/resources/pools.ts'
-import { anyPlace } from '../support/accounts.ts'
+import { anyClaim } from '../support/accounts.ts'
 
 const STALL_MS = 60_000
 const SWEEP_MS = 1_000
@@ -13,7 +13,7 @@ const SWEEP_MS = 1_000
 test('a stalled response is closed, and a process pause restarts its timeout', (t) => {
   let nowMs = 0
   t.mock.method(performance, 'now', () => nowMs)
-  const watch = new ConnectionTracker(STALL_MS, createPools(DEFAULT_GATEWAY_OPTIONS), anyPlace)
+  const watch = new ConnectionTracker(STALL_MS, createPools(DEFAULT_GATEWAY_OPTIONS), anyClaim)
   let isDestroyed = false
   const socket = Object.assign(new EventEmitter(), {
     _handle: null,

@@ -50,15 +50,15 @@ class FakeConnection {
   readonly account = { turn: 'reader' }
   readonly isOpen = true
   #onFlushed: (() => void)[] = []
-  #hasRoom = true
-  #whenRoom: (() => void)[] = []
+  #isWritable = true
+  #whenWritable: (() => void)[] = []
 
   get inFlightCount(): number {
     return this.#onFlushed.length
   }
 
-  get hasRoom(): boolean {
-    return this.#hasRoom
+  get isWritable(): boolean {
+    return this.#isWritable
   }
 
   readonly pace = { expect: () => {} }
@@ -67,23 +67,23 @@ class FakeConnection {
     if (onFlushed !== undefined) this.#onFlushed.push(onFlushed)
   }
 
-  recordRoom(): Promise<void> | undefined {
-    return this.room()
+  readyForData(): Promise<void> | undefined {
+    return this.ready()
   }
 
-  room(): Promise<void> | undefined {
-    return this.#hasRoom ? undefined : new Promise((resolve) => this.#whenRoom.push(resolve))
+  ready(): Promise<void> | undefined {
+    return this.#isWritable ? undefined : new Promise((resolve) => this.#whenWritable.push(resolve))
   }
 
   stall(): void {
-    this.#hasRoom = false
+    this.#isWritable = false
   }
 
   /** All that was written leaves, and there is room again. */
   drain(): void {
-    this.#hasRoom = true
+    this.#isWritable = true
     for (const gone of this.#onFlushed.splice(0)) gone()
-    for (const resolve of this.#whenRoom.splice(0)) resolve()
+    for (const resolve of this.#whenWritable.splice(0)) resolve()
   }
 }
 
@@ -151,7 +151,7 @@ test('No reachable state has lag, credit, an idle socket with room, and nothing 
           sent.length < sizes.length &&
           credit!.records > 0 &&
           credit!.bytes > 0 &&
-          connection.hasRoom &&
+          connection.isWritable &&
           connection.inFlightCount === 0
         assert.ok(!isStuck, `stuck at record ${sent.length} after ${step.kind}`)
       }

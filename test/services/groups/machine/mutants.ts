@@ -106,7 +106,7 @@ export const MUTANTS: Record<string, Install> = {
     return lease(group, { ...command, logs })
   }),
   'records of one key overlap': around(OpenRecords, 'isKeyBusy', () => false),
-  'openMax is ignored': around(ShardState, 'room', () => 1_000),
+  'openMax is ignored': around(ShardState, 'headroom', () => 1_000),
   'expiries never isolate a record': around(
     QueueRecords,
     'retry',

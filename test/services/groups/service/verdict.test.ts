@@ -33,7 +33,7 @@ const BEHIND: Facts = {
   isLosing: false,
   failedInARow: 0,
   rerunning: 0,
-  deadLetterObstacle: undefined,
+  deadLetterBlocker: undefined,
   nextDueInMs: undefined,
   longestRunning: undefined,
   unknownPartitions: 0,
@@ -102,7 +102,7 @@ const CASES: readonly (readonly [Partial<Facts>, GroupState, RegExp])[] = [
   [{ ...IDLE, ...DEAD }, 'up-to-date', /go to dead\.$/],
   [{ ...IDLE, ...DEAD, parked: 1 }, 'parked', /^1 record waits to be copied to dead\.$/],
   [
-    { ...IDLE, ...DEAD, parked: 1, deadLetterObstacle: 'gone' },
+    { ...IDLE, ...DEAD, parked: 1, deadLetterBlocker: 'gone' },
     'parked',
     /an operator.*dead does not exist.*Create/,
   ],

@@ -25,7 +25,7 @@ import {
   type BatchDraft,
 } from '../../../../src/services/log/records/record-batch.ts'
 import { RecordMachine } from '../../../../src/services/log/records/record-machine.ts'
-import { Stretches, STRETCHES_MAX } from '../../../../src/services/log/records/stretches.ts'
+import { TimestampIndex, TIMESTAMP_BLOCKS_MAX } from '../../../../src/services/log/records/timestamp-index.ts'
 import { dataAt, entryAt, record } from '../../../replication/entries.ts'
 import { RowStore } from '../../../replication/log-arbitrary.ts'
 import { ModelPartition } from '../transaction-model.ts'
@@ -238,18 +238,21 @@ test('with too many aborted transactions no new one begins, but an open one goes
   assert.equal(transactions.refusal({ producerId: 3, serial: 1 }), undefined)
 })
 
-test('the stretches stay few and even, and bound every timestamp', () => {
+test('the blocks stay few and even, and bound every timestamp', () => {
   const [stored, reloaded] = [new StoredState(), new StoredState()]
-  const [stretches, rows] = [new Stretches(stored), new RowStore()]
+  const [timestampIndex, rows] = [new TimestampIndex(stored), new RowStore()]
   const timeOf = (offset: number) => ((offset * 7_919) % 10_007) - 5_000
-  const count = 5 * STRETCHES_MAX
+  const count = 5 * TIMESTAMP_BLOCKS_MAX
   for (let from = 0; from < count; from++)
-    stretches.add({ from, end: from + 1, bytes: MIB, highestMs: timeOf(from), leadMs: timeOf(from) - 1 }, 0)
+    timestampIndex.add(
+      { from, end: from + 1, bytes: MIB, highestMs: timeOf(from), leadMs: timeOf(from) - 1 },
+      0,
+    )
   rows.put(stored.takeRows())
-  const restored = new Stretches(reloaded)
+  const restored = new TimestampIndex(reloaded)
   reloaded.restore(rows.rows)
   const list = restored.upTo(count, 0)
-  assert.equal(list.length, STRETCHES_MAX)
+  assert.equal(list.length, TIMESTAMP_BLOCKS_MAX)
   for (const [index, { from, end, bytes, highestMs, leadMs }] of list.entries()) {
     const times = Array.from({ length: end - from }, (_, at) => timeOf(from + at))
     assert.deepEqual(

@@ -4,21 +4,21 @@ import { StoredState } from '../../../../src/replication/replica/row-machine.ts'
 import { topicId } from '../../../../src/base/ids.ts'
 import { InvariantError } from '../../../../src/base/invariant.ts'
 import {
-  FORMER_REQUESTS_MAX,
-  FormerRequests,
+  PAST_REQUESTS_MAX,
+  RequestHistory,
 } from '../../../../src/services/metadata/machine/tables/request-history.ts'
 
 const T1 = topicId('t1')
 
-function remembered(count: number): FormerRequests {
-  const requests = new FormerRequests(new StoredState())
+function remembered(count: number): RequestHistory {
+  const requests = new RequestHistory(new StoredState())
   for (let at = 1; at <= count; at++)
     requests.remember({ requestId: `r${at}`, topicId: T1, created: at % 2 === 1 })
   return requests
 }
 
 /** The number and the request id of each changed row. */
-function changes(requests: FormerRequests): unknown[] {
+function changes(requests: RequestHistory): unknown[] {
   return requests
     .takeRows()
     .map(({ key, value }) => [
@@ -40,12 +40,12 @@ test('the outcome of a request is stored once', () => {
 })
 
 test('beyond the bound the oldest are forgotten', () => {
-  const requests = remembered(FORMER_REQUESTS_MAX)
+  const requests = remembered(PAST_REQUESTS_MAX)
   requests.takeRows()
   requests.remember({ requestId: 'last', topicId: T1, created: true })
   assert.equal(requests.find('r1'), undefined)
   assert.ok(requests.find('r2'))
-  const number = FORMER_REQUESTS_MAX + 1
+  const number = PAST_REQUESTS_MAX + 1
   assert.deepEqual(changes(requests), [
     [number, 'last'],
     [1, undefined],
@@ -54,10 +54,10 @@ test('beyond the bound the oldest are forgotten', () => {
 
 test('restoring requires ascending numbers and continues after the last', () => {
   const rows = remembered(3).takeRows()
-  const requests = new FormerRequests(new StoredState())
+  const requests = new RequestHistory(new StoredState())
   requests.restore(rows)
   assert.deepEqual(requests.takeRows(), [], 'What is read has not changed.')
   requests.remember({ requestId: 'next', topicId: T1, created: true })
   assert.equal(requests.find('next')?.number, 4)
-  assert.throws(() => new FormerRequests(new StoredState()).restore(rows.toReversed()), InvariantError)
+  assert.throws(() => new RequestHistory(new StoredState()).restore(rows.toReversed()), InvariantError)
 })

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { SynodError } from '../../../../src/base/errors.ts'
-import { Chores } from '../../../../src/base/time/chore.ts'
+import { TaskRunner } from '../../../../src/base/time/background-task.ts'
 import { brokerId, storeId, type BrokerId, type GroupId, type ReplicaId } from '../../../../src/base/ids.ts'
 import type { MetadataCommand } from '../../../../src/services/metadata/machine/commands.ts'
 import type { OperationSpec } from '../../../../src/services/metadata/machine/commands/definition.ts'
@@ -89,8 +89,12 @@ class FakeCluster {
       newId: () => `own${++this.#requests}`,
       config: { replaceAfterMs: this.replaceAfterMs, upgrade: { hold: true, delayMs: 0 } },
       logger: { info: (facts) => void this.logged.push(facts) },
-      chores: new Chores(this.clock, { set() {} }, { error: ({ error }) => void this.failures.push(error) }),
-      diskRoom: { reserve: async () => {} },
+      tasks: new TaskRunner(
+        this.clock,
+        { set() {} },
+        { error: ({ error }) => void this.failures.push(error) },
+      ),
+      reservations: { reserve: async () => {} },
     })
     rounds.start()
     return rounds
@@ -123,7 +127,7 @@ class FakeCluster {
     const alive = voters.filter(({ broker }) => !this.dead.has(broker))
     if (alive.length * 2 <= voters.length) return undefined
     const { placement } = this.metadata.partition(group)!
-    const isLearning = ({ broker, store }: ReplicaId) => this.metadata.presentStore(broker) !== store
+    const isLearning = ({ broker, store }: ReplicaId) => this.metadata.currentStore(broker) !== store
     const inPlace = voters.filter(isLearning).map(({ broker }) => broker)
     const replicas = [...placement.learners, ...inPlace].map((broker) => ({
       broker,

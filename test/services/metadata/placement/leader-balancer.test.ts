@@ -5,7 +5,7 @@ import {
 } from '../../../../src/services/metadata/placement/leader-balancer.ts'
 import { SETTLED_AFTER_MS, type Move } from '../../../../src/services/metadata/placement/leader-moves.ts'
 import { SynodError } from '../../../../src/base/errors.ts'
-import { Chores } from '../../../../src/base/time/chore.ts'
+import { TaskRunner } from '../../../../src/base/time/background-task.ts'
 import { brokerId, groupId, type BrokerId, type GroupId } from '../../../../src/base/ids.ts'
 import { turns, VirtualClock } from '../../../support/virtual-clock.ts'
 import { TestCluster } from '../../../support/cluster.ts'
@@ -103,7 +103,7 @@ async function balance(
     admin: { moveLeaderFrom: (from, group, to) => move({ from, group, to }) },
     clock,
     logger: { info: () => {} },
-    chores: new Chores(clock, { set() {} }, { error: ({ error }) => void fatal.push(error) }),
+    tasks: new TaskRunner(clock, { set() {} }, { error: ({ error }) => void fatal.push(error) }),
   })
   rounds.start()
   for (let second = 0; second < seconds; second++) {

@@ -6,7 +6,7 @@ import { NO_STAGES } from '../../../../src/base/observability/stages.ts'
 import type { JournaledStore } from '../../../../src/replication/storage/journaled-store.ts'
 import { DamagedStoreError } from '../../../../src/replication/storage/storage-errors.ts'
 import type { BrokerId, ReplicaId } from '../../../../src/base/ids.ts'
-import { isBugInChore } from '../../../support/test-broker.ts'
+import { isBugInTask } from '../../../support/test-broker.ts'
 import { MemorySockets } from '../../../support/memory/sockets.ts'
 import type { Random } from '../../../support/random.ts'
 import { Disk, type DiskUser } from '../../harness/disk.ts'
@@ -322,7 +322,7 @@ export class SimulatedBroker {
       error: (facts, message) => {
         say(facts, message)
         // A broker survives a bug in its background work or in a state machine, but a simulation must not.
-        if (isBugInChore(facts) || 'stoppedGroup' in facts) this.#ended(incarnation, facts['error'])
+        if (isBugInTask(facts) || 'stoppedGroup' in facts) this.#ended(incarnation, facts['error'])
       },
       child: () => logger,
     }

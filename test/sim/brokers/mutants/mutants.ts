@@ -1,5 +1,5 @@
 import { AppliedWaiters } from '../../../../src/services/metadata/machine/metadata-group.ts'
-import { FormerRequests } from '../../../../src/services/metadata/machine/tables/request-history.ts'
+import { RequestHistory } from '../../../../src/services/metadata/machine/tables/request-history.ts'
 import { Detector } from '../../../../src/consensus/detector/detector.ts'
 import { SynodError } from '../../../../src/base/errors.ts'
 import type { AnyReplica } from '../../../../src/replication/hosting/group-kind.ts'
@@ -263,7 +263,7 @@ export const MUTANTS: readonly BrokersMutant[] = [
       laneBreakEveryMs: 10,
       tagsCreates: true,
     },
-    install: () => replaced(FormerRequests.prototype, 'find', () => () => undefined),
+    install: () => replaced(RequestHistory.prototype, 'find', () => () => undefined),
   },
   {
     name: 'no-barrier',

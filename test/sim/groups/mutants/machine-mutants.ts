@@ -119,7 +119,11 @@ const MUTANTS: readonly GroupsMutant[] = [
     about: 'A queue opens one record too many.',
     rule: 'G7',
     swarm: { styles: ['keyed'], openMax: 3 },
-    install: wrapping(ShardState, 'room', (room) => (group) => room({ ...group, open: group.open - 1 })),
+    install: wrapping(
+      ShardState,
+      'headroom',
+      (headroom) => (group) => headroom({ ...group, open: group.open - 1 }),
+    ),
   },
   {
     name: 'ignores-revision',

@@ -5,7 +5,7 @@ import { Participation } from '../../../../src/services/log/port/participation.t
 import type { TransactionRef } from '../../../../src/services/log/port/transaction.ts'
 import { PartitionTransactions } from '../../../../src/services/log/records/partition-transactions.ts'
 import { TransactionCoordinator } from '../../../../src/services/transactions/coordinator.ts'
-import { Inquiries } from '../../../../src/services/transactions/inquiries.ts'
+import { StraySweeper } from '../../../../src/services/transactions/stray-sweeper.ts'
 import { IdTable, type IdState } from '../../../../src/services/transactions/machine/id-table.ts'
 import { TransactionMachine } from '../../../../src/services/transactions/machine/transaction-machine.ts'
 import { MarkerSender } from '../../../../src/services/transactions/marker-sender.ts'
@@ -68,7 +68,7 @@ const MUTANTS: readonly WorkloadMutant[] = [
     about: 'Participants never ask about an old transaction.',
     plan: { features: BOTH_KINDS },
     aimed: { repeatRate: 0.2, isForgetful: true },
-    install: wrapping(Inquiries, 'sweep', () => async () => {}),
+    install: wrapping(StraySweeper, 'sweep', () => async () => {}),
   },
   {
     name: 'stale-inquiry',

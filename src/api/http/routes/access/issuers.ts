@@ -15,7 +15,7 @@ import {
 } from '../../../../services/access/issuers.ts'
 import type { Access, Propagated } from '../../../../services/access/port.ts'
 import { authorOf } from '../../../../services/access/principal.ts'
-import { flawOf } from '../../../../services/access/rule-check.ts'
+import { ruleProblem } from '../../../../services/access/rule-check.ts'
 import { RULE_GRANT } from '../../../../services/access/rules.ts'
 import { endingWork } from '../../../service/owned-work.ts'
 import { endpoint, type Endpoint } from '../../api/endpoint.ts'
@@ -301,7 +301,7 @@ type IssuerJson = z.output<typeof issuerSpecSchema>
 function specOf(given: IssuerJson): IssuerSpec {
   const spec = uncheckedSpecOf(given)
   for (const [index, rule] of spec.rules.entries()) {
-    const [what, hint] = flawOf(rule, spec) ?? []
+    const [what, hint] = ruleProblem(rule, spec) ?? []
     if (hint !== undefined) throw invalid(`'rules.${index}' ${what}.`, hint)
   }
   if (spec.kind === 'jwt') checkLogin(spec)

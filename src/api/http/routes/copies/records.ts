@@ -82,8 +82,8 @@ export const RECORD_COPY_ENDPOINTS: readonly Endpoint[] = [
       problems: COPY_CODES,
     },
     handle: async (c) => {
-      const place = await placeOf(c.env, c.req.valid('param'))
-      return c.json(await c.env.direct.copies.bounds(place, c.req.valid('query').history), 200)
+      const ref = await refOf(c.env, c.req.valid('param'))
+      return c.json(await c.env.direct.copies.bounds(ref, c.req.valid('query').history), 200)
     },
   }),
   endpoint({
@@ -123,10 +123,10 @@ export const RECORD_COPY_ENDPOINTS: readonly Endpoint[] = [
     },
     handle: async ({ env, req }) => {
       const { copies } = env.direct
-      const place = await placeOf(env, req.valid('param'))
-      const { from = (await copies.bounds(place)).logStart, until, transactions = false } = req.valid('query')
+      const ref = await refOf(env, req.valid('param'))
+      const { from = (await copies.bounds(ref)).logStart, until, transactions = false } = req.valid('query')
       const page = await copies.read(
-        place,
+        ref,
         from,
         until === undefined ? undefined : Math.max(from, until),
         transactions,
@@ -193,13 +193,13 @@ export const RECORD_COPY_ENDPOINTS: readonly Endpoint[] = [
           start,
           beforeMs: before === undefined ? undefined : parseTimestamp(before),
         }
-        const receipt = await c.env.direct.copies.append(await placeOf(c.env, c.req.valid('param')), input)
+        const receipt = await c.env.direct.copies.append(await refOf(c.env, c.req.valid('param')), input)
         c.env.changes?.set('nextOffset', receipt.nextOffset)
         return c.json(receipt, 200)
       }),
   }),
 ]
 
-async function placeOf(context: RequestContext, params: z.infer<typeof partitionParams>) {
+async function refOf(context: RequestContext, params: z.infer<typeof partitionParams>) {
   return { ...(await findTopicPartition(context, params)), holder: context.meter.holder }
 }

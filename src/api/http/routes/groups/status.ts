@@ -270,11 +270,11 @@ async function list(
 ) {
   const { prefix = '', limit = LIST_LIMIT.default, pageToken, sort = 'name' } = query
   const key = pageToken === undefined ? undefined : decodePageToken(pageToken, PAGE_KEYS[sort])
-  const place = key === undefined ? undefined : PAGE_KEYS[sort].exec(key)!.groups!
-  const after = place && {
-    topic: place.topic!,
-    name: place.name!,
-    state: place.state as GroupState | undefined,
+  const position = key === undefined ? undefined : PAGE_KEYS[sort].exec(key)!.groups!
+  const after = position && {
+    topic: position.topic!,
+    name: position.name!,
+    state: position.state as GroupState | undefined,
   }
   const wanted = { topic, prefix, sort, after, limit: limit + 1 }
   const { groups: found, isIncomplete, totals } = await visibleGroups(context, wanted)

@@ -2,7 +2,7 @@ import type { OutgoingHttpHeaders } from 'node:http'
 import { z } from '@hono/zod-openapi'
 
 import { SynodError } from '../../../../base/errors.ts'
-import { LightAbort } from '../../../../base/time/light-abort.ts'
+import { LightAbortController } from '../../../../base/time/light-abort.ts'
 import type { Fetched, Settlement } from '../../../../services/groups/port/groups.ts'
 import { GROUP_LIMITS, GROUP_MODES } from '../../../../services/groups/port/settings.ts'
 import { ClientGone } from '../../../service/caller.ts'
@@ -295,7 +295,7 @@ function fetchAndSend(
     waitMs: query.wait ?? DEFAULT_WAIT_MS,
     idempotencyKey: headers['idempotency-key'],
     settle: settlementsOf(query),
-    signal: new LightAbort(),
+    signal: new LightAbortController(),
     from: query.from,
     mayCreate: query.create !== false,
   }

@@ -2,7 +2,7 @@ import { SynodError } from '../../../../base/errors.ts'
 import type { Claim } from '../../../../base/pools/pool.ts'
 import type { Timer } from '../../../../base/time/clock.ts'
 import type { PresentedCredentials } from '../../../../services/access/authenticator.ts'
-import { ANONYMOUS, isStranger, type Principal } from '../../../../services/access/principal.ts'
+import { ANONYMOUS, isUnauthenticated, type Principal } from '../../../../services/access/principal.ts'
 import { auditSecretUse } from '../../../service/audit.ts'
 import { CLOSE_CODE, closeCodeOf } from '../socket/close-code.ts'
 import { AUTH_BYTES_MAX, type ClientFrameOf } from './session-frames.ts'
@@ -35,7 +35,7 @@ export class SessionAccess {
   }
 
   start(): void {
-    if (isStranger(this.#link.caller.principal)) return this.#awaitAuth()
+    if (isUnauthenticated(this.#link.caller.principal)) return this.#awaitAuth()
     try {
       this.#admit()
     } catch (error) {

@@ -333,7 +333,7 @@ export class FeedInSession implements SessionSubscription {
     let id: string | undefined = frame.id
     return new Promise((resolve, reject) => {
       const sink: FeedSink = {
-        room: () => (connection.isOpen ? connection.recordRoom() : undefined),
+        ready: () => (connection.isOpen ? connection.readyForData() : undefined),
         write: (events, cursor) => {
           if (!connection.isOpen) return this.stop()
           const copies = events.map((event) => ({ ...event }))

@@ -44,7 +44,7 @@ export class WebSocketConnection {
   #keepaliveBytes = 0
   #isPingWaiting = false
   #latePong: Buffer | undefined
-  #room: Promise<void> | undefined
+  #ready: Promise<void> | undefined
   #bytesRead: number
   #pingedAtMs: number
   #aliveAtMs: number
@@ -134,15 +134,15 @@ export class WebSocketConnection {
     }
   }
 
-  /** Writes frames, and charges them to the caller's read rate limit. Wait for `recordRoom` first. */
+  /** Writes frames, and charges them to the caller's read rate limit. Wait for `readyForData` first. */
   writeRecords(frames: readonly Buffer[], onFlushed?: () => void): void {
     for (const frame of frames) this.#meter?.pay('readBytesPerSecond', frame.length)
     this.write(frames, onFlushed)
   }
 
   /** Returns a promise if records must wait for the send buffer or the caller's read rate limit. Call it again once that resolves. */
-  recordRoom(): Promise<void> | undefined {
-    return this.room() ?? this.#meter?.pause('readBytesPerSecond')
+  readyForData(): Promise<void> | undefined {
+    return this.ready() ?? this.#meter?.pause('readBytesPerSecond')
   }
 
   /** Writes a heartbeat unless there is a backlog. */
@@ -157,13 +157,13 @@ export class WebSocketConnection {
    * Returns undefined if more can be written now, or else a promise that resolves on drain or close. Until then, the broker reads
    * neither from the log for this client nor from the client.
    */
-  room(): Promise<void> | undefined {
+  ready(): Promise<void> | undefined {
     if (this.account.unsentBytes <= this.account.bufferBytesMax) return undefined
-    this.#room ??= drained(this.#socket).finally(() => {
-      this.#room = undefined
+    this.#ready ??= drained(this.#socket).finally(() => {
+      this.#ready = undefined
       this.#answerLatePing()
     })
-    return this.#room
+    return this.#ready
   }
 
   /** Delivers the client's messages. Reading pauses while too many responses are buffered. */
@@ -259,10 +259,10 @@ export class WebSocketConnection {
     // affects only the buffered frames that are flushed when the socket ends.
     if (this.#isHandling) return
     this.pace.charge(this.#take?.(data, isBinary) ?? 'small', data.length)
-    const room = this.room()
-    if (room === undefined || this.#webSocket.isPaused) return
+    const ready = this.ready()
+    if (ready === undefined || this.#webSocket.isPaused) return
     this.#webSocket.pause()
-    void room.then(() => this.#resume())
+    void ready.then(() => this.#resume())
   }
 
   #keepPace(): void {

@@ -99,13 +99,13 @@ export class Flow {
     if (scheduled !== undefined) await scheduled
     const waitedMs = performance.now() - readAtMs
     // Check again after each wait: a drain wakes all of the connection's subscriptions, and another may have refilled the buffer.
-    for (let room = connection.recordRoom(); room !== undefined; room = connection.recordRoom()) {
+    for (let ready = connection.readyForData(); ready !== undefined; ready = connection.readyForData()) {
       if (this.#isStopped || !connection.isOpen) return false
-      await room
+      await ready
     }
     if (this.#isStopped || !connection.isOpen) return false
     // Restart the clock, so that the fan-out latency metric excludes the wait for the client.
-    const hasRoomAtMs = performance.now()
+    const readyAtMs = performance.now()
     if (this.#credit === undefined) {
       connection.writeRecords(encode(chunk))
     } else {
@@ -119,9 +119,9 @@ export class Flow {
         if (this.#inFlightCount === 0) this.#wakeUp()
       })
     }
-    this.#options.fanOut(waitedMs + performance.now() - hasRoomAtMs)
-    const room = connection.room()
-    if (room !== undefined) await room
+    this.#options.fanOut(waitedMs + performance.now() - readyAtMs)
+    const ready = connection.ready()
+    if (ready !== undefined) await ready
     return !this.#isStopped
   }
 

@@ -46,8 +46,8 @@ export class GroupSocket implements WorkerLink, LeaseHolder {
     return this.#pings.silentMs
   }
 
-  room(): Promise<void> | undefined {
-    return this.#connection.recordRoom()
+  ready(): Promise<void> | undefined {
+    return this.#connection.readyForData()
   }
 
   /**

@@ -44,7 +44,7 @@ export async function lookUpConsumer(
 }
 
 /** Handles a heartbeat of a KIP-848 or share group member. It is written to the log only if it changes the state. */
-export async function hearConsumer(
+export async function onConsumerBeat(
   { leadership, kafkaSessions, members }: Coordinator,
   beat: BeatCommand,
 ): Promise<ConsumerState | KafkaRejection> {

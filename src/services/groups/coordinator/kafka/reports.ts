@@ -6,7 +6,7 @@ import type {
   KafkaRejection,
   KafkaTopicOffsets,
 } from '../../port/kafka.ts'
-import { offsetsObstacle } from '../../machine/kafka/offsets.ts'
+import { offsetsBlocker } from '../../machine/kafka/offsets.ts'
 import { classicMembersOf, kafkaOffsetsOf, kafkaStatusOf } from '../../machine/kafka/views.ts'
 import type { ShardLeadership } from '../leadership.ts'
 
@@ -20,10 +20,10 @@ export async function readKafkaOffsets(
   const topics: KafkaTopicOffsets[] = []
   for (const { group, topic } of await groupsNamed(leadership, name)) {
     if (wanted?.has(group.topicId) === false) continue
-    const obstacle = offsetsObstacle(group)
+    const blocker = offsetsBlocker(group)
     const unstable = group.partitions.flatMap(({ index, stagedCount }) => (stagedCount > 0 ? index : []))
-    if (obstacle === undefined) topics.push({ topic, offsets: kafkaOffsetsOf(group), unstable })
-    else if (wanted !== undefined) throw new SynodError(obstacle.error, obstacle.detail, obstacle)
+    if (blocker === undefined) topics.push({ topic, offsets: kafkaOffsetsOf(group), unstable })
+    else if (wanted !== undefined) throw new SynodError(blocker.error, blocker.detail, blocker)
   }
   return { topics }
 }

@@ -7,7 +7,7 @@ import type {
   ErrorSummary,
   RecordId,
   RecordPage,
-  RecordPlace,
+  RecordPosition,
   UnfinishedRecord,
 } from '../../port/status.ts'
 import type { ActCommand } from '../../machine/commands.ts'
@@ -69,12 +69,12 @@ export async function listRecords(
   const group = await currentGroup(coordinator, key, 'look')
   if (selection.error !== undefined) await derivePatterns(leadership, group)
   let records: UnfinishedRecord[] = []
-  let last: RecordPlace | undefined
+  let last: RecordPosition | undefined
   let total = 0
-  const cut = () => (records = records.sort(byPlace).slice(0, limit))
+  const cut = () => (records = records.sort(byPosition).slice(0, limit))
   visitSelected(leadership, group, selection, (record) => {
     total++
-    if ((after && byPlace(record, after) <= 0) || (last && byPlace(record, last) > 0)) return
+    if ((after && byPosition(record, after) <= 0) || (last && byPosition(record, last) > 0)) return
     // Cut the list back to `limit` whenever it doubles. Sorting all records at once would block the event loop for too long.
     if (records.push(record) === 2 * limit) last = cut().at(-1)
   })
@@ -176,6 +176,6 @@ function visitSelected(
   })
 }
 
-function byPlace(a: RecordPlace, b: RecordPlace): number {
+function byPosition(a: RecordPosition, b: RecordPosition): number {
   return (a.delivery ?? 0) - (b.delivery ?? 0) || a.partition - b.partition || a.offset - b.offset
 }

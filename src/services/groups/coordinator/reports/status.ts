@@ -9,7 +9,7 @@ import { visitRecords } from '../../machine/record-views.ts'
 import type { ConsumerGroup, GroupPartition } from '../../machine/state.ts'
 import type { GroupPartitionView } from '../../machine/views.ts'
 import type { Coordinator } from '../coordinator.ts'
-import { deadLetterObstacle } from '../dead-letters.ts'
+import { deadLetterBlocker } from '../dead-letters.ts'
 import { classicMemberStatuses, kafkaUseOf } from '../kafka/status.ts'
 import type { GroupKey, ShardLeadership } from '../leadership.ts'
 import { CALL_SCAN_BYTES } from '../lookahead.ts'
@@ -128,7 +128,7 @@ export async function measure(coordinator: Coordinator, group: ConsumerGroup, to
     isLosing: group.isLosing,
     failedInARow: group.failedInARow,
     isRewritten: views.some(({ partition }) => leadership.host.ends.of(topic.id).compactionOf(partition)),
-    deadLetterObstacle: deadLetterObstacle(leadership.host, group, topic),
+    deadLetterBlocker: deadLetterBlocker(leadership.host, group, topic),
     partitionCount: views.length,
     backlogMs:
       (overdueMs ?? unreadMs) === undefined ? undefined : Math.max(overdueMs ?? 0, sinceDue(unreadMs ?? 0)),

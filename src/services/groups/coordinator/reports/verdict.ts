@@ -19,7 +19,7 @@ import {
   type GroupVerdict,
   type UnfinishedRecord,
 } from '../../port/status.ts'
-import type { DeadLetterObstacle } from '../dead-letters.ts'
+import type { DeadLetterBlocker } from '../dead-letters.ts'
 
 /** Records that have waited for less than this count as just arrived, and do not make the group count as behind. */
 const FRESH_MS = 5_000
@@ -52,7 +52,7 @@ export interface Facts extends Omit<GroupSummary, 'verdict'> {
   readonly failedInARow: number
   /** Compaction or an erasure has removed records of the topic. */
   readonly isRewritten?: boolean
-  readonly deadLetterObstacle: DeadLetterObstacle | undefined
+  readonly deadLetterBlocker: DeadLetterBlocker | undefined
   /** How many waiting records have failed before. Other waiting records were postponed, or are behind one with the same key. */
   readonly retrying: number
   /** Running records that have had an attempt before. */
@@ -208,12 +208,12 @@ function* notes(facts: Facts, state: GroupState): Generator<string> {
         : `; the next is due ${nextDueInMs > 0 ? `in ${roughDurationText(nextDueInMs)}` : 'now'}`
     yield `${plural(retrying, 'record has failed and waits', 'records have failed and wait')} for a retry${next}.`
   }
-  if (facts.deadLetterObstacle === 'gone')
+  if (facts.deadLetterBlocker === 'gone')
     yield `Its dead-letter topic ${config.deadLetterTopic} does not exist, so failed records stay parked. Create that topic again, or change deadLetterTopic.`
-  else if (facts.deadLetterObstacle === 'compacted')
+  else if (facts.deadLetterBlocker === 'compacted')
     yield `Its dead-letter topic ${config.deadLetterTopic} is compacted and would lose dead letters, so failed records stay parked. Turn its compaction off, or change deadLetterTopic.`
-  else if (facts.deadLetterObstacle !== undefined)
-    yield `The copying to ${config.deadLetterTopic} has stopped, so failed records stay parked. ${facts.deadLetterObstacle.whyForbidden} If they should still go there, set it again: ${sh`synod group set ${facts.topic} ${facts.name} deadLetterTopic=${config.deadLetterTopic!}`}`
+  else if (facts.deadLetterBlocker !== undefined)
+    yield `The copying to ${config.deadLetterTopic} has stopped, so failed records stay parked. ${facts.deadLetterBlocker.whyForbidden} If they should still go there, set it again: ${sh`synod group set ${facts.topic} ${facts.name} deadLetterTopic=${config.deadLetterTopic!}`}`
   else if (config.deadLetterTopic !== null && state === 'up-to-date')
     yield `Records that it gives up on go to ${config.deadLetterTopic}.`
   if (
@@ -332,7 +332,7 @@ function stuckText({ stuck }: Facts): string {
 function parkedText(facts: Facts): string {
   const { parked, mode, config } = facts
   const fate =
-    config.deadLetterTopic === null || facts.deadLetterObstacle !== undefined
+    config.deadLetterTopic === null || facts.deadLetterBlocker !== undefined
       ? `for an operator to ${mode === 'queue' ? 'replay or ' : ''}dismiss ${parked === 1 ? 'it' : 'them'}`
       : `to be copied to ${config.deadLetterTopic}`
   return `${plural(parked, 'record waits', 'records wait')} ${fate}.${isBehind(facts) ? ` ${behind(facts)}` : ''}`

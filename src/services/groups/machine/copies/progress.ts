@@ -150,11 +150,11 @@ export function decodeProgress(state: ShardState, encoded: string): Progress | S
     const progress = fromBytes(PROGRESS, Buffer.from(encoded, 'base64'))
     const { records, backlogs, positions } = progress
     const metadataBytes = positions.reduce((sum, { metadata = '' }) => sum + metadata.length, 0)
-    const hasRoom =
+    const hasSpace =
       records.length <= state.shareOf(0) &&
       totals.backlogs + backlogs.length <= GROUP_LIMITS.backlogsPerShard &&
-      kafka.hasRoom(0, metadataBytes, positions.length * KAFKA_GROUP_LIMITS.smallMetadataBytes)
-    if (hasRoom) return progress
+      kafka.hasSpace(0, metadataBytes, positions.length * KAFKA_GROUP_LIMITS.smallMetadataBytes)
+    if (hasSpace) return progress
     return {
       error: 'too-many-groups',
       detail:

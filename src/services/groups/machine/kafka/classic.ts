@@ -74,7 +74,7 @@ export class ClassicGroups {
     const assignments = new Map(sync.assignments)
     const members = sortedById(group.members)
     const assigned = members.map((each) => ({ ...each, assignment: assignments.get(each.member) ?? '' }))
-    if (!kafka.hasRoom(group.bytes, storedBytes(assigned.map(({ assignment }) => assignment)))) return FULL
+    if (!kafka.hasSpace(group.bytes, storedBytes(assigned.map(({ assignment }) => assignment)))) return FULL
     this.#replace(group, members, assigned)
     group.phase = 'stable'
     this.#wakeAt(group, undefined)
@@ -119,7 +119,7 @@ export class ClassicGroups {
     const isCrowded = others.length >= membersPerGroup || kafka.totals.members >= membersPerShard
     if (former === undefined && isCrowded) return FULL
     const addedBytes = memberBytes(join) - (former ? memberBytes({ ...former, assignment: undefined }) : 0)
-    return kafka.hasRoom(group?.bytes ?? 0, addedBytes) ? undefined : FULL
+    return kafka.hasSpace(group?.bytes ?? 0, addedBytes) ? undefined : FULL
   }
 
   #beginRound(group: KafkaGroup): void {

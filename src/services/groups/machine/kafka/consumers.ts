@@ -6,7 +6,7 @@ import { isRefusal, type ResultOf, type ShardRefusal } from '../commands.ts'
 import type { GroupMembership } from '../membership.ts'
 import type { OrderedPartitions } from '../ordered-partitions.ts'
 import type { ShardState } from '../shard-state.ts'
-import { sortedPartitions, type ConsumerGroup, type GroupPartition, type KafkaTerms } from '../state.ts'
+import { sortedPartitions, type ConsumerGroup, type GroupPartition, type KafkaMemberSpec } from '../state.ts'
 import type { BeatCommand, ConsumerLeaveCommand, KafkaResults } from './commands.ts'
 import {
   byTopicId,
@@ -20,7 +20,7 @@ import {
   storedHoldings,
   usableBy,
 } from './consumer-views.ts'
-import { offsetsObstacle, type KafkaOffsets } from './offsets.ts'
+import { offsetsBlocker, type KafkaOffsets } from './offsets.ts'
 import type { KafkaRegistry } from './registry.ts'
 import { consumerBytes, hasKafkaMembers, type KafkaConsumer } from './state.ts'
 
@@ -55,7 +55,7 @@ export class KafkaConsumerRules {
     if (beat.epoch === 0) return undefined
     const groups = this.#groupsOf(beat)
     const kept = keptHoldings(consumer, groups, beat)
-    const { sessionMs, terms } = this.#termsOf(beat)
+    const { sessionMs, terms } = this.#leaseSettingsOf(beat)
     const wanted = new Set(beat.topics.map(({ topicId }) => topicId))
     const memberships = membershipsOf(consumer, groups)
     const isSettled =
@@ -87,8 +87,8 @@ export class KafkaConsumerRules {
       this.#remove(former)
       return FENCED
     }
-    const obstacle = this.#obstacle(beat, former)
-    if (obstacle !== undefined) return obstacle
+    const blocker = this.#blocker(beat, former)
+    if (blocker !== undefined) return blocker
     const created = topics.filter(({ topicId }) => !state.find(topicId, name)).map(({ topicId }) => topicId)
     for (const topic of topics) {
       const found = offsets.findOrCreate(name, topic)
@@ -98,7 +98,7 @@ export class KafkaConsumerRules {
     if (group === undefined) return FULL
     Object.assign(group, { protocol, protocolType: protocol, dueAt: undefined })
 
-    const { sessionMs, terms } = this.#termsOf(beat)
+    const { sessionMs, terms } = this.#leaseSettingsOf(beat)
     const id = epoch === 0 ? ++state.serial : former!.id
     const identity = {
       kind: 'consumer',
@@ -182,7 +182,7 @@ export class KafkaConsumerRules {
     return holder === undefined || holder.isAway ? holder : { rejected: 'UNRELEASED_INSTANCE_ID' }
   }
 
-  #obstacle(beat: BeatCommand, former: KafkaConsumer | undefined): KafkaRejection | ShardRefusal | undefined {
+  #blocker(beat: BeatCommand, former: KafkaConsumer | undefined): KafkaRejection | ShardRefusal | undefined {
     const { state } = this.#parts
     const { membersPerGroup, membersPerShard } = GROUP_LIMITS
     const { name, topics, mayCreate } = beat
@@ -193,24 +193,24 @@ export class KafkaConsumerRules {
         error: 'group-not-found',
         detail: `One of the topics has no group '${name}', and autoCreateGroups is off.`,
       }
-    for (const each of groups) if (each && offsetsObstacle(each)) return offsetsObstacle(each)
+    for (const each of groups) if (each && offsetsBlocker(each)) return offsetsBlocker(each)
 
     const isCrowded =
       (group?.consumers.size ?? 0) >= membersPerGroup || state.kafka.totals.members >= membersPerShard
     const addedBytes = consumerBytes(beat) - (former ? consumerBytes(former) : 0)
-    if ((former === undefined && isCrowded) || !state.kafka.hasRoom(group?.bytes ?? 0, addedBytes))
+    if ((former === undefined && isCrowded) || !state.kafka.hasSpace(group?.bytes ?? 0, addedBytes))
       return FULL
     const joined = groups.filter((each) => each?.members.has(nameInGroups(former ?? beat)) !== true)
     const subscriptions = this.#groupsOf(beat).reduce((sum, { members }) => sum + members.size, joined.length)
     const used = this.#groupsOf(beat).filter(({ members }) => members.size > 0)
     const counts = new Map(used.map(({ topicId, partitions }) => [topicId, partitions.length]))
     for (const { topicId, partitions } of topics) counts.set(topicId, partitions)
-    const hasRoom =
+    const hasSpace =
       [...counts.values()].reduce((a, b) => a + b, 0) <= CONSUMER_LIMITS.partitionsPerGroup &&
       subscriptions <= CONSUMER_LIMITS.subscriptionsPerGroup &&
       state.totals.members + joined.length <= membersPerShard &&
       joined.every((each) => (each?.members.size ?? 0) < membersPerGroup)
-    return joined.length === 0 || hasRoom ? undefined : FULL
+    return joined.length === 0 || hasSpace ? undefined : FULL
   }
 
   /** Joins and leaves the topics' groups to match `wanted`. The member leaves a group only after giving up its partitions. */
@@ -218,7 +218,7 @@ export class KafkaConsumerRules {
     consumer: KafkaConsumer,
     groups: readonly ConsumerGroup[],
     wanted: ReadonlySet<string>,
-    terms: KafkaTerms,
+    terms: KafkaMemberSpec,
     kept: ReadonlyMap<GroupPartition, number>,
   ): void {
     const { state, membership, partitions } = this.#parts
@@ -263,12 +263,12 @@ export class KafkaConsumerRules {
   }
 
   /** A member's session timeout, and its time to release a partition. That includes one heartbeat interval for it to get the request. */
-  #termsOf({ name, protocol, profile: { rebalanceMs, assignor } }: BeatCommand) {
+  #leaseSettingsOf({ name, protocol, profile: { rebalanceMs, assignor } }: BeatCommand) {
     const { sessionMs, heartbeatMs } = consumerTimes(
       this.#parts.state.kafka.groups.get(name)?.settings ?? {},
       protocol,
     )
-    const terms: KafkaTerms = { releaseMs: rebalanceMs + heartbeatMs, assignor }
+    const terms: KafkaMemberSpec = { releaseMs: rebalanceMs + heartbeatMs, assignor }
     return { sessionMs, terms }
   }
 

@@ -73,7 +73,7 @@ export class KafkaOffsets {
     const { topicId, partitions } = topic
     const state = this.#state
     const known = state.find(topicId, name)
-    if (known !== undefined) return this.#admin.grow(known, partitions) ?? offsetsObstacle(known) ?? known
+    if (known !== undefined) return this.#admin.grow(known, partitions) ?? offsetsBlocker(known) ?? known
     const request = `${CREATE_REQUEST_PREFIX}${state.serial}`
     const create = { kind: 'create', request, topicId, name, config: {}, partitions, starts: [] } as const
     const result = this.#admin.create(create)
@@ -123,8 +123,8 @@ export class KafkaOffsets {
       for (const { partition, metadata = '' } of offsets)
         addedBytes += metadata.length - (partitions?.[partition]?.metadata?.length ?? 0)
     }
-    const hasRoom = this.#state.kafka.hasRoom(0, addedBytes, count * KAFKA_GROUP_LIMITS.smallMetadataBytes)
-    return hasRoom ? undefined : { rejected: 'INVALID_COMMIT_OFFSET_SIZE' }
+    const hasSpace = this.#state.kafka.hasSpace(0, addedBytes, count * KAFKA_GROUP_LIMITS.smallMetadataBytes)
+    return hasSpace ? undefined : { rejected: 'INVALID_COMMIT_OFFSET_SIZE' }
   }
 }
 
@@ -133,7 +133,7 @@ export function isCreatedByKafka({ createRequest }: ConsumerGroup): boolean {
 }
 
 /** Why the positions of a group cannot serve as the offsets of a Kafka consumer. */
-export function offsetsObstacle({ name, mode, selection }: ConsumerGroup): ShardRefusal | undefined {
+export function offsetsBlocker({ name, mode, selection }: ConsumerGroup): ShardRefusal | undefined {
   if (mode === 'ordered' && selection === undefined) return undefined
   const what = mode === 'queue' ? 'is a queue' : 'has a selection'
   return {

@@ -204,7 +204,7 @@ export class KafkaState {
   }
 
   /** Whether the size limits per group and per shard let stored data, such as a group's members, grow from `ownBytes` by `addedBytes`. */
-  hasRoom(ownBytes: number, addedBytes: number, smallBytes = BYTES_OF_SMALL_GROUP): boolean {
+  hasSpace(ownBytes: number, addedBytes: number, smallBytes = BYTES_OF_SMALL_GROUP): boolean {
     const { groupBytes, shardBytes } = KAFKA_GROUP_LIMITS
     const totalMax = ownBytes + addedBytes <= smallBytes ? shardBytes : BYTES_UNRESERVED
     return (

@@ -123,7 +123,7 @@ export class Staging {
     const addedBytes = bytesOf(command.topics.flatMap(({ offsets }) => offsets))
     if (
       ownBytes + addedBytes > KAFKA_GROUP_LIMITS.transactionBytes ||
-      !state.kafka.hasRoom(ownBytes, addedBytes)
+      !state.kafka.hasSpace(ownBytes, addedBytes)
     )
       return { rejected: 'INVALID_COMMIT_OFFSET_SIZE' }
     const result = this.#modes.kafka.check(command, true)

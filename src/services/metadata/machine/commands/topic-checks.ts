@@ -14,7 +14,7 @@ export const PARTITIONS_PER_CLUSTER_MAX = 20_000
 export type Replicas = readonly (readonly BrokerId[])[]
 
 /** The values that a client specified for a new topic. */
-export interface AskedTopic {
+export interface RequestedTopic {
   readonly partitions?: number | undefined
   readonly replicationFactor?: number | undefined
   readonly config: ChangeOf<TopicConfig>
@@ -169,7 +169,7 @@ export function groupCountProblem(count: {
 }
 
 /** Compares an existing topic with the values that a request specifies. */
-export function topicDifferences(topic: Topic, asked: AskedTopic): Difference[] {
+export function topicDifferences(topic: Topic, asked: RequestedTopic): Difference[] {
   const shape = [
     { field: 'partitions', asked: asked.partitions, actual: topic.partitions.length },
     {

@@ -26,7 +26,7 @@ import {
   revisionProblem,
   topicDifferences,
   topicGone,
-  type AskedTopic,
+  type RequestedTopic,
   type Replicas,
 } from './topic-checks.ts'
 
@@ -289,7 +289,7 @@ function formerResult(id: string, { formerRequests }: Tables): MetadataApplied |
   return former && doneWith({ created: former.created, topicId: former.topicId })
 }
 
-function compare(topic: Topic, asked: AskedTopic): MetadataApplied {
+function compare(topic: Topic, asked: RequestedTopic): MetadataApplied {
   const differences = topicDifferences(topic, asked)
   if (differences.length === 0) return doneWith({ created: false, topicId: topic.id })
   return rejectWith({

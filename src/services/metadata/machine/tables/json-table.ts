@@ -48,7 +48,7 @@ export class JsonTable<Key extends string | number, Value> extends Table<Key, Va
     this.set(this.#format.keyOf(value), value)
   }
 
-  /** All rows in key order, which is also how the store returns them. The `FormerRequests` table relies on that order. */
+  /** All rows in key order, which is also how the store returns them. The `RequestHistory` table relies on that order. */
   override allRows(): Iterable<Row> {
     const sorted = Array.from(this.entries, ([key, value]) => ({ bytes: this.#format.keyBytes(key), value }))
       .sort((a, b) => Buffer.compare(a.bytes, b.bytes))

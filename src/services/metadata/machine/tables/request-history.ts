@@ -4,10 +4,10 @@ import type { StoredState } from '../../../../replication/replica/row-machine.ts
 import { JsonTable, numberBytes } from './json-table.ts'
 
 /** How many past topic requests are kept to detect retries. Retries come within seconds, in which far fewer topics change. */
-export const FORMER_REQUESTS_MAX = 4_000
+export const PAST_REQUESTS_MAX = 4_000
 
 /** A request whose topic has since been altered again or deleted. */
-export interface FormerRequest {
+export interface PastRequest {
   /** Ascending; determines the order of eviction. */
   readonly number: number
   readonly requestId: string
@@ -20,25 +20,25 @@ export interface FormerRequest {
  * Detects late duplicates, which would otherwise recreate a deleted topic or undo a newer change. A topic's own row
  * covers only the request that created it and the last one that altered it.
  */
-export class FormerRequests extends JsonTable<number, FormerRequest> {
-  readonly #byId = new Map<string, FormerRequest>()
+export class RequestHistory extends JsonTable<number, PastRequest> {
+  readonly #byId = new Map<string, PastRequest>()
   #lastNumber = 0
 
   constructor(stored: StoredState) {
     super(stored, { tag: 5, keyOf: ({ number }) => number, keyBytes: (number) => numberBytes(number, 6) })
   }
 
-  find(requestId: string): FormerRequest | undefined {
+  find(requestId: string): PastRequest | undefined {
     return this.#byId.get(requestId)
   }
 
-  remember(request: Omit<FormerRequest, 'number'>): void {
+  remember(request: Omit<PastRequest, 'number'>): void {
     if (this.#byId.has(request.requestId)) return
     this.put({ number: this.#lastNumber + 1, ...request })
-    if (this.size > FORMER_REQUESTS_MAX) this.delete(this.entries.keys().next().value!)
+    if (this.size > PAST_REQUESTS_MAX) this.delete(this.entries.keys().next().value!)
   }
 
-  protected override reindex(before: FormerRequest | undefined, after: FormerRequest | undefined): void {
+  protected override reindex(before: PastRequest | undefined, after: PastRequest | undefined): void {
     if (before !== undefined) this.#byId.delete(before.requestId)
     if (after === undefined) return
     invariant(after.number > this.#lastNumber, 'Former requests are added in the order of their numbers.')

@@ -8,7 +8,7 @@ import { AccessTable } from './access-table.ts'
 import { JsonTable } from './json-table.ts'
 import { MemberTable } from './member-table.ts'
 import { OperationTable } from './operation-table.ts'
-import { FormerRequests } from './request-history.ts'
+import { RequestHistory } from './request-history.ts'
 import { TopicTable } from './topic-table.ts'
 
 interface ClusterEntry {
@@ -45,7 +45,7 @@ export class Tables {
   readonly members: MemberTable
   readonly topics: TopicTable
   readonly operations: OperationTable
-  readonly formerRequests: FormerRequests
+  readonly formerRequests: RequestHistory
   readonly access: AccessTable
   readonly webhooks: JsonTable<string, Webhook>
 
@@ -56,7 +56,7 @@ export class Tables {
     this.members = new MemberTable(stored)
     this.topics = new TopicTable(stored, () => this.cluster.level)
     this.operations = new OperationTable(stored)
-    this.formerRequests = new FormerRequests(stored)
+    this.formerRequests = new RequestHistory(stored)
     this.access = new AccessTable(stored)
     this.webhooks = new JsonTable<string, Webhook>(stored, { tag: 8, keyOf: webhookKey })
   }

@@ -111,12 +111,12 @@ export class TopicTable extends JsonTable<string, TopicEntry> {
   }
 
   suggest(name: string, isVisible: (name: string) => boolean): string | undefined {
-    const place = this.#lowerBound(name)
+    const index = this.#lowerBound(name)
     const half = Math.ceil(SUGGESTION_LETTERS_MAX / 2 / Math.max(1, name.length))
     return suggestName(
       name,
       this.#names
-        .slice(Math.max(0, place - half), place + half)
+        .slice(Math.max(0, index - half), index + half)
         .filter((near) => !isInternalTopic(near) && isVisible(near)),
     )
   }

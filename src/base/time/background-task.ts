@@ -4,71 +4,71 @@ import type { Logger } from '../observability/logger.ts'
 import type { Timer, Timers } from './clock.ts'
 
 const PAUSE_MS = { min: 1_000, max: 8_000 }
-/** A chore is reported as unhealthy only after it has failed for this long, because most failures clear by themselves. */
-const PATIENCE_MS = 10_000
+/** A task is reported as unhealthy only after it has failed for this long, because most failures clear by themselves. */
+const REPORT_AFTER_MS = 10_000
 const LOG_EVERY_MS = 60_000
 
-type ChoreCondition = 'background-work-waiting' | 'background-work-failing'
+type TaskCondition = 'background-work-waiting' | 'background-work-failing'
 
-export interface ChoreSpec {
+export interface TaskSpec {
   /** Names the work for an operator, as the subject of a sentence: "The compaction of orders/0". */
   readonly subject: () => string
   /**
    * Starts the work that is due, or returns undefined if none is. It throws a `SynodError` if it is blocked, such as by a missing leader.
-   * Any other error counts as a fault of the broker. In either case, the chore is retried.
+   * Any other error counts as a fault of the broker. In either case, the task is retried.
    */
   readonly run: () => Promise<unknown> | undefined
   /** The pause after a failure. It doubles with each further one. */
   readonly pauseMs?: { readonly min: number; readonly max: number }
-  /** If set, the chore calls this when a run or a retry delay ends, instead of running again. Its owner then decides when to `poll`. */
+  /** If set, the task calls this when a run or a retry delay ends, instead of running again. Its owner then decides when to `poll`. */
   readonly onFree?: () => void
-  /** Set if the chore's owner reports a blocked chore itself, so that 'background-work-waiting' is not raised as well. */
+  /** Set if the task's owner reports a blocked task itself, so that 'background-work-waiting' is not raised as well. */
   readonly reportsWaiting?: boolean
 }
 
-interface ChoreHost {
+interface TaskHost {
   readonly clock: Timers
   readonly logger: Pick<Logger, 'error'>
-  readonly report: (chore: Chore, condition: ChoreCondition | undefined) => void
+  readonly report: (task: BackgroundTask, condition: TaskCondition | undefined) => void
 }
 
-/** Creates the chores of one broker, and reports their lasting failures as health conditions. */
-export class Chores {
+/** Creates the tasks of one broker, and reports their lasting failures as health conditions. */
+export class TaskRunner {
   readonly #conditions: Pick<Conditions, 'set'>
-  readonly #host: ChoreHost
-  readonly #reported: Record<ChoreCondition, Set<Chore>> = {
+  readonly #host: TaskHost
+  readonly #reported: Record<TaskCondition, Set<BackgroundTask>> = {
     'background-work-waiting': new Set(),
     'background-work-failing': new Set(),
   }
 
   constructor(clock: Timers, conditions: Pick<Conditions, 'set'>, logger: Pick<Logger, 'error'>) {
     this.#conditions = conditions
-    this.#host = { clock, logger, report: (chore, condition) => this.#report(chore, condition) }
+    this.#host = { clock, logger, report: (task, condition) => this.#report(task, condition) }
   }
 
-  /** A chore costs nothing until it is woken. Its owner must stop it. */
-  add(spec: ChoreSpec): Chore {
-    return new Chore(this.#host, spec)
+  /** A task costs nothing until it is woken. Its owner must stop it. */
+  add(spec: TaskSpec): BackgroundTask {
+    return new BackgroundTask(this.#host, spec)
   }
 
-  #report(chore: Chore, condition: ChoreCondition | undefined): void {
-    for (const [name, chores] of Object.entries(this.#reported)) {
-      if (name === condition) chores.add(chore)
-      else if (!chores.delete(chore)) continue
-      const [first] = chores
-      const others = chores.size > 1 ? ` The same goes for other work (${chores.size - 1} more).` : ''
-      this.#conditions.set(name as ChoreCondition, first && `${first.problem}${others}`)
+  #report(task: BackgroundTask, condition: TaskCondition | undefined): void {
+    for (const [name, tasks] of Object.entries(this.#reported)) {
+      if (name === condition) tasks.add(task)
+      else if (!tasks.delete(task)) continue
+      const [first] = tasks
+      const others = tasks.size > 1 ? ` The same goes for other work (${tasks.size - 1} more).` : ''
+      this.#conditions.set(name as TaskCondition, first && `${first.problem}${others}`)
     }
   }
 }
 
 /**
  * Work that no caller waits for. It runs once at a time, and a wake during a run leads to another run. A failure never ends the
- * process: the chore pauses and runs again, and `synod doctor` shows a failure that lasts. An idle chore has no timer.
+ * process: the task pauses and runs again, and `synod doctor` shows a failure that lasts. An idle task has no timer.
  */
-export class Chore {
-  readonly #host: ChoreHost
-  readonly #spec: ChoreSpec
+export class BackgroundTask {
+  readonly #host: TaskHost
+  readonly #spec: TaskSpec
   #state: 'idle' | 'running' | 'pausing' | 'stopped' = 'idle'
   /** The monotonic time of the earliest run that was asked for. */
   #dueMs = Infinity
@@ -76,12 +76,12 @@ export class Chore {
   #failure: { readonly error: unknown; readonly sinceMs: number; readonly pauseMs: number } | undefined
   #loggedAtMs = -Infinity
 
-  constructor(host: ChoreHost, spec: ChoreSpec) {
+  constructor(host: TaskHost, spec: TaskSpec) {
     this.#host = host
     this.#spec = spec
   }
 
-  /** Whether the chore is running, or is pausing after a failure. */
+  /** Whether the task is running, or is pausing after a failure. */
   get isBusy(): boolean {
     return this.#state === 'running' || this.#state === 'pausing'
   }
@@ -118,21 +118,21 @@ export class Chore {
     if (this.#state === 'idle') this.#setTimer(() => this.poll(), delayMs!)
   }
 
-  /** Clears the last failure. A long-running chore calls it as soon as it gets past the step that had failed. */
+  /** Clears the last failure. A long-running task calls it as soon as it gets past the step that had failed. */
   recovered(): void {
     if (this.#failure === undefined) return
     this.#failure = undefined
     this.#host.report(this, undefined)
   }
 
-  /** Stops the chore permanently. A run that is under way goes on, and its failure is ignored. */
+  /** Stops the task permanently. A run that is under way goes on, and its failure is ignored. */
   stop(): void {
     this.#state = 'stopped'
     this.#timer?.cancel()
     this.recovered()
   }
 
-  /** Runs the chore now, unless it is busy or stopped. Every turn of a partition calls this, so it does little if no work is due. */
+  /** Runs the task now, unless it is busy or stopped. Every turn of a partition calls this, so it does little if no work is due. */
   poll(): void {
     if (this.#state !== 'idle') return
     if (this.#dueMs !== Infinity) {
@@ -176,9 +176,9 @@ export class Chore {
     this.#failure = { error, sinceMs, pauseMs }
     if (!(error instanceof SynodError) && nowMs - this.#loggedAtMs >= LOG_EVERY_MS) {
       this.#loggedAtMs = nowMs
-      logger.error({ chore: subject(), error }, 'Background work failed. The broker keeps trying.')
+      logger.error({ task: subject(), error }, 'Background work failed. The broker keeps trying.')
     }
-    if (nowMs - sinceMs >= PATIENCE_MS) report(this, this.#conditionOf(error))
+    if (nowMs - sinceMs >= REPORT_AFTER_MS) report(this, this.#conditionOf(error))
     this.#state = 'pausing'
     this.#setTimer(() => {
       this.#state = 'idle'
@@ -187,7 +187,7 @@ export class Chore {
     }, pauseMs)
   }
 
-  #conditionOf(error: unknown): ChoreCondition | undefined {
+  #conditionOf(error: unknown): TaskCondition | undefined {
     if (!(error instanceof SynodError)) return 'background-work-failing'
     // Do not report a wait for a leader here, because other health conditions already cover that.
     return isLeaderless(error) || this.#spec.reportsWaiting === true ? undefined : 'background-work-waiting'

@@ -16,7 +16,7 @@ export function firstOfEach(issues: readonly Issue[]): Issue[] {
 }
 
 /** Describes an issue, with one sentence per unknown name. Never includes the value of a secret. */
-export function sentencesOfIssue(issue: Issue, settings: unknown): string[] {
+export function describeIssue(issue: Issue, settings: unknown): string[] {
   const path = issue.path.join('.')
   if (issue.code === 'unrecognized_keys') {
     const known = namesAt(path)

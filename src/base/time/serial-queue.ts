@@ -1,5 +1,5 @@
 /** Runs tasks in the order of the calls. A task that fails does not affect the next. */
-export class OneAtATime {
+export class SerialQueue {
   #last: Promise<unknown> = Promise.resolve()
 
   run<Result>(task: () => Promise<Result>): Promise<Result> {

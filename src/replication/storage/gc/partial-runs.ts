@@ -8,7 +8,7 @@ import { DamagedIndexError } from '../storage-errors.ts'
 const PAGE_COUNT = 64
 
 /** A journal record that must stay although some of its entries are dead, because the log was trimmed in the middle of it. */
-export interface Remnant {
+export interface PartialRun {
   readonly lsn: number
   /** The slots that may still be read. There may be none. */
   readonly firstLive: number
@@ -16,7 +16,11 @@ export interface Remnant {
 }
 
 /** Finds a group's partly trimmed journal records. Call it after the rows below `firstSlot` were freed. Throws DamagedIndexError. */
-export async function findRemnants(base: KeyValue, log: GroupLog, firstSlot: number): Promise<Remnant[]> {
+export async function findPartialRuns(
+  base: KeyValue,
+  log: GroupLog,
+  firstSlot: number,
+): Promise<PartialRun[]> {
   const { group } = log
   const runs: EntryRun[] = []
   const range = { ...groupRange(INDEX_TAG.RUN, group), countMax: PAGE_COUNT }
@@ -40,7 +44,7 @@ export async function findRemnants(base: KeyValue, log: GroupLog, firstSlot: num
  * The record with zeros for the bodies of its dead entries, or undefined if it is damaged. The header stays valid,
  * because it has a checksum of its own.
  */
-export function blanked({ lsn, firstLive, lastLive }: Remnant, value: Uint8Array): Buffer | undefined {
+export function blanked({ lsn, firstLive, lastLive }: PartialRun, value: Uint8Array): Buffer | undefined {
   const copy = Buffer.from(value)
   const record = decodeRecord(recordKey(lsn), copy)
   if (record?.kind !== 'persist') return undefined

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { createServer, type AddressInfo } from 'node:net'
 import { test } from 'node:test'
 import { fixedSecrets } from '../../../src/base/cluster-secrets.ts'
-import { respondingBrokers } from '../../../src/broker/recovery/roll-call.ts'
+import { respondingBrokers } from '../../../src/broker/recovery/peer-probe.ts'
 import { askHello } from '../../../src/replication/transport/bootstrap-endpoints.ts'
 import { callingAs } from '../../support/http-cluster.ts'
 import {

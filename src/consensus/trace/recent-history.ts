@@ -8,7 +8,7 @@ export interface OriginRun {
 }
 
 /** The recent elections and slots that the running replicas of a group remember. */
-export interface RecentPast {
+export interface RecentHistory {
   /** The recent elections, newest first. */
   readonly leaderships: readonly TermStart[]
   /** The latest chosen slots, grouped by the ballot that proposed them, oldest first. */

@@ -1,8 +1,8 @@
-import type { Chore, ChoreSpec } from '../../../base/time/chore.ts'
+import type { BackgroundTask, TaskSpec } from '../../../base/time/background-task.ts'
 import type { ConsumerGroup } from '../machine/state.ts'
 import type { ShardLeadership } from './leadership.ts'
 
-interface GroupWork extends Pick<ChoreSpec, 'pauseMs'> {
+interface GroupWork extends Pick<TaskSpec, 'pauseMs'> {
   /** Names the work in messages, such as "The copying of dead letters". */
   readonly subject: string
   readonly isDue: (group: ConsumerGroup) => boolean
@@ -10,16 +10,16 @@ interface GroupWork extends Pick<ChoreSpec, 'pauseMs'> {
   readonly step: (group: ConsumerGroup) => Promise<unknown>
 }
 
-/** One kind of background work of a shard. Each group has a chore while its work is due, so one that fails delays no other. */
-export class GroupChores {
+/** One kind of background work of a shard. Each group has a task while its work is due, so one that fails delays no other. */
+export class GroupTasks {
   readonly #leadership: ShardLeadership
   readonly #work: GroupWork
-  readonly #chores = new Map<ConsumerGroup, Chore>()
+  readonly #tasks = new Map<ConsumerGroup, BackgroundTask>()
 
   constructor(leadership: ShardLeadership, work: GroupWork) {
     this.#leadership = leadership
     this.#work = work
-    leadership.signal.addEventListener('abort', () => this.#chores.forEach((chore) => chore.stop()))
+    leadership.signal.addEventListener('abort', () => this.#tasks.forEach((task) => task.stop()))
   }
 
   /** Checks each group now, and after each of its changes. */
@@ -30,28 +30,28 @@ export class GroupChores {
 
   /** Starts the group's work if it is due. */
   check(group: ConsumerGroup): void {
-    if (!this.#isDue(group) || this.#chores.has(group)) return
+    if (!this.#isDue(group) || this.#tasks.has(group)) return
     const { host, clock } = this.#leadership
     const { subject, step, pauseMs } = this.#work
-    const chore = host.chores.add({
+    const task = host.tasks.add({
       subject: () =>
         `${subject} of group '${group.name}' of topic '${host.topics.byId(group.topicId)?.name}'`,
       run: () => {
         if (this.#isDue(group)) return step(group)
-        chore.stop()
-        this.#chores.delete(group)
+        task.stop()
+        this.#tasks.delete(group)
         return undefined
       },
       // Defer each step, so that it never runs while the replica applies entries, and cached reads cannot block the event loop.
-      onFree: () => clock.soon(() => chore.wake()),
+      onFree: () => clock.soon(() => task.wake()),
       ...(pauseMs && { pauseMs }),
     })
-    this.#chores.set(group, chore)
-    clock.soon(() => chore.wake())
+    this.#tasks.set(group, task)
+    clock.soon(() => task.wake())
   }
 
   hasFailed(group: ConsumerGroup): boolean {
-    return this.#chores.get(group)?.error !== undefined
+    return this.#tasks.get(group)?.error !== undefined
   }
 
   #isDue(group: ConsumerGroup): boolean {

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import type { MetadataCommand } from '../../../../src/services/metadata/machine/commands.ts'
 import type { OperationSpec } from '../../../../src/services/metadata/machine/commands/definition.ts'
 import { Metadata } from '../../../../src/services/metadata/machine/metadata.ts'
-import { liveViewOf, whyWaiting } from '../../../../src/services/metadata/operations/operation-obstacles.ts'
+import { liveViewOf, whyWaiting } from '../../../../src/services/metadata/operations/operation-blockers.ts'
 import { brokerId, storeId } from '../../../../src/base/ids.ts'
 import { commandAt, createTopic, formed } from '../command-arbitrary.ts'
 

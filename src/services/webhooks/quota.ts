@@ -5,12 +5,12 @@ import type { WaitSignal } from '../../base/time/light-abort.ts'
 export const REQUEST_BYTES = 64 * 1024
 
 /** The owner and the webhook that a request is charged to. */
-export interface RoomUser {
+export interface QuotaUser {
   readonly owner: string
   readonly webhook: string
 }
 
-interface Waiter extends RoomUser {
+interface Waiter extends QuotaUser {
   readonly bytes: number
   resolve(giveBack: (() => void) | undefined): void
 }
@@ -20,7 +20,7 @@ interface Waiter extends RoomUser {
  * its webhook already use. So an owner gets at most half of what other owners leave, and one webhook a third. A `Pool` would cancel running
  * requests instead, and receivers that are merely slow would then get the same records for ever.
  */
-export class RequestRoom {
+export class RequestQuota {
   readonly capacity: number
   readonly #byOwner = new Map<string, number>()
   readonly #byWebhook = new Map<string, number>()
@@ -41,12 +41,12 @@ export class RequestRoom {
   }
 
   /** The most bytes that the next request of this owner and webhook may reserve. */
-  spareFor({ owner, webhook }: RoomUser): number {
+  spareFor({ owner, webhook }: QuotaUser): number {
     return this.capacity - this.#used - (this.#byOwner.get(owner) ?? 0) - (this.#byWebhook.get(webhook) ?? 0)
   }
 
   /** Returns the function that gives the bytes back, or undefined if they do not fit. */
-  take(user: RoomUser, bytes: number): (() => void) | undefined {
+  take(user: QuotaUser, bytes: number): (() => void) | undefined {
     if (bytes > this.spareFor(user)) return undefined
     this.#book(user, bytes)
     return () => {
@@ -56,7 +56,7 @@ export class RequestRoom {
   }
 
   /** Reserves the bytes, waiting until they fit. Resolves with the function that frees them, or undefined if the signal aborts. */
-  async wait(user: RoomUser, bytes: number, signal: WaitSignal): Promise<(() => void) | undefined> {
+  async wait(user: QuotaUser, bytes: number, signal: WaitSignal): Promise<(() => void) | undefined> {
     if (signal.aborted) return undefined
     if (bytes <= this.spareFor(user)) return this.take(user, bytes)
     const queue = this.#waiting.get(user.owner) ?? new Set()
@@ -84,7 +84,7 @@ export class RequestRoom {
       }
   }
 
-  #book({ owner, webhook }: RoomUser, bytes: number): void {
+  #book({ owner, webhook }: QuotaUser, bytes: number): void {
     this.#used += bytes
     addToSum(this.#byOwner, owner, bytes)
     addToSum(this.#byWebhook, webhook, bytes)

@@ -19,7 +19,7 @@ interface Suspect {
  * Aborts stray transactions in the participants that this broker leads. A stray is opened by a write that arrives after its transaction has
  * ended and been forgotten. No coordinator would end it, so it would block the partition's readers for ever.
  */
-export class Inquiries {
+export class StraySweeper {
   strayCount = 0
   readonly #node: Pick<Node, 'registry'>
   readonly #findStrays: FindStrays

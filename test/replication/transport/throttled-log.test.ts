@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { QUIET_TOPICS_MAX, QuietLog } from '../../../src/replication/transport/quiet-log.ts'
+import { QUIET_TOPICS_MAX, ThrottledLog } from '../../../src/replication/transport/throttled-log.ts'
 
-function quietLog(): { readonly log: QuietLog; readonly said: string[] } {
+function quietLog(): { readonly log: ThrottledLog; readonly said: string[] } {
   const said: string[] = []
-  return { said, log: new QuietLog({ warn: (_facts, message) => said.push(message) }) }
+  return { said, log: new ThrottledLog({ warn: (_facts, message) => said.push(message) }) }
 }
 
 test('a topic is logged once, and again after it has ended', () => {

@@ -2,17 +2,17 @@ import { struct, u64, type Layout } from '../../../base/codec/layout.ts'
 import type { StoredState } from '../../../replication/replica/row-machine.ts'
 import { tableByNumber, type Table } from '../../../replication/replica/table.ts'
 
-export const STRETCHES_MAX = 1_024
+export const TIMESTAMP_BLOCKS_MAX = 1_024
 /**
  * Sizes of one offset range in the timestamp index. A range grows to at least `min`, which a search reads in one step anyway. `max` caps
  * the estimated size, which could overflow for the gaps of up to 2^47 offsets that a restore can leave.
  */
-export const STRETCH_BYTES = { min: 256 * 1024, max: 2 ** 50 }
+export const TIMESTAMP_BLOCK_BYTES = { min: 256 * 1024, max: 2 ** 50 }
 /** The assumed size of a record without a producer timestamp. The timestamp index does not track the real size of such records. */
 const ASSUMED_RECORD_BYTES = 256
 
 /** Bounds for the timestamps of the records from offset `from` up to `end`. Some of these records may be gone. */
-export interface Stretch {
+export interface TimestampBlock {
   readonly from: number
   readonly end: number
   readonly bytes: number
@@ -37,30 +37,30 @@ const DOUBLE: Layout<number> = {
 }
 // The tag and the layout are stored on disk: do not change them.
 const TAG = 12
-const STRETCH = struct<Stretch>({ from: u64, end: u64, bytes: u64, highestMs: DOUBLE, leadMs: DOUBLE })
+const BLOCK = struct<TimestampBlock>({ from: u64, end: u64, bytes: u64, highestMs: DOUBLE, leadMs: DOUBLE })
 
 /**
  * A coarse index for searches by producer timestamp: offset ranges, each with its highest timestamp (../DESIGN.md#timestamps). Only batches
  * with timestamps update it, so other appends cost nothing. It never affects the result of an append.
  */
-export class Stretches {
-  readonly #table: Table<number, Stretch>
+export class TimestampIndex {
+  readonly #table: Table<number, TimestampBlock>
   /** The offset ranges with their timestamp bounds, in offset order and without gaps. */
-  #list: Stretch[] = []
+  #list: TimestampBlock[] = []
 
   constructor(stored: StoredState) {
-    this.#table = tableByNumber(stored, TAG, STRETCH, ({ from }) => from)
+    this.#table = tableByNumber(stored, TAG, BLOCK, ({ from }) => from)
     stored.onRestore(() => (this.#list = [...this.#table.values()]))
   }
 
   /** The timestamp bounds of all offset ranges of a log that ends at `end`, and whose last append time is `lastMs`. */
-  upTo(end: number, lastMs: number): Stretch[] {
+  upTo(end: number, lastMs: number): TimestampBlock[] {
     const rest = this.#untimed(end, lastMs)
     return rest === undefined ? [...this.#list] : [...this.#list, rest]
   }
 
   /** Adds a batch with timestamps. `beforeMs` is the last append time before it. */
-  add(batch: Stretch, beforeMs: number): void {
+  add(batch: TimestampBlock, beforeMs: number): void {
     const skipped = this.#untimed(batch.from, beforeMs)
     if (skipped !== undefined) this.#push(skipped)
     this.#push(batch)
@@ -78,20 +78,20 @@ export class Stretches {
   }
 
   /** A range for the records after the last stored range. They have no producer timestamps, so their append times are used. */
-  #untimed(end: number, lastMs: number): Stretch | undefined {
+  #untimed(end: number, lastMs: number): TimestampBlock | undefined {
     const from = this.#list.at(-1)?.end ?? 0
     if (from >= end) return undefined
-    const bytes = Math.min(STRETCH_BYTES.max, (end - from) * ASSUMED_RECORD_BYTES)
+    const bytes = Math.min(TIMESTAMP_BLOCK_BYTES.max, (end - from) * ASSUMED_RECORD_BYTES)
     return { from, end, bytes, highestMs: lastMs, leadMs: 0 }
   }
 
-  #push(stretch: Stretch): void {
+  #push(block: TimestampBlock): void {
     const list = this.#list
     const last = list.at(-1)
-    if (last !== undefined && last.bytes < STRETCH_BYTES.min)
-      return this.#put(list.length - 1, joined(last, stretch))
-    this.#put(list.length, stretch)
-    if (list.length > STRETCHES_MAX) this.#joinSmallestPair()
+    if (last !== undefined && last.bytes < TIMESTAMP_BLOCK_BYTES.min)
+      return this.#put(list.length - 1, joined(last, block))
+    this.#put(list.length, block)
+    if (list.length > TIMESTAMP_BLOCKS_MAX) this.#joinSmallestPair()
   }
 
   #joinSmallestPair(): void {
@@ -106,17 +106,17 @@ export class Stretches {
     this.#put(first, joined(list[first]!, second!))
   }
 
-  #put(index: number, stretch: Stretch): void {
-    this.#list[index] = stretch
-    this.#table.set(stretch.from, stretch)
+  #put(index: number, block: TimestampBlock): void {
+    this.#list[index] = block
+    this.#table.set(block.from, block)
   }
 }
 
-function joined(first: Stretch, second: Stretch): Stretch {
+function joined(first: TimestampBlock, second: TimestampBlock): TimestampBlock {
   return {
     from: first.from,
     end: second.end,
-    bytes: Math.min(STRETCH_BYTES.max, first.bytes + second.bytes),
+    bytes: Math.min(TIMESTAMP_BLOCK_BYTES.max, first.bytes + second.bytes),
     highestMs: Math.max(first.highestMs, second.highestMs),
     leadMs: Math.max(first.leadMs, second.leadMs),
   }

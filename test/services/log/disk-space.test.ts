@@ -13,7 +13,7 @@ const RESERVE = 512 * MIB
 const MARGIN = 16.25 * MIB
 const CHUNK = 'x'.repeat(128 * 1024)
 
-function setRoom(cluster: TestCluster, id: number, bytes: number): void {
+function setFreeSpace(cluster: TestCluster, id: number, bytes: number): void {
   cluster.broker(id).space = { freeBytes: RESERVE + bytes, reserveBytes: RESERVE, full: bytes < 0 }
 }
 
@@ -43,7 +43,7 @@ function conditionsOf(cluster: TestCluster, id: number): string[] {
 test('an erasure that does not fit on a follower writes nothing, says why, and runs when it fits @long', async (t) => {
   const { cluster, topic, leader, follower } = await withTopic(t)
   await fill(cluster, topic, 12)
-  setRoom(cluster, follower, MARGIN + MIB)
+  setFreeSpace(cluster, follower, MARGIN + MIB)
   const before = logBytes(cluster, topic)
   eraseFirstKey(cluster, topic)
   await cluster.until(() => assert.equal(conditionsOf(cluster, leader).length, 1), { withinMs: 20_000 })
@@ -53,7 +53,7 @@ test('an erasure that does not fit on a follower writes nothing, says why, and r
   assert.throws(() => eraseFirstKey(cluster, topic), { message: why })
   const [state] = await cluster.finish(cluster.ports(follower).topics.describe(topic))
   assert.deepEqual([state!.problem, logBytes(cluster, topic)], [problem, before])
-  setRoom(cluster, follower, MARGIN + 2 * MIB)
+  setFreeSpace(cluster, follower, MARGIN + 2 * MIB)
   assert.equal((await cluster.until(() => eraseFirstKey(cluster, topic) ?? assert.fail())).recordCount, 1)
   assert.deepEqual(conditionsOf(cluster, leader), [])
 })
@@ -61,7 +61,7 @@ test('an erasure that does not fit on a follower writes nothing, says why, and r
 test('a waiting erasure that its caller no longer asks about is dropped @long', async (t) => {
   const { cluster, topic, leader } = await withTopic(t, { size: 1 })
   await fill(cluster, topic, 2)
-  setRoom(cluster, leader, MIB)
+  setFreeSpace(cluster, leader, MIB)
   eraseFirstKey(cluster, topic)
   await cluster.until(() => assert.equal(conditionsOf(cluster, leader).length, 1))
   await cluster.until(() => assert.deepEqual(conditionsOf(cluster, leader), []), { withinMs: 40_000 })
@@ -70,9 +70,9 @@ test('a waiting erasure that its caller no longer asks about is dropped @long', 
 
 test('the reservations of several leaders add up, and hold back records only to let a round end @long', async (t) => {
   const { cluster } = await withTopic(t)
-  setRoom(cluster, 3, 150 * MIB)
+  setFreeSpace(cluster, 3, 150 * MIB)
   const reserve = (at: number, name: string, bytes: number) =>
-    cluster.broker(at).node.diskRoom.reserve(
+    cluster.broker(at).node.reservations.reserve(
       cluster.brokers.map(({ id }) => id),
       { name, bytes, stage: 'new' },
     )
@@ -80,11 +80,11 @@ test('the reservations of several leaders add up, and hold back records only to 
   await cluster.refused(reserve(2, 'second', 100 * MIB), 'disk-full')
   await cluster.finish(reserve(1, 'first', 10 * MIB))
   await cluster.finish(reserve(2, 'second', 100 * MIB))
-  setRoom(cluster, 3, 1_000 * MIB)
+  setFreeSpace(cluster, 3, 1_000 * MIB)
   await cluster.finish(reserve(2, 'second', 600 * MIB))
   await cluster.pass(2_500)
   assert.equal(cluster.broker(3).disk.isFull, false)
-  setRoom(cluster, 3, 300 * MIB)
+  setFreeSpace(cluster, 3, 300 * MIB)
   await cluster.until(() => assert.ok(cluster.broker(3).disk.isFull))
   // The holders have died.
   await cluster.until(() => assert.ok(!cluster.broker(3).disk.isFull), { withinMs: 35_000 })
@@ -98,7 +98,7 @@ test('a new leader finishes the copy of its predecessor, although no second one 
   await cluster.until(() => assert.ok(logBytes(cluster, topic, follower) > before + MIB / 2))
   await cluster.kill(leader)
   assert.equal(partitionOn(cluster, follower, topic).compactionSlot, 0)
-  for (const id of cluster.others()) setRoom(cluster, id, MIB / 2)
+  for (const id of cluster.others()) setFreeSpace(cluster, id, MIB / 2)
   await cluster.until(() => eraseFirstKey(cluster, topic) ?? assert.fail('It runs.'))
   const kept = Array.from({ length: 15 }, (_, at) => `${at + 1}:k${at + 1}`)
   assert.equal(await keysAt(cluster, follower, topic), kept.join(' '))
@@ -124,7 +124,7 @@ test('a log of mostly replaced records is compacted on a disk that is full', asy
     { cleanup: 'compact', compactWithinMs: 5_000 },
   )
   await fill(cluster, topic, 6, 2)
-  setRoom(cluster, leader, -MIB)
+  setFreeSpace(cluster, leader, -MIB)
   await cluster.until(() => assert.ok(partitionOn(cluster, leader, topic).compactionSlot > 0))
   assert.equal(await keysAt(cluster, leader, topic), '4:k0 5:k1')
 })
@@ -134,7 +134,7 @@ test('a partition does not move to a disk that cannot hold it @long', async (t) 
   await fill(cluster, topic, 12)
   const { replicas } = topic.partitions[0]!
   const spare = cluster.brokers.find(({ id }) => !replicas.includes(id))!.id
-  setRoom(cluster, spare, MARGIN + MIB)
+  setFreeSpace(cluster, spare, MARGIN + MIB)
   const { operations } = cluster.services(1)
   const why = new RegExp(
     `Partition 0 of 'orders' cannot move. It needs room for a copy of 2 MiB, and the disk of broker ${spare} lacks`,
@@ -145,7 +145,7 @@ test('a partition does not move to a disk that cannot hold it @long', async (t) 
   const drain = () => operations.list().find((each) => each.id === id)!
   await cluster.until(() => assert.match(drain().problem ?? '', why))
   assert.equal(cluster.broker(spare).partition(topic.partitions[0]!.group), undefined)
-  setRoom(cluster, spare, MARGIN + 2 * MIB)
+  setFreeSpace(cluster, spare, MARGIN + 2 * MIB)
   await cluster.until(() => assert.deepEqual([drain().state, drain().problem], ['done', undefined]))
 })
 

@@ -11,13 +11,13 @@ const TIMEOUT_MS = 2_000
 /** A reservation of disk space expires after this long, because the broker that made it may have died. */
 const LEASE_MS = 30_000
 /** How often a task renews its reservation of disk space, with the bytes that it has yet to write. */
-export const RENEW_ROOM_MS = 2_000
+export const RENEWAL_MS = 2_000
 /** The extra free space that a new reservation requires, because LevelDB holds a table twice while it rewrites it. */
 const MARGIN = { bytes: 16 * MIB, share: 1 / 8 }
 /** The share of a disk's minimum free space (`reserveBytes`) that a task may use if it frees space when it ends. */
 const BORROWED_SHARE = 1 / 2
 
-export interface RoomClaim {
+export interface DiskClaim {
   /** Identifies the reservation. A request replaces an earlier reservation of the same name. */
   readonly name: string
   /** The bytes that the work has yet to write. 0 ends the reservation. */
@@ -31,15 +31,15 @@ export interface RoomClaim {
 }
 
 /**
- * Reserves disk space for background work that writes a copy of a log (../DESIGN.md#room-on-the-disk). Each broker keeps the
+ * Reserves disk space for background work that writes a copy of a log (../DESIGN.md#disk-reservations). Each broker keeps the
  * reservations of its own disk, in memory.
  */
-export class DiskRoom {
+export class DiskReservations {
   readonly #store: Pick<LogStore, 'space'>
   readonly #clock: Pick<Timers, 'nowMs'>
   readonly #calls: CallTable
   /** Asks a broker to reserve space. It responds with the bytes that it lacks, or with 0 on success. */
-  readonly #call: Call<RoomClaim, number>
+  readonly #call: Call<DiskClaim, number>
   readonly #held = new Map<string, { readonly bytes: number; readonly untilMs: number }>()
 
   constructor(store: Pick<LogStore, 'space'>, clock: Pick<Timers, 'nowMs'>, calls: CallTable) {
@@ -54,7 +54,7 @@ export class DiskRoom {
   }
 
   /** Reserves the space on all of these brokers that respond, or on none. Error: 'disk-full'. */
-  async reserve(brokers: readonly BrokerId[], claim: RoomClaim): Promise<void> {
+  async reserve(brokers: readonly BrokerId[], claim: DiskClaim): Promise<void> {
     const replies = await this.#calls.askAll(brokers, this.#call, claim, { timeoutMs: TIMEOUT_MS })
     const [broker, missing] = [...replies].find(([, bytes]) => bytes > 0) ?? []
     if (missing === undefined) return
@@ -76,7 +76,7 @@ export class DiskRoom {
     return reserved > 0 && freeBytes - reserved < reserveBytes * (1 - BORROWED_SHARE) + 2 * MARGIN.bytes
   }
 
-  async #take({ name, bytes, stage }: RoomClaim): Promise<number> {
+  async #take({ name, bytes, stage }: DiskClaim): Promise<number> {
     if (bytes === 0) {
       this.#held.delete(name)
       return 0

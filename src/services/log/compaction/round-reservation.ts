@@ -1,6 +1,10 @@
 import { hasCode } from '../../../base/errors.ts'
 import type { Clock } from '../../../base/time/clock.ts'
-import { RENEW_ROOM_MS, type DiskRoom, type RoomClaim } from '../../../replication/routing/disk-room.ts'
+import {
+  RENEWAL_MS,
+  type DiskReservations,
+  type DiskClaim,
+} from '../../../replication/routing/disk-reservations.ts'
 import type { AnyReplica } from '../../../replication/hosting/group-kind.ts'
 
 /** While a round waits for disk space, reading the log to measure it takes at most this share of the time. */
@@ -19,16 +23,16 @@ export interface CopySize {
 }
 
 /** Reserves disk space for one partition's rounds at all its replicas. Its methods fail with 'disk-full'. */
-export class RoundRoom {
-  readonly #disks: Pick<DiskRoom, 'reserve' | 'release'>
+export class RoundReservation {
+  readonly #disks: Pick<DiskReservations, 'reserve' | 'release'>
   readonly #replica: AnyReplica
   readonly #clock: Clock
   #leftBytes = 0
   #renewAtMs = Infinity
   /** The last disk reservation that was refused. Until `untilMs`, retries ask for the same size instead of measuring the log again. */
-  #refused: (Omit<RoomClaim, 'name'> & { readonly untilMs: number }) | undefined
+  #refused: (Omit<DiskClaim, 'name'> & { readonly untilMs: number }) | undefined
 
-  constructor(disks: Pick<DiskRoom, 'reserve' | 'release'>, replica: AnyReplica, clock: Clock) {
+  constructor(disks: Pick<DiskReservations, 'reserve' | 'release'>, replica: AnyReplica, clock: Clock) {
     this.#disks = disks
     this.#replica = replica
     this.#clock = clock
@@ -70,11 +74,11 @@ export class RoundRoom {
       await this.#disks.release(this.#brokers(), this.#name)
   }
 
-  async #claim({ bytes, stage }: Omit<RoomClaim, 'name'>): Promise<void> {
+  async #claim({ bytes, stage }: Omit<DiskClaim, 'name'>): Promise<void> {
     this.#renewAtMs = Infinity
     await this.#disks.reserve(this.#brokers(), { name: this.#name, bytes, stage })
     this.#leftBytes = bytes
-    this.#renewAtMs = this.#clock.nowMs() + RENEW_ROOM_MS
+    this.#renewAtMs = this.#clock.nowMs() + RENEWAL_MS
   }
 
   get #name(): string {

@@ -3,7 +3,7 @@ import type { Logger } from '../../base/observability/logger.ts'
 export const QUIET_TOPICS_MAX = 1_000
 
 /** Suppresses repeated warnings, because a rejected peer may retry for hours. Never log secrets, HMACs or message bodies. */
-export class QuietLog {
+export class ThrottledLog {
   readonly #log: Pick<Logger, 'warn'>
   readonly #logged = new Set<string>()
 

@@ -4,17 +4,17 @@ import { addToSum } from '../../../base/collections.ts'
 export type Account = readonly [group: string, caller: string]
 
 /** The capacity of each shard. Replicas must agree on it, so a change needs a feature level. */
-const ROOM_BYTES = 32 * 1024 * 1024
+const QUOTA_BYTES = 32 * 1024 * 1024
 /** The fraction that an account may take of the capacity that the others have left, so that some always remains for the next. */
 const SHARE = 7 / 8
 
 /** Shares a shard's memory fairly. Each group of callers gets a fraction of what others leave free, as does each caller in a group. */
-export class Room {
+export class Quota {
   readonly #bytes = new Map<string, number>()
   readonly #capacity: number
   #total = 0
 
-  constructor(capacity = ROOM_BYTES) {
+  constructor(capacity = QUOTA_BYTES) {
     this.#capacity = capacity
   }
 

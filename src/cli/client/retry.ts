@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { backoffMs } from 'synod-client/internal/brokers'
 import { keyFromEnvironment } from './credentials.ts'
-import { isProblemWith, isWorthRetrying, isUnauthenticated, UnreachableError } from './errors.ts'
+import { isProblemWith, isWorthRetrying, isAuthFailure, UnreachableError } from './errors.ts'
 
 /** How long to continue after transient failures. */
 export interface RetryPolicy {
@@ -15,7 +15,7 @@ export interface RetryPolicy {
 const RATE_LIMITED_SECONDS_MAX = 60
 
 /** Decides when to give up, and tells the user why the command waits. */
-export class Patience {
+export class RetryBudget {
   readonly #policy: RetryPolicy
   readonly #sinceMs = performance.now()
   #limitedSinceMs: number | undefined
@@ -48,14 +48,14 @@ export class Patience {
  * Retries work that the client library cannot, because it spans several requests: reading a stream to its end, or waiting for a condition.
  * `attempt` must be safe to repeat. Calling `onProgress` resets the deadline.
  */
-export async function keepTrying<Result>(
+export async function withRetries<Result>(
   policy: RetryPolicy,
   attempt: (onProgress: () => void) => Promise<Result>,
 ): Promise<Result> {
-  let patience = new Patience(policy)
+  let budget = new RetryBudget(policy)
   let failureCount = 0
   const onProgress = (): void => {
-    patience = new Patience(policy)
+    budget = new RetryBudget(policy)
     failureCount = 0
   }
   for (;;) {
@@ -64,10 +64,10 @@ export async function keepTrying<Result>(
       return await attempt(onProgress)
     } catch (error) {
       // Retry at once if SYNOD_KEY_FILE now holds new credentials. A stream ends with this error when its old ones expire.
-      if (isUnauthenticated(error) && keyFromEnvironment() !== key) continue
+      if (isAuthFailure(error) && keyFromEnvironment() !== key) continue
       const askedMs = isProblemWith(error, 'rate-limited') ? error.problem.retryAfterMs : undefined
       const pauseMs = Math.max(backoffMs(++failureCount), askedMs ?? 0)
-      if (!patience.allows(error, pauseMs)) throw error
+      if (!budget.allows(error, pauseMs)) throw error
       await delay(pauseMs)
     }
   }
