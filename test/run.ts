@@ -101,6 +101,9 @@ const timeoutMsOf = (name: string): number => (name.startsWith('sim/') ? 60 : 30
 
 // The test processes inherit this. A larger young generation saves them about a tenth of their CPU time.
 if (tier === 'quick') process.execArgv.push('--min-semi-space-size=32', '--max-semi-space-size=32')
+// Node 20 spends a fifth of their time on optimizing code that hardly runs again. Later versions lack this option.
+if (tier !== undefined && process.version.startsWith('v20.'))
+  process.execArgv.push('--interrupt-budget=1500000')
 // Each `run` listens to this process.
 process.setMaxListeners(0)
 // Many tests wait for timers, so two cores can run more than two processes. A long test starts several more.

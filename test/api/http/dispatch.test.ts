@@ -90,7 +90,7 @@ test('every request has a unique id @long', async (t) => {
   assert.equal(new Set(ids).size, 20)
 })
 
-test('HEAD works wherever GET does', async (t) => {
+test('HEAD works wherever GET does @long', async (t) => {
   const { call } = await openWithTopic(t)
   for (const path of [
     '/livez',

@@ -86,7 +86,7 @@ test('deleting the topic of a stopped partition frees its data and ends the cond
   await cluster.finish(cluster.append(2, await cluster.topic('orders'), 'again'))
 })
 
-test('if only the leader fails, the others elect a new one, and a restart brings it back', async (t) => {
+test('if only the leader fails, the others elect a new one, and a restart brings it back @long', async (t) => {
   const { cluster, topic, group } = await started(t)
   const leader = cluster.leaderOf(topic)
   poison(t, cluster.broker(leader).partition(group)!.replica.machine)

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { encodeBody, jsonCodec } from '../../../src/replication/routing/call.ts'
 import { brokerId, topicId } from '../../../src/base/ids.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import { batch } from '../entries.ts'
 import { highWatermark, withTopic } from '../with-topic.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const GROUP = 1
 const ACKS = ['majority', 1_000]
@@ -88,7 +88,7 @@ test('a batch with unreadable records adds none on any replica', async (t) => {
   for (const id of cluster.ids) await cluster.until(() => assert.equal(highWatermark(cluster, id, topic), 1))
 })
 
-test('calls follow a partition that moves away from all of its replicas while they wait', async (t) => {
+test('calls follow a partition that moves away from all of its replicas while they wait @long', async (t) => {
   const cluster = await TestCluster.start(t)
   const spec = { partitions: 1, replicationFactor: 1, config: {} }
   const { topic } = await cluster.finish(cluster.services(1).directory.create('orders', spec))

@@ -58,7 +58,7 @@ test('a wait at the leader is cancelled when its last reader hangs up, and not b
   await cluster.until(() => assert.equal(seen.pending, 0), { withinMs: 100 })
 })
 
-test('a reader polls while there is no room for its wait', async (t) => {
+test('a reader polls while there is no room for its wait @long', async (t) => {
   const { cluster, topic, leader, remote } = await withoutReplica(t)
   const { transport } = cluster.broker(remote)
   const send = transport.request.bind(transport)

@@ -40,7 +40,7 @@ test('a follower finds a new leader whose election it could not hear', async (t)
   await cluster.until(() => assert.equal(highWatermark(cluster, deaf, topic), 1), { withinMs: 3_000 })
 })
 
-test('a replica that has no link to the others writes and reads through two relays', async (t) => {
+test('a replica that has no link to the others writes and reads through two relays @long', async (t) => {
   const { cluster, topic, leader, followers } = await withTopic(t, { size: 5 })
   const [entry, partner] = followers as [number, number]
   const [relay, last] = cluster.others(leader, ...followers) as [number, number]

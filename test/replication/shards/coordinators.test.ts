@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 import { Coordinators } from '../../../src/replication/shards/coordinators.ts'
 import { withTopic } from '../with-topic.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 /** Coordinates a topic that the broker already leads. Each coordinator is just its signal. */
 async function open(t: TestContext, needsBarrier = false) {
@@ -31,7 +32,7 @@ for (const [reason, end] of Object.entries(ENDS))
     assert.ok(!scene.coordinators.all().includes(signal))
   })
 
-test('a coordinator that needs a barrier starts after it, unless it was stopped meanwhile', async (t) => {
+test('a coordinator that needs a barrier starts after it, unless it was stopped meanwhile @long', async (t) => {
   for (const isStopped of [false, true]) {
     const { cluster, node, coordinators, shard } = await open(t, true)
     assert.throws(() => coordinators.of(shard), { code: 'no-leader' })

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 import { connect, createSecureContext, type ConnectionOptions, type TLSSocket } from 'node:tls'
 import { Authority } from '../../../src/cli/tls/authority.ts'
 import { loadCertificates } from '../../../src/base/listener/certificates.ts'
@@ -19,6 +19,7 @@ import {
 import { tcpProxy } from '../../support/tcp-proxy.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { TestCertificates } from '../../support/tls/certificates.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const CA = await Authority.create()
 type Kind = 'secret' | 'certificates'
@@ -55,7 +56,7 @@ const echo = (from: TestBroker, to: TestBroker) =>
 const warns = ({ warnings }: TestBroker, pattern: RegExp) =>
   eventually(() => assert.match(warnings.join('\n'), pattern))
 
-test('open lanes and new connections follow a rotation of the secret', async (t) => {
+test('open lanes and new connections follow a rotation of the secret @long', async (t) => {
   const [one, two] = [await encryptingBroker(t, 1, ['secret']), await encryptingBroker(t, 2, ['secret'])]
   introduce(one, two)
   await eventually(() => Promise.all([echo(one, two), echo(two, one)]))

@@ -86,7 +86,7 @@ describe('a revocation', () => {
     await cluster.refused(cluster.services(controller).directory.create('orders', TOPIC, by), 'forbidden')
   })
 
-  test('names a broker that has not synced it, because a crash would bring the key back', async (t) => {
+  test('names a broker that has not synced it, because a crash would bring the key back @long', async (t) => {
     const { cluster, follower, createKey, revoke } = await start(t)
     const { value } = await createKey()
     cluster.disk(follower).journal.pause()

@@ -57,7 +57,7 @@ test('the search finds the same offsets as a scan @scaled', async () => {
   )
 })
 
-test('steady traffic takes about one read per bucket, and quiet periods take none', async () => {
+test('steady traffic takes about one read per bucket, and quiet periods take none @long', async () => {
   const steady = logOf(Array.from({ length: 50_000 }, () => [1, 10]))
   await offsetsAt(steady, spread(steady.lastMs))
   assert.ok(steady.readCount <= 200, `${steady.readCount} reads`)

@@ -61,7 +61,7 @@ test('a wrong expected offset stores nothing, and the error has the next offset'
   assert.deepEqual(await cluster.finish(cluster.read(leader, topic)), ['a'])
 })
 
-test('a read at the end waits for the next record, at most as long as it says', async (t) => {
+test('a read at the end waits for the next record, at most as long as it says @long', async (t) => {
   const { cluster, topic, leader, follower } = await withTopic(t)
   const waiting = cluster.read(follower, topic, { waitMs: 5_000 })
   await cluster.pass(1_000)

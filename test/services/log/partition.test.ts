@@ -97,7 +97,7 @@ test('a read that races with the deletion of its topic reports the deletion', as
   await cluster.refused(cluster.read(1, topic), 'topic-deleted')
 })
 
-test('a follower that was cut off catches up with everything it missed', async (t) => {
+test('a follower that was cut off catches up with everything it missed @long', async (t) => {
   const { cluster, topic, leader } = await withTopic(t, {}, { maxLagSlots: 20, maxLagMs: 1_000 })
   const behind = cluster.others(leader)[0]!
   cluster.isolate(behind)

@@ -121,7 +121,7 @@ test('an operator trims inside a batch, and no replica shows a record below it',
   assert.equal((await cluster.finish(cluster.append(1, topic, 'g'))).baseOffset, 6)
 })
 
-test('a manual trim survives a restart', async (t) => {
+test('a manual trim survives a restart @long', async (t) => {
   const { cluster, topic } = await withTopic(t)
   for (const value of ['a', 'b', 'c']) await cluster.finish(cluster.append(1, topic, value))
   await cluster.finish(cluster.services(1).log.trim(topic, 0, 2))

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { PeerLost } from '../../../src/replication/transport/transport.ts'
 import { CONTROLLER_GROUP } from '../../../src/base/ids.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import { pluck } from '../../support/lists.ts'
 import { turns } from '../../support/virtual-clock.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const PLAIN = { partitions: undefined, replicationFactor: undefined, config: {} }
 
@@ -236,7 +236,7 @@ test('a broker that was away knows what the others decided when it is back', asy
   assert.ok(cluster.broker(away).node.registry.replica(CONTROLLER_GROUP) !== undefined)
 })
 
-test('a change that this broker has not learned in time has an unknown outcome', async (t) => {
+test('a change that this broker has not learned in time has an unknown outcome @long', async (t) => {
   const cluster = await TestCluster.start(t)
   const controller = Number(cluster.ports(1).cluster.controller())
   const asker = cluster.others(controller)[0]!

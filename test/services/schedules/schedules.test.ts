@@ -64,7 +64,7 @@ test('after an outage, each record is appended once, and a recurring one makes u
   assert.deepEqual(await values(), ['each minute', 'once', 'each minute'])
 })
 
-test('a schedule fires even if its append arrives after the leader has stopped waiting for it', async (t) => {
+test('a schedule fires even if its append arrives after the leader has stopped waiting for it @long', async (t) => {
   const { cluster, put, values } = await scene(t)
   await put('far', { delayMs: 60 * MINUTE_MS })
   const unknown = () => Promise.reject(new SynodError('outcome-unknown', 'The leader has changed.'))

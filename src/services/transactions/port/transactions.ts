@@ -60,9 +60,8 @@ export interface Transactions {
     groups?: readonly OffsetsTarget[],
   ): Promise<TransactionRef>
   /**
-   * Commits or aborts, and resolves when all participants have applied the marker. A retry gets the same result. Errors:
-   * 'transaction-ended' if no transaction is open or it had the opposite outcome; the error has `isStale` if one newer than `serial` has
-   * begun.
+   * Commits or aborts, and waits up to 2 s for all participants to apply the marker. A retry gets the same result. Errors:
+   * 'transaction-ended' if no transaction is open or it had the opposite outcome, with `isStale` if one newer than `serial` has begun.
    */
   end(producer: TransactionalProducer, request: EndRequest): Promise<ProducerEpoch>
   describe(id: string, holder: Holder): Promise<TransactionStatus | undefined>

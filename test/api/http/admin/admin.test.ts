@@ -29,7 +29,7 @@ test('PUT accepts an empty body, and JSON with curl’s default content type', a
   assert.equal(body.partitions.length, 2)
 })
 
-test('the Hono adapter keeps the global Request and Response, and accepts a non-canonical Host', async (t) => {
+test('the Hono adapter keeps the global Request and Response, and accepts a non-canonical Host @long', async (t) => {
   const { api } = await openGateway(t)
   await api.get('/livez').set('Host', '[0:0:0:0:0:0:0:1]:80').expect(200)
   assert.ok(globalThis.Request === Request && globalThis.Response === Response)

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { test } from 'node:test'
 import { WebSocket } from 'ws'
 import { KAFKA_ERROR } from '../../../../src/api/kafka/wire/errors.ts'
 import { eventually } from '../../../support/eventually.ts'
@@ -8,8 +7,9 @@ import { BY_OPERATOR } from '../../../support/operator.ts'
 import { produceTo, recordBatch } from '../support/record-batches.ts'
 import { client, cluster, configure } from './cluster.ts'
 import { WireConsumer, WireSharer } from './wire-consumers.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
-test('two members share a topic through any broker, and only a current epoch reads and commits', async () => {
+test('two members share a topic through any broker, and only a current epoch reads and commits @long', async () => {
   const topic = await cluster.topic('epochs', 2)
   const subscription = { subscribedTopicNames: ['epochs', 'not-yet'] }
   const [x, y] = [
@@ -117,7 +117,7 @@ test('a Kafka consumer and a WebSocket member hand partitions and positions to e
   )
 })
 
-test('a group changes its protocol only while it is empty, and keeps its offsets and settings', async () => {
+test('a group changes its protocol only while it is empty, and keeps its offsets and settings @long', async () => {
   const topic = await cluster.topic('switch')
   const groupId = 'switch'
   assert.equal(await configure(groupId, { 'consumer.heartbeat.interval.ms': '700' }), 0)

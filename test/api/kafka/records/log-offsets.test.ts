@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { KAFKA_ERROR } from '../../../../src/api/kafka/wire/errors.ts'
 import { fetchFrom, produceTo, recordBatch } from '../support/record-batches.ts'
 import { client, cluster } from './cluster.ts'
 import { appendUndecided } from './undecided.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const timed = (...timestamps: number[]) => recordBatch(timestamps.map((timestamp) => ({ timestamp })))
 
@@ -24,7 +24,7 @@ async function listed(
   return found.errorCode
 }
 
-test('ListOffsets finds a record inside its batch by its own timestamp, and no match is -1', async () => {
+test('ListOffsets finds a record inside its batch by its own timestamp, and no match is -1 @long', async () => {
   const topic = await cluster.topic('timed')
   assert.deepEqual(await listed('timed', -3), [-1, -1])
   await produceTo(client, topic, timed(100, 300, 200))

@@ -116,7 +116,7 @@ test('pipelined requests keep their order at every broker, whatever each has to 
   }
 })
 
-test('a retried batch gets its original offset, and a wrong sequence or epoch stores nothing', async () => {
+test('a retried batch gets its original offset, and a wrong sequence or epoch stores nothing @long', async () => {
   const topic = await cluster.topic('idempotent')
   const send = async (epoch: number, seq: number) => {
     const { errorCode, baseOffset } = await produceTo(
@@ -184,7 +184,7 @@ test('with acks=0 there is no response, a client may leave at once, and an error
   await failing.closed
 })
 
-test('max.message.bytes applies to a batch as it was sent, and recordBytesMax to each record', async () => {
+test('max.message.bytes applies to a batch as it was sent, and recordBytesMax to each record @long', async () => {
   const topic = await cluster.topic('sizes')
   const large = ['a'.repeat(600_000), 'b'.repeat(600_000)]
   assert.equal((await produceTo(client, topic, recordBatch(large))).errorCode, KAFKA_ERROR.MESSAGE_TOO_LARGE)
@@ -195,7 +195,7 @@ test('max.message.bytes applies to a batch as it was sent, and recordBytesMax to
   )
 })
 
-test('the retry of a stored batch gets its offset, although the topic now refuses new ones', async () => {
+test('the retry of a stored batch gets its offset, although the topic now refuses new ones @long', async () => {
   const changes = [
     ['smaller-records', { recordBytesMax: 10 }, 1, KAFKA_ERROR.MESSAGE_TOO_LARGE],
     ['smaller-batches', { recordBytesMax: 2 ** 20 }, 2, KAFKA_ERROR.MESSAGE_TOO_LARGE],

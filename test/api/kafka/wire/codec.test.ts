@@ -72,7 +72,7 @@ test('"no limit" survives as 2^63−1', () => {
   assert.equal(frame.readBigInt64BE(frame.length - 8), 2n ** 63n - 1n)
 })
 
-test('frames are found wherever the chunks end', () => {
+test('frames are found wherever the chunks end @long', () => {
   const random = new Random(3)
   const frames = Array.from({ length: 200 }, (_, index) => Buffer.alloc(random.pick([0, 1, 5, 3_000]), index))
   const bytes = Buffer.concat(

@@ -45,7 +45,7 @@ test('concurrent creations at all brokers stop at the limit of the topic, and th
   assert.deepEqual(await names({ topic, prefix: 'a' }), [])
 })
 
-test('concurrent changes all take effect, and a seek stays within the log', async (t) => {
+test('concurrent changes all take effect, and a seek stays within the log @long', async (t) => {
   const { cluster, ref, groups, produce, fetch, describe } = await groupScene(t)
   await produce('ab')
   const seek = (nextOffset: number) => ({ seek: [{ partition: 0, nextOffset }] })
@@ -58,7 +58,7 @@ test('concurrent changes all take effect, and a seek stays within the log', asyn
   assert.equal(valuesOf(await fetch()), 'b')
 })
 
-test('deleting a topic ends its waiting fetches and deletes its groups', async (t) => {
+test('deleting a topic ends its waiting fetches and deletes its groups @long', async (t) => {
   const { cluster, ref, groups, startFetch, waiting, shard } = await groupScene(t)
   const next = startFetch()
   await waiting(1)
@@ -143,7 +143,7 @@ test('dead letters stay parked while their topic is compacted @long', async (t) 
   assert.match(verdict.message, /dead is compacted/)
 })
 
-test('dead-letter topics cannot form a cycle', async (t) => {
+test('dead-letter topics cannot form a cycle @long', async (t) => {
   const { cluster, ref, groups } = await groupScene(t)
   const retry = { topic: await cluster.topic('retries'), name: 'again' }
   const last = { topic: await cluster.topic('dead'), name: 'last' }

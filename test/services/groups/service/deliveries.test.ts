@@ -101,7 +101,7 @@ test('a backlog in one partition does not starve the others, also at other broke
   assert.match(values, /b.*c|c.*b/)
 })
 
-test('a token fits into 200 characters, and only its own group accepts it', async (t) => {
+test('a token fits into 200 characters, and only its own group accepts it @long', async (t) => {
   const { cluster, ref, groups, produce, fetch, startFetch } = await groupScene(t)
   const runs = Array.from({ length: 10 }, (_, index) => [990 + index, 2 ** 47, 100] as const)
   const largest = { group: 2 ** 47, delivery: 2 ** 47 + 1, runs }

@@ -185,7 +185,7 @@ test('a worker keeps a record that vanishes, and with it the key @long', async (
   assert.deepEqual(offsetsOf(await scene.fetch()), [1])
 })
 
-test('a record that keeps failing does not hide the new ones behind a gap', async (t) => {
+test('a record that keeps failing does not hide the new ones behind a gap @long', async (t) => {
   const scene = await keyedScene(t, { group: { attemptsMax: null } })
   await scene.produce('p')
   await scene.settle(all(await scene.fetch(), 'failed', { delayMs: 0 }))

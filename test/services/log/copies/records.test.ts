@@ -114,7 +114,7 @@ test('a copy keeps every field, time and gap, and has no aborted or undecided re
   for (const id of cluster.ids) assert.deepEqual(await content(topic, id), expected)
 })
 
-test('a retry and an overlap store nothing twice, and a lost request leaves no gap', async (t) => {
+test('a retry and an overlap store nothing twice, and a lost request leaves no gap @long', async (t) => {
   const { cluster, send, restore, content } = await withTarget(t)
   const first = segment(0, 5, [0, 3])
   for (let count = 0; count < 2; count++)

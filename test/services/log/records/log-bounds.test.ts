@@ -41,9 +41,10 @@ test('freeing the entries that a round has replaced trims nothing', () => {
 })
 
 test('bounds that are out of order count as a failure of the machine', () => {
-  const { round, bounds } = open()
-  round(4)
-  bounds.assertOrder()
+  const { machine, round, bounds } = open()
   round(5)
+  bounds.assertOrder()
+  // No entry can cause this.
+  Object.assign(machine.rounds.state, { compactedBelow: 5 })
   assert.throws(() => bounds.assertOrder(), { name: 'MachineFailure', message: /out of order: 5, 4, 4/ })
 })

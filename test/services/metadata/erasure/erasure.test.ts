@@ -146,7 +146,7 @@ test('erasures are limited, and end when the lost broker is removed or gets a ne
   assert.match((await done(last)).problem ?? '', /could not reach the data folders of removed brokers \(3\)/)
 })
 
-test('without keys, an erasure covers trimmed records, and a topic that was deleted while a broker was down', async (t) => {
+test('without keys, an erasure covers trimmed records, and a topic that was deleted while a broker was down @long', async (t) => {
   const { cluster, topic, erase, done, waits, holding } = await scene(t)
   await cluster.finish(cluster.ports(1).topics.trim(topic, 0, 1))
   await done(await erase())

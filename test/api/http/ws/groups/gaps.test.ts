@@ -59,7 +59,7 @@ describe('a group whose offsets jump', { concurrency: 4 }, () => {
       await scene.until(({ lag, lost, open: count }) => [lag, lost, count], [0, 0, 0])
     })
 
-  test('a subscription creates its group with a selection, which later workers share', async (t) => {
+  test('a subscription creates its group with a selection, which later workers share @long', async (t) => {
     const scene = await open(t, { mode: 'queue' })
     await produce(scene, 'xaxa')
     const first = await scene.joinSimple('&key=a')

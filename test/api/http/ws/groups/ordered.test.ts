@@ -264,7 +264,7 @@ describe('an ordered group in a session', { concurrency: 4 }, () => {
     await client.received(400)
   })
 
-  test('a released record returns without an attempt, and one that fails permanently is parked', async (t) => {
+  test('a released record returns without an attempt, and one that fails permanently is parked @long', async (t) => {
     const scene = await open(t, { records: 2 })
     const client = await scene.join()
     await client.ack({ released: ['0@0'], delayMs: 10, fence: (await client.received(2))[0]!.fence })

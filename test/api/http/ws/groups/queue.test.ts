@@ -145,7 +145,7 @@ describe('a queue in a session', { concurrency: 4 }, () => {
     await scene.until(({ lag }) => lag, 880)
   })
 
-  test('concurrencyMax holds for all workers together, and a new time limit precedes the next records or extension', async (t) => {
+  test('concurrencyMax holds for all workers together, and a new time limit precedes the next records or extension @long', async (t) => {
     const scene = await open(t, { records: 9, config: { concurrencyMax: 3 } })
     const first = await scene.join({ credit: 2 })
     await first.received(2)

@@ -66,7 +66,7 @@ describe('a group on the simple WebSocket', { concurrency: 4 }, () => {
     assert.deepEqual(pluck((await second.received(1)).records, 'offset'), [5])
   })
 
-  test('a full group rejects another member with too-many-members', async (t) => {
+  test('a full group rejects another member with too-many-members @long', async (t) => {
     const scene = await open(t)
     const subscribe = {
       type: 'subscribe',
