@@ -14,9 +14,9 @@ export interface AppliedPosition {
   readonly group: GroupId
   /** The last applied slot. */
   readonly slot: Slot
-  /** The running checksum (u32) of all entries up to that slot. */
+  /** The running checksum (u32) of all applied entries. */
   readonly chain: number
-  /** The offset after that slot; 0 in a group that holds no records. */
+  /** The offset that follows the last applied record; 0 in a group that holds no records. */
   readonly nextOffset: number
   /** The latest state checksum that the replica has computed. It is usually of an earlier slot. */
   readonly state?: StateChecksum | undefined

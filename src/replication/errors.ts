@@ -29,7 +29,7 @@ export function leaderless(alive: number, replicas: number): SynodError {
   })
 }
 
-/** `name` names the partition, such as 'orders/3'. */
+/** The error for a partition whose replicas have stopped. `name` looks like 'orders/3'. */
 export function partitionStopped(name: string): SynodError {
   return new SynodError(
     'partition-stopped',

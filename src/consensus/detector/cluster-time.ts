@@ -116,7 +116,7 @@ export class ClusterTime {
     return { earliestMs, latestMs, nowMs: isOwnWrong ? latestMs : Math.max(ownMs, earliestMs) }
   }
 
-  /** How much longer `nowMs` must run without a jump before data may be expired by it, as of the last reading. */
+  /** How long until data may be expired by cluster time, which must first run for `CLOCK_SETTLE_MS` without a jump. */
   get settlesInMs(): number {
     return Math.max(0, this.#steadySinceMs + CLOCK_SETTLE_MS - this.#options.nowMs())
   }

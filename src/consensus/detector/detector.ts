@@ -247,9 +247,9 @@ export class Detector {
   }
 
   /**
-   * Builds the view of one peer. Its links come from its last heartbeat, and a dead peer has none. If the peer is alive but its heartbeats
-   * do not arrive (it is starting, or cannot open connections), the other end must confirm each link, so that an old report cannot keep it
-   * the leader. Its link to this broker is judged locally, where changes show sooner.
+   * Builds the view of one peer. A dead peer has no links; a live one has those in its last heartbeat. That list may be stale if the peer
+   * responds but sends no heartbeats (it is starting, or cannot open connections). A link then counts only if its other end reports it too,
+   * so that a stale list cannot keep the peer the leader. The link to this broker is judged locally, where changes show sooner.
    */
   #describe(peer: BrokerId): PeerView {
     const state = this.#peers.get(peer)

@@ -1,6 +1,6 @@
 /** A write that is pending for longer is slow. This is well above a busy disk's latency, and well below the stall threshold. */
 const SLOW_MS = 500
-/** One slow sample cancels out this many fast ones. A single short stall does not reach the threshold. */
+/** A slow sample adds this to the disk's score, and a fast one subtracts 1. One short stall is not enough to mark the disk as slow. */
 const SLOW_SAMPLE_WEIGHT = 5
 const SLOW_FROM = 60
 const SLOW_MAX = 2 * SLOW_FROM

@@ -51,7 +51,7 @@ export class SteadyClock {
     return this.#rawOffsetMs - this.#offsetMs
   }
 
-  /** Records a timestamp found in the store. A clock jump from before it to after it is accepted at once, as a correction. */
+  /** Notes the newest timestamp in the store. A clock that was behind that time and jumps past it counts as corrected, and is trusted. */
   noteStoredDate(dateMs: number): void {
     this.#storedDateMs = Math.max(this.#storedDateMs, dateMs)
   }

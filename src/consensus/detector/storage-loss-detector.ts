@@ -110,7 +110,7 @@ export class StorageLossDetector {
     // but the cluster chose that backup.
     if (this.givenUp.has(storeId)) return false
     for (const each of seen) if (each.storeId !== this.#options.storeId) this.#seen.note(each)
-    // Fence a peer only on its own report. A delayed heartbeat from an earlier start also looks like a loss.
+    // Mark a peer's store as fenced only if it says so. LSNs can mislead: a delayed heartbeat from before a restart looks like a loss.
     if (isFenced) this.#seen.fence(storeId)
     else this.#seen.note({ storeId, bootId, lsn: durableLsn })
     const hasGivenUpMore = this.#followGivenUp()

@@ -74,8 +74,8 @@ export class Core {
   /** The leader's boot id. If it changes, that broker has restarted and is no longer the leader. */
   leaderBootId: string | undefined
   /**
-   * The highest commit index that a leader has sent, and the last slot in the first message of `leader`. Only the host
-   * uses them, to judge how fresh its reads are.
+   * `leaderCommit` is the highest commit index that a leader has sent. `backlogEnd` is the last slot in the first message from the current
+   * leader. Only the host uses them, to judge how fresh its reads are.
    */
   leaderCommit = 0
   backlogEnd: number | undefined
@@ -94,7 +94,7 @@ export class Core {
   readonly openMarks: OpenMark[] = []
   incoming: IncomingCheckpoint | undefined
 
-  // Deadlines in monotonic milliseconds. The sub-states hold their own.
+  // Deadlines in monotonic milliseconds. Those of a campaign, a leadership or a catch-up are in the object for that activity.
   preVoteAtMs = NEVER
   /** When to next ask other replicas for chosen entries. Set only if no leader pushes entries to this replica. */
   pollAtMs = NEVER
@@ -168,7 +168,7 @@ export class Core {
     const reached = rules.committable(this.log, known)
     this.unapplied = reached > recovered.commit ? this.log.commitTo(reached) : []
     if (this.unapplied.length === 0) return
-    // The first step applies these entries. They may not fit in one message, so they must not stay in the memory tail.
+    // Shrink the memory tail to its limit, because the recovered entries may not fit in one message. They are applied from `unapplied`.
     this.log.dropChosen(0, options.tuning.tailBytesMax)
     this.releaseTailAtMs = 0
   }
@@ -195,8 +195,8 @@ export class Core {
   }
 
   /**
-   * Sets the learners, ignoring current voters. A learner that becomes a voter is dropped from the list, so it does not turn into a learner
-   * again when it loses its vote. This starts with configuration `since`: the host's list already accounts for earlier ones.
+   * Sets the learners, ignoring current voters. The host's list describes configuration `since`. A listed replica that votes in that or a
+   * later configuration is dropped from the list, so that it does not become a learner again when it loses its vote.
    */
   setLearners(replicas: readonly ReplicaId[], since: number): void {
     invariant(replicas.length <= LEARNERS_MAX, 'A group has a bounded number of learners.')
@@ -207,7 +207,7 @@ export class Core {
     const nonVoters = replicas.filter((replica) => !isVoting(replica))
     this.#hostLearners = number < since ? replicas : nonVoters
     this.#learnersSince = since
-    // A store that replaces a voter's store is implicitly a learner until it gets the vote.
+    // If the configuration lists this broker with another store (its disk was replaced), this replica is a learner until it gets the vote.
     const isReplacement = voters.some(
       ({ broker, store }) => broker === this.self && store !== this.replica.store,
     )
@@ -286,7 +286,10 @@ export class Core {
     return this.persist([{ kind: 'state', state: this.stateRecord(this.log.lastSlot) }])
   }
 
-  /** The slot to store as chosen. Excludes a stop-sign until activation, so no restart finds it chosen in the old configuration. */
+  /**
+   * The highest slot to record on disk as chosen. A chosen stop-sign is left out until its configuration is active, so that a restart never
+   * finds a chosen stop-sign together with the old configuration.
+   */
   get #storedKnown(): Slot {
     const { known, lastSlot, endsWithStopSign } = this.log
     return endsWithStopSign && known === lastSlot ? ((lastSlot - 1) as Slot) : known

@@ -52,8 +52,8 @@ export type PaxosEvent =
   /** The store found these entries corrupt, or its journal has lost the newest `StateRecord` (ballots and configuration). */
   | { readonly kind: 'damaged'; readonly entries: readonly DamagedEntry[]; readonly isStateLost: boolean }
   /**
-   * Requests a configuration with these voters (docs/protocol-leaders.md#reconfiguration). With `after`, the request can end
-   * only that configuration, and ends it even if the voters stay the same. This invalidates earlier requests.
+   * Requests a configuration with these voters (docs/protocol-leaders.md#reconfiguration). With `after`, the request is valid only in the
+   * configuration of that number. It then starts a new one even if the voters stay the same, which invalidates earlier requests.
    */
   | {
       readonly kind: 'reconfigure'
@@ -85,11 +85,11 @@ export type PaxosEvent =
       readonly kind: 'checkpointed'
       readonly slot: Slot
       readonly machine: MachineFacts
-      /** Keep this checkpoint even if the log has hardly grown. For state machines that store no records and time their own marks. */
+      /** The state machine stores no records and decides itself when to checkpoint, so keep this one even if the log hardly grew. */
       readonly hasOnlyRows?: boolean
       readonly parts: readonly Uint8Array[]
     }
-  /** The host has rebuilt the state at an applied slot from the log. The log may start there. */
+  /** The host has built a checkpoint by replaying the log up to an applied slot. The log may be trimmed to that checkpoint. */
   | { readonly kind: 'replayed'; readonly checkpoint: Checkpoint; readonly parts: readonly Uint8Array[] }
 
 /** One write of a persist. A `state` write, if there is one, comes first. */
@@ -109,7 +109,7 @@ export interface RowsWrite {
   readonly bytes: Uint8Array
 }
 
-/** After `transferring` or `reconfiguring`, the proposal can be retried as soon as the next leader is known. */
+/** Why a proposal was rejected. After `transferring` or `reconfiguring`, it can be retried as soon as the next leader is known. */
 export type RefusalReason =
   | 'not-leader'
   | 'not-enough-in-sync'

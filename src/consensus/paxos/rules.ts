@@ -119,8 +119,8 @@ export class Rules {
   }
 
   /**
-   * How a received checkpoint affects the log. A SyncReset may be late or duplicated, so only the current log counts
-   * (docs/protocol.md#synchronize). A tail that does not link to the checkpoint was never chosen.
+   * Decides what a received checkpoint does to the log (docs/protocol.md#synchronize). A late or duplicate one, which covers only committed
+   * slots, is ignored. Local entries above it stay only if the chain values match; otherwise they were never chosen.
    */
   judgeReset(log: ReplicaLog, checkpoint: Checkpoint): 'ignore' | 'keep-tail' | 'drop-tail' {
     const last = checkpoint.slot - 1

@@ -90,7 +90,7 @@ export interface Transfer {
   readonly to: BrokerId
   readonly id: number
   readonly deadlineMs: number
-  /** Until this time the leader also waits for the other in-sync replicas. NEVER afterwards. */
+  /** Until this time, the handover waits for all in-sync replicas to hold the whole log, not just the target. Then set to NEVER. */
   waitForAllUntilMs: number
   /** The `lastSlot` of the TransferNow; undefined until that is sent. */
   sentLastSlot: Slot | undefined

@@ -44,7 +44,7 @@ export function align(events: readonly TraceEvent[], toleranceMs: number): Map<T
   return aligned
 }
 
-/** Pairs receive events with send events. Skips messages with unequal counts of the two, and arrivals long before their sending. */
+/** Pairs receive events with send events. Skips a message whose sends and receipts differ in number, or whose times are implausible. */
 function flightsOf(events: readonly TraceEvent[], toleranceMs: number): Flights {
   const ends = new Map<string, Record<MessageTrace['kind'], MessageTrace[]>>()
   for (const end of events.filter(isMessage)) {

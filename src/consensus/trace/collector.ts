@@ -51,7 +51,7 @@ export class Collector {
   add(broker: number, report: TimedReport, askedAtMs: number, nowMs: number): void {
     const { bootId, position, version, aroundSlot } = report
     const known = this.#sources.get(broker)
-    // The broker has restarted, so the requested position was meaningless. Drop the report, and start over with the next request.
+    // The broker has restarted, so the trace position in the request referred to its old process. Drop the report and start over.
     if (known !== undefined && known.bootId !== bootId) return void this.#sources.delete(broker)
     const request = { position, version }
     const source: Source = known ?? {
@@ -65,7 +65,8 @@ export class Collector {
     }
     this.#sources.set(broker, source)
     source.request = request
-    // The fastest round trip gives the best estimate of the broker's clock. Inflate it each time, so that newer samples can track drift.
+    // The fastest round trip gives the best estimate of the broker's clock offset. Raise the best time so far by 5% per report, so that a
+    // newer sample eventually replaces it and the estimate follows clock drift.
     source.roundTripMs *= 1.05
     if (nowMs - askedAtMs <= source.roundTripMs) {
       source.roundTripMs = nowMs - askedAtMs

@@ -8,8 +8,8 @@ const SETTLE_MS = 1_000
 const CANDIDATES_MAX = 10
 
 /**
- * Divides the archived events of all replicas into elections and catch-ups. `all` also has the routine events
- * around them. Both lists are aligned.
+ * Divides `rare`, the election and catch-up events of all replicas, into one `Episode` per election or catch-up. `all` also has the
+ * ordinary accept-phase events around them. Both lists must be on one clock (`align`).
  */
 export function rareEpisodes(rare: readonly TraceEvent[], all: readonly TraceEvent[]): Episode[] {
   const episodes: Episode[] = []
@@ -42,7 +42,8 @@ export function slotEpisode(events: readonly TraceEvent[], slot: number): Episod
 /** The events of the most completely traced recent slot above `after`. Ties go to the newest slot. */
 export function latestSlotEpisode(events: readonly TraceEvent[], after: number): Episode | undefined {
   const writes = events.flatMap((event) => (event.kind === 'syncing' && event.lastSlot > after ? event : []))
-  // Take each broker's latest writes. A leader has more events per slot, so it reaches the tracing rate limit at an earlier slot.
+  // Take the latest writes of each broker separately, because their traces end at different slots: a leader records more events per slot,
+  // so it reaches the tracing rate limit sooner.
   const latest = [...new Set(writes.map(({ broker }) => broker))].flatMap((writer) =>
     writes.filter(({ broker }) => broker === writer).slice(-CANDIDATES_MAX),
   )
@@ -142,7 +143,7 @@ function catchUps(rare: readonly TraceEvent[]): Episode[] {
   })
 }
 
-/** Cuts a catch-up's events off after the response to its AcceptSync. Accepts that are resent soon after are ordinary traffic. */
+/** Drops the events after a catch-up's end, which is when the leader receives the follower's acknowledgement of its AcceptSync. */
 function untilJoined(events: readonly TraceEvent[]): readonly TraceEvent[] {
   const arrivals = (message: MessageTrace['message']) => (event: TraceEvent) =>
     event.kind === 'received' && event.message === message

@@ -13,7 +13,7 @@ export const LEADERSHIP_REASONS = [
   'restart',
 ] as const
 
-/** Why a group elected a leader. `leadershipShape` in the gateway explains each reason. */
+/** Why a group elected a leader. `leadershipShape` in src/api/http/api/cluster-schemas.ts explains each reason. */
 export type LeadershipReason = (typeof LEADERSHIP_REASONS)[number]
 
 /** The beginning of one leader's term, as one replica saw it. */

@@ -97,7 +97,7 @@ export class Recorder {
     this.#note(event, event.id <= this.#rareWrite)
   }
 
-  /** Returns the new events, and resets the tracing rate limit. All replicas are asked at once, so they then trace the same slots. */
+  /** Returns the new events, and resets the tracing rate limit. A group's replicas are polled together, so they trace the same slots. */
   report({ position, version, slot }: TraceRequest): TraceReport {
     this.#refill(this.#tracer.nowMs(), true)
     return {
@@ -134,8 +134,7 @@ export class Recorder {
       case 'learn':
         return false
       case 'accept':
-        // An Accept is part of a catch-up only if it carries chosen entries soon after a link changed. At other times these are just
-        // resends.
+        // Count an Accept as catch-up only if it carries chosen entries soon after a link changed. Otherwise it is routine traffic.
         if (!this.#areLinksNew || message.commit <= message.previous) return false
         return this.#await(peer, message.previous + message.entries.length)
       case 'acceptSync':
@@ -155,7 +154,7 @@ export class Recorder {
     return true
   }
 
-  /** Starts a new section of the archive for this election, even if the last election was a moment ago. */
+  /** Starts a new `Chapter` (the archived events of one election), even if the last election was a moment ago. */
   #beginElection(): void {
     if (this.#leader !== undefined) this.#archive.close()
     this.#leader = undefined

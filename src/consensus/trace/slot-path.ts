@@ -19,7 +19,8 @@ export function slotPath(events: readonly TraceEvent[], slot: number): TraceEven
       accepts.some((accept) => accept.lastSlot === end.lastSlot && receiverOf(accept) === senderOf(end)),
   )
   const chosen = covering.filter((event) => event.kind === 'chosen')
-  // Find the message that first reported the commit to each broker. Only a Learn is kept: an Accept belongs to a later slot's trace.
+  // Find the message that first reported the slot as chosen to each broker. It is shown only if it is a Learn, because an Accept that
+  // carries the commit index belongs to the trace of a later slot.
   const news = firstOfEach(messages.filter((end) => end.kind === 'received' && end.commit >= slot))
   const learns = new Set(
     news

@@ -18,7 +18,7 @@ export const EXCHANGE_MS = 10_000
 export const FULL_EXCHANGE_EVERY = 3
 /** Responses to one broker are batched for this long. */
 const BATCH_MS = 50
-/** After a difference, this broker stops unless a majority confirms its data within this many rechecks. */
+/** Once a peer's log is found to differ, this broker stops unless a majority confirms its own log within this many rechecks. */
 export const RECHECKS_MAX = 5
 export const RECHECK_MS = 250
 
@@ -240,8 +240,8 @@ export class ConsistencyChecks {
   }
 
   /**
-   * One of the two replicas is wrong. Before either stops, all voters are probed again: the peer must notice too, and
-   * the others can break the tie.
+   * Handles a mismatch between this replica's log and a peer's. Before either broker stops, all voters are probed again, so that the peer
+   * notices the mismatch too, and the other voters can show which log is right.
    */
   #differ(pair: Pair, broker: BrokerId, own: Divergence['own'], theirs: AppliedPosition): void {
     const { group, slot } = theirs
@@ -350,7 +350,7 @@ export class ConsistencyChecks {
 interface Divergence {
   readonly group: GroupId
   readonly slot: Slot
-  /** The local values at that slot. `nextOffset` is known only if it is the last applied slot. */
+  /** This replica's values at the disputed slot. `nextOffset` is known only if that is its last applied slot. */
   readonly own: { readonly chain: number; readonly nextOffset: number | undefined }
   readonly theirs: AppliedPosition
   readonly broker: BrokerId

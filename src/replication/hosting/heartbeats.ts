@@ -225,7 +225,7 @@ export class Heartbeats {
       send(peer, { ...detector.heartbeat(peer, clock.nowMs()), ...time.reading(), store: report })
   }
 
-  /** After a local pause, reads buffered heartbeats before suspecting a peer. That takes two event loop turns. */
+  /** Checks which peers are alive. If this process was paused, first waits two event loop iterations to read buffered heartbeats. */
   #check(): void {
     const { clock } = this.#options
     const wasPaused = this.#checkPauses.check(clock.nowMs()) > 0

@@ -155,7 +155,7 @@ export class Hosting {
     )
   }
 
-  /** Starts a replica that is not placed here, for an unsafe recovery of a partition of which no copy is left. */
+  /** Starts a replica although the metadata does not assign it here. An unsafe recovery does this if the partition has no copy left. */
   adopt(topic: Topic, placement: PartitionPlacement): void {
     if (this.#options.registry.partition(placement.group) !== undefined) return
     if (this.#stopped.has(placement.group)) return
@@ -198,7 +198,7 @@ export class Hosting {
     if (!this.#isHere(placement)) this.#retire(placement)
     else if (this.#stopped.has(placement.group)) return
     else if (this.#options.registry.partition(placement.group) !== undefined) this.#setLearners(placement)
-    // Reopen a replica that is already stored: it was created before a crash that lost the newest part of the metadata's index.
+    // Open a replica that is already on disk. That happens when a crash makes the broker reapply the metadata entry that created it.
     else if (this.#stored.has(placement.group)) this.#open(topic, placement)
     else if (this.#isMetadataCurrent || !this.#hasRetired(placement)) this.#create(topic, placement)
   }

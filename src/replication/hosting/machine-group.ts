@@ -67,7 +67,7 @@ export class MachineGroup<Machine extends StateMachine<Result>, Result> implemen
   /** The machine was restored from another replica's checkpoint, so `applied` never runs for the entries before it. */
   protected wasReset(): void {}
 
-  /** Runs after each turn of the loop. An override that does not call this prevents checkpoints. */
+  /** Runs after each turn of the replica, and proposes a checkpoint if one is due. An override must call it to get checkpoints. */
   protected turnEnded(): void {
     this.#compaction.turnEnded(this.replica)
   }

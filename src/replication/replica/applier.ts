@@ -99,7 +99,8 @@ export class Applier<Result> {
     try {
       result = this.#machine.apply(entry)
       rows = this.#machine.takeRows()
-      // The listener's writes, such as a new partition's first state, must be queued before the slot is indexed.
+      // Notify the listener before the index records this slot as applied. Its writes, such as the initial state of a partition that the
+      // entry creates, must be queued first.
       this.#listener.applied(entry, result)
     } catch (error) {
       throw this.#failure(error)

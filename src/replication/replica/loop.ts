@@ -52,8 +52,8 @@ export class Loop {
   }
 
   /**
-   * The writer finished a batch. If other groups have already queued writes, the next batch starts before a scheduled
-   * turn could run. Proposals must then join it right now, or they could starve.
+   * Call when the journal writer has finished a batch. If other groups have already queued writes, the next batch starts before a scheduled
+   * turn could run. Waiting proposals are then submitted right now to join that batch, or they could starve.
    */
   writerIdle(): void {
     if (this.#proposing.size > 0 && !this.#isWriterIdle()) this.#turn(true)
@@ -79,7 +79,7 @@ export class Loop {
 
   readonly #scheduledTurn = (): void => {
     this.#isTurnScheduled = false
-    // Check before the turn writes anything, so that proposals share a batch with those writes.
+    // Check whether the journal writer is idle before the replicas run and queue writes, so that proposals can join the same batch.
     this.#turn(this.#isWriterIdle())
   }
 
@@ -87,7 +87,7 @@ export class Loop {
     if (this.#isStopped) return
     const moment = this.clock.moment()
     for (const taker of this.#deadlines.takeDue(moment.nowMs)) this.#awake.add(taker)
-    // Run only the replicas that are awake now. Any that wake during this turn queue up behind those that the time limit leaves over.
+    // Run only the replicas that are awake now. One that wakes meanwhile runs next time, after any that did not fit in `TURN_MS_MAX`.
     let left = this.#awake.size
     for (const taker of this.#awake) {
       this.#awake.delete(taker)
@@ -108,7 +108,7 @@ export class Loop {
     else this.#deadlines.set(taker, deadlineMs)
   }
 
-  /** Sets the timer for the first deadline. Nearly every turn postpones one, so an early timer is kept, and set again when it fires. */
+  /** Sets the timer for the earliest deadline. Deadlines are postponed constantly, so a timer that is too early is left to fire. */
   #setTimer(): void {
     if (this.#isStopped) return
     const atMs = this.#deadlines.firstMs

@@ -8,7 +8,7 @@ import { REFUSALS } from './proposals.ts'
 import type { ReplicaHost } from './replica-host.ts'
 import { serveFromStore } from './serve.ts'
 
-/** The limit of concurrent `Replica.exchange` calls. */
+/** The most JSON messages from operators (`Replica.exchange`) that can wait for a replica's response at once. */
 export const TAPS_MAX = 16
 
 type Send = Extract<Effect, { kind: 'send' }>
@@ -45,7 +45,7 @@ export class ReplicaOutbox {
   durable(id: number): void {
     invariant(id === this.#durableId + 1, 'Persists of a group become durable in the order of their ids.', id)
     this.#durableId = id
-    // A later message may depend on an earlier write, so check them all.
+    // Check every held message, because they are not sorted by the write that they wait for.
     for (const effect of this.#held.splice(0)) this.add(effect)
     this.#flushes?.wakeThrough(id)
   }

@@ -110,7 +110,7 @@ export class Proposals<Result> {
     this.#offered.delete(token)
   }
 
-  /** Records a proposal's slot. An earlier proposal at that slot fails with 'outcome-unknown': another replica may still hold it. */
+  /** Records a proposal's slot. One that got this slot under an earlier ballot fails as 'outcome-unknown': a peer may still hold it. */
   appended(token: number, slot: Slot, ballot: Ballot): void {
     const waiting = this.#offered.get(token)
     this.#offered.delete(token)

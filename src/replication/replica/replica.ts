@@ -20,7 +20,7 @@ import { ReplicaHistory } from './replica-history.ts'
 import type { ReplicaHost, ReplicaListener, ReplicaOptions } from './replica-host.ts'
 import { MachineFailure, type StateMachine } from './state-machine.ts'
 
-/** Messages above this limit are dropped, which the protocol tolerates. */
+/** The most received messages that can wait for one replica. Further ones are dropped, which the protocol tolerates. */
 export const INBOX_MAX = 20_000
 
 /** Runs one Paxos group on this broker: steps the core and executes its effects as `paxos/effects.ts` requires. */
@@ -120,7 +120,7 @@ export class Replica<Result> implements LoopTask {
     this.#push({ kind: 'commitHint', from, commit })
   }
 
-  /** Drops the entries below a checkpoint that was rebuilt from them. */
+  /** Trims the log to a checkpoint that the caller has built by replaying the entries below it. */
   startLogAt(checkpoint: Checkpoint, parts: readonly Uint8Array[]): void {
     this.#push({ kind: 'replayed', checkpoint, parts })
   }
@@ -277,7 +277,7 @@ export class Replica<Result> implements LoopTask {
     return paxos.transferTarget !== undefined || paxos.isReconfiguring || paxos.role === 'candidate'
   }
 
-  /** Resumes the proposals that waited for a leader change. If this replica lost, its queue is already empty. */
+  /** Resumes the proposals that were held during a leader change. If this replica no longer leads, they were rejected already. */
   #offerAgain(): void {
     this.#isHolding = false
     const { deadlineMs } = this.#proposals
@@ -360,7 +360,7 @@ export class Replica<Result> implements LoopTask {
     this.#push(event)
   }
 
-  /** After a loss of leadership, rejects queued proposals, which are safe to retry. The promised ballot's owner is the likely leader. */
+  /** On losing leadership, rejects queued proposals as safe to retry. The error names the new leader, or else the latest candidate. */
   #roleChanged(effect: Extract<Effect, { kind: 'role' }>): void {
     if (effect.role !== 'leader' && effect.role !== 'candidate') {
       const { broker } = this.paxos.promised

@@ -79,7 +79,7 @@ export class Cell<Value> implements StoredPart {
   readonly #key: Buffer
   readonly #layout: Layout<Value>
   readonly #initial: Value
-  /** Only `set` and `restore` may change it. It is a plain field, because every turn of a partition reads several cells. */
+  /** The current value. Change it only with `set` or `restore`. It is a field instead of a getter because it is read very often. */
   value: Value
   #isChanged = false
 

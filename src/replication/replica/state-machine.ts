@@ -31,11 +31,11 @@ export interface StateMachine<Result> {
   /** The checksum (u32) of a row of `allRows`. Rows with the same meaning must give the same checksum on all replicas. */
   checksumOf(row: Row): number
 
-  /** Records only: the offset of the next record. A machine without it gets a checkpoint at each TRIM entry. */
+  /** The offset of the next record. Machines that store no records omit it, and then get a checkpoint at every TRIM entry. */
   readonly nextOffset?: number
-  /** Records only: the time of the newest batch, in epoch milliseconds. */
+  /** The time of the newest batch, in epoch milliseconds. Only for machines that store records. */
   readonly lastAppendedAtMs?: number
-  /** Records only: where the records of the last applied entry begin, if it added any. */
+  /** Where the records of the last applied entry begin, if it added any. Only for machines that store records. */
   readonly location?: BatchLocation | undefined
 }
 

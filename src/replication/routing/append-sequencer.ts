@@ -8,7 +8,7 @@ export interface Ticket {
   readonly number: number
   /** The route on which the append is in flight. Undefined while it waits to be sent. */
   reservation: Reservation | undefined
-  /** When the append began to wait for earlier appends at another broker. */
+  /** When the append began to wait for the former leader's replies to earlier appends. */
   heldUpSinceMs: number | undefined
 }
 
@@ -109,7 +109,7 @@ export class AppendSequencer {
 
   #holdsUp({ route, count }: Reservation, nextRoute: CallRoute, next: Ticket, nowMs: number): boolean {
     if (count === 0) return false
-    // If only the route changed, wait for all earlier replies. The same leader would still store a late append, out of order.
+    // Same leader, new route: wait for all replies on the old route, or an append delayed there could be stored after this one.
     if (route.to === nextRoute.to) return true
     if (!this.#isReachable(route.to)) return false
     next.heldUpSinceMs ??= nowMs

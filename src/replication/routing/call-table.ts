@@ -171,7 +171,7 @@ export class CallTable {
     return encodeBody(call.reply, await call.run(value, { group, timeoutMs, abort }))
   }
 
-  /** Identifies a group's topic by name and id. A broker that skipped a metadata command would give the same id to another topic. */
+  /** The name and id of a group's topic, so brokers can check that they mean the same one. A skipped metadata command would shift ids. */
   #topicOf(group: GroupId): string | undefined {
     const topic = this.#metadata.partition(group)?.topic
     return topic === undefined ? undefined : `'${topic.name}' (${topic.id})`

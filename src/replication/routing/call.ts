@@ -80,7 +80,7 @@ export function encodeBody<Value>(codec: Codec<Value>, content: Value, topic?: s
   return bytes.length === 0 ? head : Buffer.concat([head, ...bytes])
 }
 
-/** Errors: 'malformed-request'. */
+/** Decodes the body of a request or reply between brokers. Throws 'malformed-request'. */
 export function decodeBody<Value>(
   codec: Codec<Value>,
   body: Uint8Array,

@@ -23,9 +23,9 @@ export interface DiskClaim {
   /** The bytes that the work has yet to write. 0 ends the reservation. */
   readonly bytes: number
   /**
-   * - `new`: the work must fit beside all other reservations, and leave the disk open for writes.
-   * - `freeing`: like `new`, but it frees more than it writes. It may borrow from the reserve of a disk that is full already.
-   * - `begun`: only its end frees what it has written, so it may borrow from the reserve.
+   * - `new`: the task must fit beside all other reservations, without using the disk's minimum free space.
+   * - `freeing`: a new task that frees more than it writes. On a disk that is full already, it may use part of that minimum.
+   * - `begun`: a running task. It frees space only by finishing, so it may use part of that minimum too.
    */
   readonly stage: 'new' | 'freeing' | 'begun'
 }
@@ -70,7 +70,7 @@ export class DiskReservations {
     await this.#calls.askAll(brokers, this.#call, { name, bytes: 0, stage: 'new' }, { timeoutMs: TIMEOUT_MS })
   }
 
-  /** Whether the remaining space is needed for reservations. More records would keep those tasks from finishing and freeing space. */
+  /** Whether background tasks have reserved the remaining disk space, so that storing more records would keep them from finishing. */
   isNeeded({ freeBytes, reserveBytes = 0 }: DiskSpace): boolean {
     const reserved = this.#reservedBytes()
     return reserved > 0 && freeBytes - reserved < reserveBytes * (1 - BORROWED_SHARE) + 2 * MARGIN.bytes

@@ -12,7 +12,7 @@ import type { RoutedGroup, Router } from './router.ts'
 export interface PaxosGroupState extends PaxosState {
   /** The number of the configuration that is in force at this replica. */
   readonly configuration: number
-  /** This replica was elected leader in that configuration, so the former voters are no longer needed. */
+  /** This replica was elected leader in its current configuration, so the previous configuration's voters are no longer needed. */
   readonly isElected: boolean
   /** The size of this replica's log on disk. */
   readonly sizeBytes: number

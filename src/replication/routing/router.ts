@@ -38,8 +38,8 @@ const HOP_MS = 500
 const HINTS_MAX = 100_000
 
 /**
- * Errors that are reported even after an earlier attempt's reply was lost, because the log decides them for that attempt too. Any other
- * rejection becomes 'outcome-unknown': the earlier attempt may still reach the log, or may have caused the rejection.
+ * If a call's reply is lost and its retry is rejected, the caller normally gets 'outcome-unknown', because the first attempt may have
+ * succeeded or may still do so. These errors are passed on unchanged: they follow from the log, so they apply to the first attempt too.
  */
 const DECIDED: ReadonlySet<ErrorCode> = new Set([
   'sequence-gap',
@@ -57,7 +57,7 @@ interface Search {
   readonly effect: CallEffect
   /** The call's position in its group's queue of ordered calls. Undefined if the call is not ordered. */
   readonly ticket: Ticket | undefined
-  /** The replicas that were asked in this round. Undefined while the leader is known. */
+  /** The replicas already asked in the current pass of the search for the leader. Undefined while the leader is known. */
   tried: Set<BrokerId> | undefined
   readonly endMs: number
   /** When to stop looking for a leader; the time that a leader worked on the call does not count. */
@@ -267,7 +267,8 @@ export class Router {
     // Use the known leader only if it seems reachable. A call to a dead one would leave its outcome unknown for seconds.
     if (leader !== undefined && this.#reaches(leader)) return leader
     if (!isCutOff && this.#registry.replica(group)?.paxos.isVoter === true) return undefined
-    // Ask the replicas in turn. This broker has no voter that is linked to the other voters, so it would not notice an election.
+    // Look for the leader by asking the replicas one by one. Waiting would not help: without a local replica that votes and is connected to
+    // the other voters, this broker would not hear of an election.
     const tried = (search.tried ??= new Set())
     const untried = this.#candidates(routed).filter(
       (broker) => broker !== this.#self && !tried.has(broker) && this.#reaches(broker),

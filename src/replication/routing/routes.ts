@@ -52,7 +52,7 @@ export class Routes {
     return this.#relayed.size > 0
   }
 
-  /** Recomputes the relays. A route that still works is kept, because after a change, appends must wait for all earlier replies. */
+  /** Recomputes the relays. Keeps routes that still work, because switching stalls appends until all on the old route are answered. */
   update({ peers }: LinkView): void {
     this.#peers = peers
     for (const [broker, route] of this.#relayed)

@@ -37,7 +37,7 @@ export abstract class CommandShard<
   readonly #options: ShardOptions
 
   constructor(start: GroupStart, machine: Machine, options: ShardOptions) {
-    // `turnEnded` decides when a checkpoint is due, so this interval only spaces out failed attempts.
+    // This class's `turnEnded` decides when to take a checkpoint. `checkpointEntries` only sets how soon a failed one is retried.
     super(start, machine, { checkpointEntries: options.checkpointEntries ?? 64 })
     this.#options = options
   }

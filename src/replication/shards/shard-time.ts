@@ -50,8 +50,8 @@ export class ShardTime {
   }
 
   /**
-   * The offset to add to a shard time to get a time of the monotonic clock. Read it before proposing a lease. Shard time never runs faster
-   * than the clock, so the lease cannot end before the converted time, whichever broker leads by then.
+   * The offset that converts a shard time, such as a lease's expiry, to the local monotonic clock. Read it before proposing the lease.
+   * Shard time never runs faster than that clock, so the lease cannot end before the converted time, whichever broker leads by then.
    */
   toClockMs(): number {
     const atMs = this.atMs()

@@ -89,7 +89,7 @@ export class Shards<Coordinator> {
     })
   }
 
-  /** Runs a client's call at a coordinator, through a fair queue that limits concurrency. So the call must not wait long there. */
+  /** Runs a client's call at a coordinator, through a fair queue that limits concurrency. Not for long polls, which would block it. */
   limited<Request, Reply>(
     shard: PartitionPlacement,
     call: Call<Request, Reply>,

@@ -16,7 +16,7 @@ export interface IdentityOptions {
   readonly onWarning?: (sentence: string) => void
 }
 
-/** Format 1 was never released. */
+/** The version of the on-disk format. Format 1 was never released. */
 const STORE_FORMAT = 2
 const [encodeValue, readValue] = sealed(remainingBytes)
 

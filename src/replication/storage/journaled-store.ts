@@ -162,7 +162,7 @@ export class JournaledStore extends StoreReader implements LogStore {
 
   async begin(): Promise<void> {
     this.#checkOpen()
-    // Remove the record of the last clean shutdown, unless its LSN proves that writes were lost.
+    // Remove the file that marks the last clean shutdown. Keep it as evidence if the journal now ends below the LSN saved in it.
     if (!this.hasLostWrites) await this.notes.remove('clean')
     await this.#writeRecord(encodeStart, (lsn) => this.index.recordStart(lsn))
   }
@@ -328,7 +328,7 @@ export class JournaledStore extends StoreReader implements LogStore {
       reclaimer,
       delayMs: tuning.purgeDelayMs,
       onFailed: (error) => {
-        // A record that cannot be read must not stop the broker.
+        // If the purge failed on a corrupt journal record, only warn, because that must not stop the broker.
         if (!(error instanceof DamagedStoreError)) onStopped(error)
         else this.#options.onWarning?.(`Deleted records may remain on the disk. ${error.message}`)
       },

@@ -37,8 +37,8 @@ export interface KeyValue {
   /** Approximate size of the range on disk. Includes garbage, but not data that is only in memory. */
   sizeOf(range: KeyRange): Promise<number>
   /**
-   * Reclaims the space of deleted keys in the range. This works only if `compact` was called, for any range, between a
-   * key's put and its delete: LevelDB writes its buffer unmerged. Also makes all previously completed batches durable.
+   * Reclaims the space of deleted keys in the range, and makes all completed batches durable. A key is reclaimed only if `compact` also ran
+   * (on any range) between its put and its delete. Otherwise LevelDB may write both into one table and not merge them.
    */
   compact(range: KeyRange): Promise<void>
   /**

@@ -56,7 +56,7 @@ export interface AppliedState {
 /** Damage that reads found in one group. */
 export interface DamageReport {
   readonly group: GroupId
-  /** The corrupt entries in slot order, as the index describes them. They may have been replaced since. */
+  /** The corrupt entries in slot order, as the index describes them. A write after the failed read may have replaced them. */
   readonly entries: readonly DamagedEntry[]
   /** The newest `StateRecord` (ballots and configuration) is unreadable in the journal, but still exists in the index or in memory. */
   readonly isStateLost: boolean
@@ -120,7 +120,7 @@ export interface LogStore {
   /** The journal is shorter than at the last clean shutdown. The disk lost writes, so the store must not vote. */
   readonly hasLostWrites: boolean
   readonly notes: Notes
-  /** The database for the key indexes of topics. The store only closes it. */
+  /** The database for the key indexes of topics. Its users open and write it; the store just closes it at shutdown. */
   readonly keyDatabase: DerivedDatabase | undefined
 
   /** Durably sets the cluster id, which can never change afterwards. */

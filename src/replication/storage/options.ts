@@ -35,7 +35,7 @@ export interface StoreTuning {
   readonly sweepWindowCountMax: number
   /** A range of the journal is compacted only if at least this share of it is garbage. */
   readonly sweepShareMin: number
-  /** How long after a deletion or trim even sparse garbage is removed from the files. A costly last purge extends the delay. */
+  /** The delay from a deletion or trim to the purge that erases its data from the files. Longer if the last purge rewrote much data. */
   readonly purgeDelayMs: number
 }
 
@@ -86,7 +86,10 @@ export interface StoreFiles {
   readonly notes: Notes
   /** Replaces the index with an empty database. Default: delete all rows. */
   readonly setIndexAside?: () => Promise<void>
-  /** Deletes the saved copy of a damaged index. Throws DataFolderError if a whole damaged store was saved, as its data may be unique. */
+  /**
+   * Deletes a damaged index that was kept for inspection. Throws DataFolderError if a whole damaged store was kept, because that may hold
+   * the only copy of some data.
+   */
   readonly clearSetAside?: () => Promise<void>
 }
 

@@ -28,7 +28,7 @@ export const FRAME_OVERHEAD_BYTES = 128
 
 /** Concurrent requests per peer, in each direction. */
 export const OUTSTANDING_REQUESTS_MAX = 10_000
-/** Responses up to this size may report a side effect, so they are never dropped. */
+/** Responses up to this size are never replaced with an 'overloaded' error, because they may confirm a write that has happened. */
 export const SMALL_RESPONSE_BYTES_MAX = 1 * KIB
 /** Queue space that large responses must leave free, so that every request can get a small response. */
 export const SMALL_RESPONSES_RESERVED_BYTES =
@@ -59,7 +59,7 @@ export const QUIET_MS_MAX = 10_000
 /** A lane is closed if its socket accepts no data for this long, plus one millisecond per 100 pending bytes. */
 export const WRITE_TIMEOUT_MS = 40_000
 
-/** Enough for the largest cluster, plus headroom for reconnections, bootstrap and operators. */
+/** The limit on incoming connections: enough for the largest cluster, plus headroom for reconnections, bootstrap and operators. */
 export const CONNECTIONS_MAX = LANES.length * BROKERS_PER_CLUSTER_MAX + 256
 export const HEADERS_COUNT_MAX = 64
 export const HEADERS_TIMEOUT_MS = 5_000

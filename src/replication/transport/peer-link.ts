@@ -32,7 +32,10 @@ export interface PeerLinkOptions {
   onDuplicateBrokerId(detail: string): void
 }
 
-/** One dial in this many uses the fallback address. The main one still gets two in a row, as needed to detect a dead process. */
+/**
+ * While connecting fails, one attempt in this many uses the peer's fallback address. The main address still gets consecutive attempts,
+ * because it takes two refused connections in a row to declare a process dead.
+ */
 const FALLBACK_PERIOD = 4
 /** The link counts as blocked once a lane has failed this many times in a row while the control lane was open. */
 const BLOCKED_AFTER_ENDS = 3

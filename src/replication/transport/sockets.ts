@@ -32,7 +32,7 @@ export interface InternalServer {
 export type HttpHeaders = Readonly<Record<string, string | string[] | undefined>>
 
 export interface OutgoingRequest {
-  /** Includes the query. */
+  /** The URL path, including the query string. */
   readonly path: string
   readonly headers: HttpHeaders
   /** If omitted, the body stays open for `write`. */
@@ -53,13 +53,13 @@ export interface OutgoingConnection extends HttpConnection {
 
 export interface IncomingConnection extends HttpConnection {
   readonly method: string
-  /** Includes the query. */
+  /** The URL path, including the query string. */
   readonly path: string
   readonly headers: HttpHeaders
   readonly remoteAddress: string | undefined
   /** Starts reading the body. Call it immediately or not at all. */
   read(events: BodyEvents): void
-  /** With a body, closes the connection afterwards. Without one, the body stays open for `write`. */
+  /** Sends the response. With `body`, closes the connection afterwards. Without it, the response stays open for `write`. */
   respond(status: number, headers: HttpHeaders, body?: string): void
   /** Marks the connection as authenticated: it comes from the broker `peer`, which announces the host name `host`. */
   trust(peer: BrokerId, host: string | undefined): void

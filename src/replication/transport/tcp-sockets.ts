@@ -292,7 +292,7 @@ function tlsMismatch(
 ): string | undefined {
   const { code = '', message } = error
   const isUntrusted = Boolean((request.socket as TLSSocket | null)?.authorizationError)
-  // A listener sends this alert if it has neither the offered key nor a certificate.
+  // A TLS server sends this alert if it does not know the pre-shared key that was offered, and has no certificate to use instead.
   const hasNoCertificate = message.includes('alert handshake failure')
   const isPlain = /wrong version number|packet length too long/.test(message)
   if (tls?.().pskCallback !== undefined) {

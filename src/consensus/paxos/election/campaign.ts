@@ -106,7 +106,8 @@ function leadWithQuorum(core: Core, candidacy: Candidacy): void {
   let adopted: readonly Entry[] = []
   if (bestPromise !== undefined) {
     keep = sameBallot(bestPromise.accepted, core.acceptedBallot) ? core.log.lastSlot : core.log.commit
-    // Give up if the promise's entries would leave a gap in the log. Entries from the Prepare's commit index never do: it cannot decrease.
+    // Give up if the best promise's entries start beyond the part of the local log that is kept, which would leave a gap. That cannot
+    // happen if they start at the commit index sent in the Prepare, because the commit index never decreases.
     if (keep < bestPromise.base) return giveUp(core, candidacy)
     adopted = bestPromise.suffix.slice(keep - bestPromise.base)
     const first = adopted[0]

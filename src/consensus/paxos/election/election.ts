@@ -112,13 +112,13 @@ export function onPreVote(core: Core, from: BrokerId, message: PreVote): void {
   const response = { configNumber: core.configuration.number, attempt, commit: log.commit }
   if (!isLeaderQuorumConnected(core) && !isBehind) {
     core.send(from, { kind: 'preVoteGranted', ...response }, 0)
-    // Yield only to a first attempt. A replica that keeps failing must not block one that could win.
+    // Postpone this replica's own pre-vote to let the sender win, but only on its first attempt: one that keeps failing must not block it.
     if (core.preVoteRound === undefined && attempt === 1)
       postponePreVote(core, core.tuning.electionTimeoutMs / 2)
     return
   }
   const peer = core.leadership === undefined ? undefined : findPeer(core.leadership, from)
-  // A leader responds with Learn, not a rejection, which the sender would take as a sign that it has stepped down (simulator seed 249352).
+  // A leader answers a pre-vote with Learn. A rejection would make the sender think that it has stepped down (simulator seed 249352).
   if (core.leadership !== undefined && peer !== undefined) return sendLearn(core, core.leadership, peer)
   core.send(from, { kind: 'preVoteRejected', ...response, promised: core.promised }, core.promisePersist)
 }

@@ -42,7 +42,7 @@ function refusalOf(core: Core, to: BrokerId): TransferRefusal | undefined {
   return isReady(core, leadership, to) ? undefined : 'target-not-ready'
 }
 
-/** Whether the target is in sync and fit to lead. If draining, or with a stalled or nearly full disk, it would soon hand over again. */
+/** Whether a transfer's target is in sync and fit to lead: it is not draining, and its disk is neither stalled nor nearly full. */
 function isReady(core: Core, leadership: Leadership, to: BrokerId): boolean {
   countInSync(core, leadership)
   return findPeer(leadership, to)?.isInSync === true && mayLead(core, to)
@@ -82,7 +82,7 @@ export function watchTransfer(core: Core): void {
   advanceTransfer(core)
 }
 
-/** Aborts the transfer. If a TransferNow may still be in flight, appends a no-op entry to invalidate it (raft-rs #234). */
+/** Aborts the transfer. If the target was already asked to campaign, appends a no-op, which makes that request stale (raft-rs #234). */
 function resume(core: Core, leadership: Leadership): void {
   const sentLastSlot = leadership.transfer?.sentLastSlot
   leadership.transfer = undefined

@@ -115,7 +115,7 @@ export function onAcceptSync(core: Core, from: BrokerId, message: AcceptSync): v
   const writes = core.adopt(start, added)
   log.noteKnown(Math.min(message.commit, end))
   core.persist(writes)
-  // The log is complete now, which ends any catch-up that the leader required.
+  // This replica now holds the leader's whole log, so end any catch-up that the leader had ordered with SyncRequired.
   core.status = 'ok'
   if (core.pull?.isRequired === true) core.endPull()
   learnChosen(core, Math.min(message.commit, end), message.ballot)
@@ -144,15 +144,15 @@ function acceptPart(core: Core, from: BrokerId, { ballot, previous, entries, com
   if (previous > log.lastSlot) return sendAccepted(core, from, ballot, log.lastSlot)
   const end = (previous + entries.length) as Slot
   if (core.rules.contradictsChosen(log, { base: previous, chainAtBase: undefined, entries })) return
-  // A ballot proposes one value per slot (I2), so these entries can repair damaged local ones.
+  // Use resent entries to repair damaged local copies. They are identical, because a ballot proposes one value per slot (invariant I2).
   if (repairFrom(core, entries)) learnChosen(core, log.known, 'held')
-  // The repair may have committed a stop-sign and ended this configuration.
+  // Stop if repairing a damaged entry let a stop-sign commit. The message then belongs to a configuration that has ended.
   if (!sameBallot(core.acceptedBallot, ballot)) return
   if (end > log.lastSlot) {
     const added = previous === log.lastSlot ? entries : entries.slice(log.lastSlot - previous)
     if (!linkUp(core, log.lastSlot, added)) return
     const writes = core.append(added)
-    // Store the commit index with the entries, so that the undecided entries found after a restart stay within the leader's limit.
+    // Store the commit index with the entries. Otherwise a restart could find more uncommitted entries than a leader is allowed to have.
     log.noteKnown(Math.min(commit, end))
     core.persist(writes)
   }

@@ -68,8 +68,8 @@ export function areLinked(core: Core, entries: readonly Entry[], first: number):
 }
 
 /**
- * Stores chosen entries from another replica. Keeps the accepted ballot, and the tail if it still links (I5). Returns
- * whether the commit index moved.
+ * Stores chosen entries from another replica, and returns whether the commit index moved. The accepted ballot stays. So do the local
+ * entries above the received ones, if their chain values still match (invariant I5).
  */
 export function learnChunk(core: Core, chunk: SyncChunk): boolean {
   invariant(chunk.fromSlot <= core.log.commit + 1, 'A chunk that leaves a gap is not learned.')

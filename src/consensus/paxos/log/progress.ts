@@ -30,7 +30,7 @@ export function findPeer(leadership: Leadership, broker: BrokerId): Peer | undef
   return undefined
 }
 
-/** Records when the slots from `firstSlot` on were chosen. Nearby commits share the earlier time. */
+/** Records when the slots from `firstSlot` on were chosen, to measure followers' lag. Skipped if the last sample is very recent. */
 export function noteCommitTime(core: Core, leadership: Leadership, firstSlot: number): void {
   const { commitTimes } = leadership
   const last = commitTimes[commitTimes.length - 1]

@@ -106,7 +106,7 @@ export function onAccepted(core: Core, from: BrokerId, message: Accepted): void 
     peer.state === 'pulling' &&
     (peer.accepted < log.start || log.commit - peer.accepted > core.tuning.maxLagSlots / 2)
   ) {
-    // A late response from before the follower fell behind. It counts, but does not end the catch-up.
+    // A late Accepted, sent before the follower fell behind. It counts towards commits, but the follower must keep catching up.
   } else if (peer.state !== 'synced') {
     peer.state = 'synced'
     peer.next = peer.accepted

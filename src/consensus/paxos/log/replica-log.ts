@@ -110,14 +110,14 @@ export class ReplicaLog {
     return this.damage.count > 0 && this.damage.firstAbove(this.#commit) !== undefined
   }
 
-  /** The slot must be in (start, lastSlot] and intact. */
+  /** Returns the entry at a slot, which must be in memory and not damaged. */
   at(slot: number): Entry {
     const held = this.#held(slot)
     invariant(isIntact(held), 'A damaged entry is not read.')
     return held
   }
 
-  /** The slot must be in [start, lastSlot]. */
+  /** Returns the chain value at a slot, which must be in memory or be the last slot before those (`start`). */
   chainAt(slot: number): number {
     return slot === this.#start ? this.#chainAtStart : this.#held(slot).chain
   }
@@ -169,7 +169,7 @@ export class ReplicaLog {
       this.#uncommittedBytes -= entryBytes(dropped)
     }
     if (this.damage.count > 0) this.damage.dropAbove(to)
-    // The entries that replace these are not known to be chosen.
+    // Lower the highest slot known to be chosen, because the entries that will replace the truncated ones may not be chosen.
     if (this.#known > to) this.#known = to as Slot
   }
 

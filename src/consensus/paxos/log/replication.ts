@@ -193,7 +193,7 @@ export function onPrepareRequest(core: Core, from: BrokerId, ballot: Leadership[
   const peer = findPeer(leadership, from)
   if (peer === undefined) return
   peer.hasCaughtUp = true
-  // A burst of Accepts causes many requests, and one Prepare answers them all. A lost Prepare is retransmitted.
+  // Ignore the request if a Prepare was just sent: a voter asks once for each Accept that it cannot use. A lost Prepare is resent anyway.
   if (peer.state === 'preparing' && core.nowMs - peer.activeAtMs < core.tuning.retransmitMs / 2) return
   prepareAgain(core, leadership, peer)
 }
@@ -232,7 +232,7 @@ function armRetransmit(core: Core, leadership: Leadership): void {
   if (leadership.retransmitAtMs === NEVER) leadership.retransmitAtMs = core.nowMs + core.tuning.retransmitMs
 }
 
-/** Schedules another final Learn for a voter that catches up after the group went idle. */
+/** If a voter catches up after the group went idle, schedules one more Learn, because no Accept will bring it the commit index. */
 export function noteCaughtUp(core: Core, leadership: Leadership, peer: Peer): void {
   const { log } = core
   if (log.lastSlot === log.commit && peer.accepted === log.lastSlot && leadership.idleAtMs === NEVER) {

@@ -76,7 +76,7 @@ export function onCommitHint(core: Core, from: BrokerId, commit: Slot): void {
 export function onSyncChunk(core: Core, from: BrokerId, chunk: SyncChunk): void {
   core.noteCommit(from, chunk.commit)
   const { log, configuration } = core
-  // The sender is a voter of this configuration but does not know it yet.
+  // If the sender is a voter that lacks the stop-sign which began the current configuration, send it that entry.
   if (chunk.commit < configuration.fromSlot && core.voters.includes(from))
     sendStopSign(core, from, chunk.commit)
   if (chunk.fromSlot > log.commit + 1) {
@@ -84,12 +84,12 @@ export function onSyncChunk(core: Core, from: BrokerId, chunk: SyncChunk): void 
     return
   }
   const hasAdvanced = learnChunk(core, chunk)
-  // A replica that offers a stop-sign sends only one chunk unasked, so request the rest.
+  // Request more if the sender is ahead. A replica that pushes entries unasked, to announce a new configuration, sends only one chunk.
   const isMore = hasAdvanced && core.role === 'follower' && chunk.commit > log.commit
   if (isMore && pullMore(core, from, chunk.commit)) return
   const { pull } = core
   if (pull === undefined) return
-  // A pull that the leader required must reach its target. Any other pull settles for the sender's commit index.
+  // A catch-up that the leader ordered never lowers its target slot. A voluntary one only needs to reach this sender's commit index.
   pull.target = pull.isRequired ? Math.max(pull.target, chunk.commit) : chunk.commit
   // If the chunk brought nothing new, another source is tried after the timeout.
   continuePull(core, from, hasAdvanced)
@@ -97,7 +97,8 @@ export function onSyncChunk(core: Core, from: BrokerId, chunk: SyncChunk): void 
 
 /** Finishes the pull, or sends its next request. */
 function continuePull(core: Core, from: BrokerId, hasAdvanced: boolean): void {
-  // Send one more request even if caught up. It reports a learner's position, or that a new voter has activated the configuration.
+  // Even if caught up, send one more SyncRequest, because it tells the source this replica's commit index. That is how a learner reports
+  // its progress, and how a new voter shows that it has activated the configuration.
   const mustReport = hasAdvanced && (core.isLearner || core.activation !== undefined)
   if (!mustReport && finishIfCaughtUp(core)) return
   const { pull } = core
@@ -124,8 +125,8 @@ export function onSyncReset(core: Core, from: BrokerId, message: SyncReset): voi
 }
 
 /**
- * Whether the checkpoint is ahead of this replica. If the log before a new configuration is trimmed, a former voter can
- * announce that configuration only with an unsolicited SyncReset.
+ * Whether a received checkpoint is ahead of this replica. One with a newer configuration always is, whatever this replica's role: once the
+ * stop-sign is trimmed, sending a checkpoint unasked is the only way for a former voter to announce that configuration.
  */
 function isAhead(core: Core, { checkpoint }: SyncReset): boolean {
   if (checkpoint.configuration.number > core.configuration.number) return true

@@ -64,6 +64,6 @@ function forgetVolatile(core: Core): void {
   core.preVoteAtMs = NEVER
   core.pollAtMs = NEVER
   core.status = 'ok'
-  // Keep pulling, although no leader waits for the result now.
+  // Continue a running catch-up, but as a voluntary one: the leader that required it belongs to the old configuration.
   if (core.pull !== undefined) core.pull = { ...core.pull, isRequired: false }
 }

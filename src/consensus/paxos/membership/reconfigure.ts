@@ -97,7 +97,7 @@ function isFirst(core: Core, { formerLeader, formerVoters }: Activation): boolea
   return first === core.self
 }
 
-/** The request succeeded if the new configuration has its number and voters, whichever leader proposed it. */
+/** Answers the pending reconfiguration request: it succeeded if the new configuration is the requested one, under any leader. */
 function answerRequest(core: Core): void {
   const { reconfigureRequest, configuration } = core
   if (reconfigureRequest === undefined) return

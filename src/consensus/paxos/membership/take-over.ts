@@ -33,7 +33,7 @@ export function onTakeOver(core: Core, number: number, body: Uint8Array | undefi
   learnChosen(core, log.lastSlot, 'held')
   // Done if the log already ended with the stop-sign, written by an earlier attempt that a crash interrupted.
   if (core.configuration.number >= number) return
-  // No leader ever had this ballot, and it is above all that the lost voters may have used.
+  // Make up a ballot for the recovery's entries. No leader ever had it, and it is above all that the lost voters may have used.
   const origin = { config: number - 1, round: 1, broker: core.self }
   const append = (kind: EntryKind, bytes: Uint8Array) => {
     const slot = (log.lastSlot + 1) as Slot

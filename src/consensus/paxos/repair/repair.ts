@@ -35,7 +35,7 @@ function markDamaged(core: Core, entry: DamagedEntry): void {
   const isHeld = entry.slot >= core.logStart.slot && entry.slot <= log.lastSlot
   if (!isHeld || log.damage.at(entry.slot) !== undefined || isBeingRepaired(core, entry.slot)) return
   if (entry.slot <= log.start) {
-    // Skip the repair if a pending write replaces the damaged entry. It may be an entry that no other replica has.
+    // Skip the repair if a pending write overwrites this slot. The old entry is no longer needed, and perhaps no peer has a copy.
     if (core.isBeingWritten(entry.slot)) return
     if (log.damage.count < DAMAGED_CHOSEN_MAX) log.damage.add(entry)
     return
@@ -50,7 +50,7 @@ export function repairTick(core: Core): void {
   if (core.nowMs < core.repairAtMs) return
   core.repairAtMs = NEVER
   if (core.log.damage.count === 0) return reconsider(core)
-  // The repair is slow, so let a replica with an intact log lead.
+  // The log is still damaged after the repair timeout, so resign and let a replica with an intact log lead.
   if (core.role === 'leader' && core.voters.length > 1) resign(core)
   core.repairSource = nextSource(core)
   requestRepairs(core)
@@ -117,7 +117,8 @@ export function onRepairResponse(core: Core, { entry }: RepairResponse): void {
  */
 export function onRepairTrimmed(core: Core, from: BrokerId, { logStart }: RepairTrimmed): void {
   const { log, checkpoints } = core
-  // If damage remains, trim to a checkpoint within the commit index. A restart can leave higher ones, but catch-up covers their slots.
+  // If entries are still damaged, drop them by trimming to a local checkpoint. Ignore checkpoints above the commit index, which can exist
+  // after a restart: normal catch-up covers their slots.
   if (log.damage.count === 0) return
   const base = checkpoints.findLast(({ slot }) => slot <= logStart && slot - 1 <= log.commit)
   if (base === undefined) return askForCheckpoint(core, from, logStart)
@@ -126,7 +127,7 @@ export function onRepairTrimmed(core: Core, from: BrokerId, { logStart }: Repair
   continueRepair(core)
 }
 
-/** Requests the next part of the checkpoint at the peer's log start. A running pull takes precedence. */
+/** Requests the next part of a peer's checkpoint, to replace damaged entries that the peer has trimmed. Skipped during a catch-up. */
 function askForCheckpoint(core: Core, from: BrokerId, logStart: number): void {
   const { log, pull } = core
   const { first } = log.damage
@@ -149,11 +150,11 @@ export function isBelowCommit(core: Core, { checkpoint }: SyncReset): boolean {
 export function onResetBelow(core: Core, from: BrokerId, message: SyncReset): void {
   const verdict = receiveRepairPart(core, from, message)
   if (verdict === 'complete') continueRepair(core)
-  // A rejected part is requested again after the timeout.
+  // Request the checkpoint's next part if this one was accepted. A rejected part is requested again after the repair timeout.
   if (verdict === 'taken') askForCheckpoint(core, from, message.checkpoint.slot)
 }
 
-/** Continues after damage was repaired or trimmed away. */
+/** Resumes committing and repairing, after some damaged entries were repaired or trimmed away. */
 function continueRepair(core: Core): void {
   const { log } = core
   // Commit the entries that the damage held back.

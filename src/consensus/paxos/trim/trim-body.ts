@@ -2,7 +2,7 @@ import { invariant } from '../../../base/invariant.ts'
 
 /** The body of a TRIM entry. */
 export interface Trim {
-  /** The slot of an earlier mark after which the log may start. With 0, this entry only creates a checkpoint. */
+  /** The slot of an earlier TRIM entry, up to which the log may be deleted. With 0, this entry only creates a checkpoint. */
   readonly upTo: number
   /** The state machine hides records below this offset. 0 changes nothing. */
   readonly beforeOffset: number

@@ -66,8 +66,8 @@ export function onReplayed(core: Core, checkpoint: Checkpoint, parts: readonly U
 }
 
 /**
- * Adds a checkpoint if it is worth keeping. In a full list it replaces the newest one. The oldest is the next log
- * start, and frequent marks must not evict it before it is used.
+ * Adds a checkpoint to the list if it is worth keeping. If the list is full, it replaces the newest one. The oldest must stay, because the
+ * log will be trimmed to it next.
  */
 export function withCheckpoint(
   logStart: Checkpoint,

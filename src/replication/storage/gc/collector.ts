@@ -54,7 +54,7 @@ interface Window {
  * exceeds the LSN that the index has in synced tables, and stays below the newest record.
  */
 export class GarbageCollector {
-  /** The index may not list all superseded journal records, after a power failure or a damaged row. A requested purge finds them. */
+  /** Whether the journal may hold garbage that the index does not list, as after a power failure. An explicit purge then scans for it. */
   mayHaveLeaks = true
   readonly #journal: KeyValue
   readonly #index: LogIndex
@@ -117,7 +117,7 @@ export class GarbageCollector {
     const hasGarbage = (await this.#garbage(1, this.#options.durableLsn(), 1)).length > 0
     if (!hasGarbage && this.#freedGroups.length === 0) return
     const floorLsn = await this.#prepare()
-    // Include garbage created during this pass. With a short retention, that is most of it.
+    // Size each journal range to compact by the new garbage, including what appears during this pass: with a short retention, most of it.
     const windowBytes = () => this.#windowBytes(newBytes + this.#index.newGarbage.bytes)
     await this.#eachWindow(floorLsn, windowBytes, async (window) => {
       if (window.garbageBytes >= window.bytes * this.#options.tuning.sweepShareMin)
@@ -209,7 +209,7 @@ export class GarbageCollector {
       from = page.length < sweepCountMax ? toLsn + 1 : numberOf(page.at(-1)?.key ?? recordKey(toLsn)) + 1
       if (rowKeys.length >= sweepWindowCountMax) toLsn = from - 1
     }
-    // If the limit on records shortened the range, measure it again. Otherwise its share of garbage would always seem too low.
+    // If `sweepWindowCountMax` cut the LSN range short, measure its size on disk again. Otherwise its share of garbage would seem too low.
     if (toLsn < measuredLsn) bytes = await this.#bytesOf(start, toLsn)
     return { fromLsn: start, toLsn, lsns, rowKeys, garbageBytes, bytes }
   }

@@ -1,7 +1,7 @@
 import { GROUP_ID_MAX, type GroupId } from '../../../base/ids.ts'
 import { invariant } from '../../../base/invariant.ts'
 
-/** How often a replica may return to a broker: enough for once a minute over thirty years. */
+/** How often a group's replica may be deleted and recreated on one broker: enough for once a minute over thirty years. */
 export const INCARNATIONS_MAX = 0xffffff
 const INCARNATION_STEP = GROUP_ID_MAX + 1
 

@@ -136,7 +136,7 @@ export class Purger {
     await this.#parts.flusher.flushNow()
   }
 
-  /** Scans the whole journal for unlisted garbage. Ranges with gaps are compacted again, as a crash may have prevented that. */
+  /** Scans the journal for garbage that the index misses. Also recompacts ranges with deleted records, in case a crash prevented it. */
   async #findLeaks(): Promise<void> {
     const { journal, index, collector, reclaimer } = this.#parts
     const below = recordKey(index.recordedLsn + 1)
@@ -183,7 +183,7 @@ export class Purger {
 
   /**
    * Removes deleted state machine rows from the files, because they hold names that clients chose. A freshly flushed LevelDB table may hold
-   * both a row and its deletion. Every such table spans the key `unused`, so deleting that key makes LevelDB rewrite them.
+   * both a row and its deletion. To make LevelDB rewrite such tables, this deletes and compacts a dummy key within their range.
    */
   async #dropOldFiles(): Promise<void> {
     const { journal, index, reclaimer } = this.#parts

@@ -8,7 +8,7 @@ export const TABLE_BYTES = 2 * 1024 * 1024
 /** Limits the range of one compaction, because closing the store waits for it. */
 const RANGE_BYTES_MAX = 128 * 1024 * 1024
 
-/** Both ends are included. */
+/** A range of journal records. Both ends are included. */
 export interface LsnRange {
   readonly fromLsn: number
   readonly toLsn: number

@@ -91,12 +91,12 @@ export class Sweeper {
 
   async #freeTrimmed(base: KeyValue, group: GroupId, budget: Budget): Promise<void> {
     const { trimmed, groups } = this.#index
-    // Remove the group first, so that a concurrent trim queues it again.
+    // Take the group off the queue before sweeping it, so that a trim during the sweep queues it again.
     trimmed.delete(group)
     const log = groups.get(group)
     if (log !== undefined && !(await freeTrimmed(base, this.#index, log, budget))) trimmed.add(group)
     else if (!this.#unfreed.has(group)) this.#awaited.delete(group)
-    // Each group costs at least one row, so that a step over many groups stays short.
+    // Count at least one row per group against the budget, even if none was freed, so that a sweep over many groups stays short.
     budget.left--
   }
 
@@ -127,8 +127,8 @@ export class Sweeper {
   }
 
   /**
-   * Lets later startups skip a deleted group. Called only if it had no rows at startup, so that their removal is durable. The deletion
-   * record stays in the journal permanently: without it, a leftover older record could bring the group back in a rebuild.
+   * Marks a deleted group as fully cleaned up, so later startups skip it. Called only if a startup found none of its index rows, which
+   * proves their removal durable. Its deletion never leaves the journal, or an index rebuild could revive it from a leftover record.
    */
   #markFreed(group: GroupId, row: DeletedRow): void {
     const key = deletedKey(group)

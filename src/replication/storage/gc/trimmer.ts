@@ -41,7 +41,7 @@ interface Sweep {
   readonly budget: Budget
 }
 
-/** Frees checkpoint parts that the group's `StateRecord` does not list. Parts written after it stay: the next one will list them. */
+/** Frees the parts of checkpoints that the group's saved state does not list, except newer parts, whose checkpoint is being written. */
 async function freeParts(
   base: KeyValue,
   index: LogIndex,
@@ -100,7 +100,7 @@ async function freeLocations(base: KeyValue, log: GroupLog, { operations, budget
   }
   for await (const page of scanPages(base, range)) {
     for (const { key, value } of page) {
-      // Keep a row that extends past the log start, as the last one may.
+      // Keep an index row if some of the batches that it locates are not trimmed yet. Only the last row of the scan can be such a row.
       if (locationsEnd(readLocationRow(key, value) ?? []) > firstOffset) continue
       if (budget.left <= 0) return false
       budget.left--

@@ -37,8 +37,8 @@ export interface GroupLog {
   /** Locations of repaired entries, by slot. Undefined until the first repair. */
   repaired: Map<number, EntryRun> | undefined
   /**
-   * Recovery only: the index holds a newer state of this group than the record being replayed. `lastSlot` is then
-   * unreliable, so every record must truncate.
+   * Set during recovery if the index already reflects later journal records of this group than the one being replayed. `lastSlot` is then
+   * unreliable, so each replayed record is treated as if it truncated the log.
    */
   isAhead: boolean
 }
@@ -99,7 +99,8 @@ export function changeGroup(log: GroupLog, changes: GroupChanges, persist: Index
     log.lastSlot = state.lastSlot
     log.chain = undefined
   }
-  // An emptied log takes its checkpoint's chain value even if `lastSlot` is unchanged: it may have had a different entry there.
+  // A log without entries takes its chain value from the checkpoint at its start. Do so even if `lastSlot` is unchanged, because the
+  // checkpoint may have replaced a different entry at that slot.
   if (run === undefined && state !== undefined && log.lastSlot === emptyThrough(state))
     log.chain = state.logStart.chain
   log.bytes += persist.bytes
@@ -108,7 +109,7 @@ export function changeGroup(log: GroupLog, changes: GroupChanges, persist: Index
 function repairSlot(log: GroupLog, changes: GroupChanges, { lsn, run, bytes }: IndexedPersist): void {
   invariant(run !== undefined && run.first === run.last, 'A repair holds one entry.')
   const older = log.repaired?.get(run.first)
-  // During replay, the index may already hold a newer repair.
+  // Record the repaired entry's location, unless the index holds a newer repair of this slot, as it may during journal replay.
   if (older === undefined || older.lsn < lsn) {
     log.repaired ??= new Map()
     log.repaired.set(run.first, run)

@@ -243,7 +243,10 @@ export class LogIndex {
   }
 }
 
-/** Whether a write adds to the `Sweeper`'s budget. Garbage markers do not: it writes them itself, so each step would grow the next. */
+/**
+ * Whether a written row lets the `Sweeper` free more rows in its next step. Rows that mark garbage do not: the sweeper writes those itself,
+ * so each step would make the next one larger.
+ */
 function isSweptLater({ type, key }: WriteOperation): boolean {
   return type === 'put' && key[0] !== INDEX_TAG.GARBAGE
 }

@@ -12,7 +12,7 @@ import { isSealed, seal, SEAL_BYTES, sealed, repairedKey, runKey } from '../keys
 /** Marks the index as damaged, so that the next startup rebuilds it. Stored as `fromLsn` in the `BatchRow` with key 0. */
 export const DISTRUSTED = 1
 
-/** Says that an index batch covers the journal records (fromLsn, toLsn]. Under key 0, says that batches up to `number` are durable. */
+/** Records that index batch `number` covers the LSNs (fromLsn, toLsn]. The special row with key 0 names the last durable batch. */
 export interface BatchRow {
   readonly number: number
   readonly fromLsn: number

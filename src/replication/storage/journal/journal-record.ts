@@ -169,7 +169,7 @@ function encodeRows(key: Uint8Array, group: GroupId, firstLsn: number, rows: Row
   writeU16(value, 0, 22)
   writeU32(value, rows.part, 24)
   writeU64(value, rows.slot, 28)
-  // Store 0 as the commit index, because the log that this checkpoint belongs to may begin only with the next record.
+  // A checkpoint part stores 0 as its commit index, because the checkpoint takes effect only with a later journal record.
   writeU64(value, 0, 36)
   value.set(rows.bytes, FIXED_BYTES)
   return seal(key, value)

@@ -24,7 +24,7 @@ export class LevelDerivedDatabase implements DerivedDatabase {
   open(): Promise<KeyValue> {
     return this.#inTurn(async () => {
       const folder = this.#folder
-      // Remove the clean-shutdown marker, so that the tables are always verified. Nothing else would reveal a missing row.
+      // Remove the clean-shutdown marker, so that opening always verifies LevelDB's files. Rows lost to corruption would go unnoticed.
       await rm(join(folder, CLOSED), { force: true })
       const { database } = await openLevelIndex(folder, { mustExist: await exists(folder), warn: this.#warn })
       this.#database = database

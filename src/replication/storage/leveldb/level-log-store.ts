@@ -80,14 +80,14 @@ async function openFiles(
     throw new DamagedStoreError(`${folder}: the journal is missing, although store.json exists.`)
   }
   const indexFolder = join(folder, 'index')
-  // Either store.json or the index, which is created after the journal, shows an existing store. It must not get a new journal.
+  // The store already exists if there is a store.json, or an index beside the journal. LevelDB must then not create an empty journal.
   const isFormatted = hasFile || (hasJournal && (await exists(indexFolder)))
   // Read the logs of both databases before changing anything, because the index can prove that the journal lost its newest records.
   for (const database of [journalFolder, indexFolder]) await preloadLogs(database)
   await makeFolder(folder)
   const broken = isFormatted ? await guard.begin() : undefined
   if (broken !== undefined) throw new DamagedStoreError(`The journal in ${folder} is broken: ${broken}.`)
-  // List the tables to check for truncation. LevelDB deletes obsolete ones when it opens, so any that remain are in use.
+  // List LevelDB's table files, to check them for truncation after opening. Opening deletes obsolete ones, so those left are in use.
   const tables = isFormatted ? await tablesIn(journalFolder) : []
   const journal = await openDatabase(folder, journalFolder, {
     ...JOURNAL,

@@ -111,7 +111,7 @@ async function recoverOnce(
   return { groups, lastLsn, lastGroupLsn, floor, deleted: replay.deleted }
 }
 
-/** The highest LSN that the index has seen. If such a record is missing, its entries are damaged, but it is not a lost write. */
+/** The highest LSN that the index has seen. A journal record missing up to there counts as damaged entries, not as a lost write. */
 function lastSeenOf(index: LogIndex, deleted: ReadonlyMap<GroupId, DeletedRow>): number {
   let last = 0
   for (const { lastLsn } of index.groups.values()) last = Math.max(last, lastLsn)

@@ -39,7 +39,7 @@ export class Replay {
     this.deleted = new Map(found.deleted)
   }
 
-  /** Replays the journal. Throws unless it reaches `lastLsn`, from a reverse scan: a corrupt key may show in only one direction. */
+  /** Replays the journal. Throws if it does not end at `lastLsn`, which a backward scan found: a corrupt key can make the two differ. */
   async run(journal: KeyValue, lastLsn: number): Promise<void> {
     const from = recordKey(this.#found.trusted.lsn + 1)
     const { below } = tagRange(JOURNAL_TAG.RECORD, JOURNAL_TAG.RECORD + 1)
@@ -108,7 +108,10 @@ export class Replay {
     this.#index.recordPersist(record.group, record.firstLsn, persist)
   }
 
-  /** Throws if the record does not continue its group's log. Skipped if earlier records may be collected, or the log's end is unknown. */
+  /**
+   * Throws if the record does not continue its group's log. Skipped if the log's end is unknown, and during an index rebuild, where garbage
+   * collection may have left gaps in the journal.
+   */
   #checkFollows(lsn: number, record: PersistRecord): void {
     const log = this.#index.groups.get(record.group)
     if (this.#found.isRebuilt || log === undefined || log.isAhead) return

@@ -52,7 +52,7 @@ function appliedOf({ slot, nextOffset, lastAppendedAtMs, logBytes }: AppliedRow)
   return { slot, nextOffset, lastAppendedAtMs, logBytes }
 }
 
-/** Deletes the offset-to-slot rows that a replay will write again. It may split them differently, and old and new must not mix. */
+/** Deletes the offset-to-slot rows above the applied offset. Reapplying the log writes them again, perhaps with other boundaries. */
 async function dropLocations(index: LogIndex, { group, applied }: GroupLog): Promise<void> {
   const { below } = groupRange(INDEX_TAG.LOCATION, group)
   const range = { from: locationKey(group, applied.nextOffset), below, countMax: PAGE_COUNT }

@@ -5,7 +5,7 @@ import { FENCED_FILE } from '../notes.ts'
 import { DataFolderError } from '../storage-errors.ts'
 
 const PREFIX = 'damaged-'
-/** The files to move besides the journal and store.json. One of them may be the only evidence that the journal must not be used. */
+/** The files that move with a damaged store, besides the journal and store.json. Some, like the fence marker, prove it unusable. */
 const OTHER_FILES = ['index', 'index-damaged', 'keys', 'clean.json', 'short-runs.json', FENCED_FILE]
 
 /**
@@ -28,7 +28,10 @@ export async function setStoreAside(folder: string, storeId: string): Promise<st
   return name
 }
 
-/** Deletes the saved copy of a damaged index. Throws DataFolderError if a whole damaged store was saved, as its data may be unique. */
+/**
+ * Deletes a damaged index that was kept for inspection. Throws DataFolderError if a whole damaged store was kept, because that may hold the
+ * only copy of some data.
+ */
 export async function clearSetAside(folder: string): Promise<void> {
   await rm(join(folder, 'index-damaged'), { recursive: true, force: true })
   const store = (await readdir(folder)).find((name) => name.startsWith(PREFIX))

@@ -110,7 +110,8 @@ export class FlushReader {
     this.#chunks.unshift(header)
     this.#available += LENGTH_BYTES
     if (this.#used > 0) {
-      // Only the first chunk may be partly consumed, so trim the one that is now second.
+      // The length header was put back in front of a partly read chunk. Cut off that chunk's read bytes, because `#used` applies only to
+      // the first chunk.
       const second = this.#chunks[1]
       invariant(second !== undefined, 'The partly consumed chunk exists.')
       this.#chunks[1] = second.subarray(this.#used)

@@ -152,7 +152,8 @@ export class IncomingLane {
   }
 
   /**
-   * Closes the lane if a response does not fit. A lost response must never look like a request that was not executed.
+   * Queues a response. If the queue is full, closes the lane instead of dropping the response, so that the peer treats the outcome of its
+   * requests as unknown.
    */
   #reply(frame: EncodedFrame): void {
     if (this.#hasEnded) return

@@ -203,7 +203,7 @@ export class SilenceWatch {
   /** Call it periodically. On 'probe', send an empty batch of frames to get a keepalive back. On 'lost', reconnect. */
   check(nowMs: number, heardAtMs: number): 'probe' | 'lost' | undefined {
     if (this.#probedAtMs > heardAtMs) return nowMs - this.#probedAtMs >= SILENCE_MS_MAX ? 'lost' : undefined
-    // Wait longer than the peer's keepalive interval, so that its rate limit does not suppress the response.
+    // Wait two keepalive intervals before probing a lane in use. The peer sends at most one per interval, so it might not answer sooner.
     const quietMsMax = this.#isUsed ? 2 * KEEPALIVE_MS : QUIET_MS_MAX
     if (nowMs - heardAtMs < quietMsMax) return undefined
     this.#isUsed = false
