@@ -33,9 +33,11 @@ export function brokerProcess(
     '--disable-proto=delete',
     // Limits V8's young generation, which is two semi-spaces. V8 would round a size up to a power of two.
     `--max-semi-space-size=${Math.min(16, 2 ** Math.floor(Math.log2(Math.max(2, budgetMib / 128))))}`,
-    // V8 runs a full collection when the heap has grown by this percentage, and record buffers count as growth. With V8's own
-    // percentage, followers spent a third of their CPU time on these collections.
-    `--heap-growing-percent=${Math.min(200, Math.floor(budgetMib / 5))}`,
+    // V8 runs no full collection below this size. Record buffers count too, so with a small heap and without this minimum, followers
+    // spent a third of their CPU time on full collections.
+    `--initial-old-space-size=${Math.min(200, Math.floor(budgetMib / 10))}`,
+    // A larger heap is collected whenever it has grown by this much. V8's own limit of 300 % would let garbage exceed the budget.
+    '--heap-growing-percent=25',
     ...(heapMib < NODE_HEAP_MIB_MIN ? [`--max-old-space-size=${heapMib}`] : []),
   ]
   const missing = flags.filter((flag) => !isGiven(flag, given))

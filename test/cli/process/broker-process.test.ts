@@ -14,7 +14,7 @@ test('a second pass adds nothing, so a broker restarts itself only once', () => 
 
 test("the user's own values take precedence", () => {
   const env = { NODE_OPTIONS: '--max_old_space_size=64 --max-semi-space-size=1', MALLOC_ARENA_MAX: '8' }
-  const execArgv = ['--disable-proto=throw', '--heap-growing-percent=5']
+  const execArgv = ['--disable-proto=throw', '--heap-growing-percent=5', '--initial-old-space-size=9']
   assert.deepEqual(brokerProcess({ execArgv, env }, 160 * MIB, 200 * MIB), {
     execArgv,
     env: { ...env, UV_THREADPOOL_SIZE: '8' },
@@ -24,13 +24,13 @@ test("the user's own values take precedence", () => {
 test('a smaller budget leaves less memory to garbage', () => {
   const flagsFor = (mib: number) =>
     brokerProcess(NOTHING, mib * MIB, Infinity)
-      .execArgv.slice(1)
+      .execArgv.slice(1, 3)
       .join(' ')
   assert.deepEqual([128, 400, 1_024, 8_192].map(flagsFor), [
-    '--max-semi-space-size=2 --heap-growing-percent=25',
-    '--max-semi-space-size=2 --heap-growing-percent=80',
-    '--max-semi-space-size=8 --heap-growing-percent=200',
-    '--max-semi-space-size=16 --heap-growing-percent=200',
+    '--max-semi-space-size=2 --initial-old-space-size=12',
+    '--max-semi-space-size=2 --initial-old-space-size=40',
+    '--max-semi-space-size=8 --initial-old-space-size=102',
+    '--max-semi-space-size=16 --initial-old-space-size=200',
   ])
 })
 
