@@ -1,4 +1,8 @@
-import { ADMIN_APIS } from './admin/index.ts'
+import { CONFIG_APIS } from './admin/configs.ts'
+import { REPLICA_APIS } from './admin/replicas.ts'
+import { SECURITY_APIS } from './admin/security.ts'
+import { STATUS_APIS } from './admin/status.ts'
+import { TOPIC_APIS } from './admin/topics.ts'
 import { apiVersions } from './cluster/api-versions.ts'
 import { METADATA_APIS } from './cluster/metadata.ts'
 import { CLASSIC_APIS } from './groups/classic.ts'
@@ -7,10 +11,15 @@ import { GROUP_ADMIN_APIS } from './groups/group-admin.ts'
 import { OFFSET_COMMIT_APIS } from './groups/offset-commit.ts'
 import { offsetFetch } from './groups/offset-fetch.ts'
 import type { KafkaApi } from './handler.ts'
+import { fetchRecords } from './records/fetch.ts'
+import { deleteRecords, listOffsets, offsetForLeaderEpoch } from './records/log-offsets.ts'
+import { produceRecords } from './records/produce.ts'
 import { SASL_APIS } from './sasl/login.ts'
 import { SHARE_APIS } from './share/share-groups.ts'
-import { TRANSACTION_APIS } from './transactions/transaction-apis.ts'
-import { RECORD_APIS } from './records/record-apis.ts'
+import { addOffsetsToTxn, txnOffsetCommit } from './transactions/offsets.ts'
+import { addPartitionsToTxn, describeProducers } from './transactions/partitions.ts'
+import { endTxn, initProducerId } from './transactions/producers.ts'
+import { describeTransactions, listTransactions } from './transactions/reports.ts'
 
 /** Every API that a broker serves. */
 // oxfmt-ignore
@@ -23,8 +32,23 @@ export const KAFKA_APIS: readonly KafkaApi[] = [
   offsetFetch,
   ...CONSUMER_APIS,
   ...SHARE_APIS,
-  ...ADMIN_APIS,
+  ...TOPIC_APIS,
+  ...CONFIG_APIS,
+  ...REPLICA_APIS,
+  ...STATUS_APIS,
+  ...SECURITY_APIS,
   ...SASL_APIS,
-  ...TRANSACTION_APIS,
-  ...RECORD_APIS,
+  initProducerId,
+  addPartitionsToTxn,
+  addOffsetsToTxn,
+  txnOffsetCommit,
+  describeProducers,
+  endTxn,
+  describeTransactions,
+  listTransactions,
+  produceRecords,
+  fetchRecords,
+  listOffsets,
+  offsetForLeaderEpoch,
+  deleteRecords,
 ]

@@ -1,11 +1,13 @@
 import type { SingleBar } from 'cli-progress'
 import { withCommas } from '../../../base/display/words.ts'
 import type { BackupJob, BackupReporter, SkippedItem } from '../../backup/job.ts'
-import { storeAt } from '../../backup/stores/open-store.ts'
+import { FolderStore } from '../../backup/stores/folder-store.ts'
+import { S3Store } from '../../backup/stores/s3-store.ts'
 import type { BackupStore } from '../../backup/stores/store.ts'
 import type { ClusterClient } from '../../client/cluster-client.ts'
 import type { RetryPolicy } from '../../client/retry.ts'
 import { RETRY_SECONDS } from '../../process/arguments.ts'
+import { CommandError, EXIT } from '../../process/errors.ts'
 import type { Output } from '../../process/output.ts'
 import { recordProgressBar } from '../../process/progress-bar.ts'
 import { printable } from '../../process/text.ts'
@@ -95,4 +97,12 @@ export class BackupRun implements BackupReporter {
     this.#bar?.stop()
     this.#bar = undefined
   }
+}
+
+/** Opens a backup target, which is a folder or an s3:// URL. Anything else fails with exit code `usage`. */
+function storeAt(target: string, retry: RetryPolicy): BackupStore {
+  if (target.startsWith('s3://')) return new S3Store(target, retry)
+  // An unset variable of a script, or another kind of URL, must not become a local folder.
+  if (target !== '' && !/^(\w+:\/|s3:)/i.test(target)) return new FolderStore(target)
+  throw new CommandError(EXIT.usage, `'${target}' is neither a folder nor of the form s3://bucket/prefix.`)
 }
