@@ -96,8 +96,7 @@ async function start(
     if (usesAppendTime) records.timestamps.fill(NaN)
     return records
   }
-  const [isCompressed, isIdempotent] = [codec !== 0, producer !== undefined]
-  const batch = await admit({ topic, partition, byteCount, isCompressed, isIdempotent, refusal, unpack })
+  const batch = await admit({ topic, partition, byteCount, isCompressed: codec !== 0, refusal, unpack })
   const idempotency = producer && kafkaIdempotency(producer.id, producer.epoch, producer.seq)
   const outcome = batch
     .append(idempotency, transaction)

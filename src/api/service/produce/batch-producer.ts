@@ -34,7 +34,6 @@ export interface PackedBatch {
   readonly byteCount: number
   /** A compressed batch may expand to as much as `BATCH_BYTES_MAX` when it is unpacked. */
   readonly isCompressed: boolean
-  readonly isIdempotent: boolean
   /** Set if the batch breaks a Kafka topic config. It then fails with this error, unless it is a retry of a batch already stored. */
   readonly refusal: SynodError | undefined
   unpack(): RecordSpans
@@ -89,8 +88,6 @@ export class BatchProducer {
     const attempt = async (): Promise<AdmittedBatch> => {
       const records = await unpackInTurn(request, batch, byteCount)
       const refusal = batch.refusal ?? refusalOf(topic, records)
-      // The batch breaks a topic setting. If it is idempotent, let the log decide: it may have been stored before the setting changed.
-      if (refusal !== undefined && !batch.isIdempotent) throw refusal
       byteCount = memoryOf(records)
       const leave = caller.service.admission.enter(caller.meter.writer, byteCount)
       this.#storingBytes += byteCount
