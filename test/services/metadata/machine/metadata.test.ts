@@ -419,18 +419,21 @@ test('an alter that comes again after another one undoes nothing', () => {
   for (const requestId of ['first', 'second']) assert.deepEqual(run({ ...first, requestId }), repeated)
 })
 
-test('no group and no topic id is ever given twice @scaled', () => {
+test('no group is ever given twice, and no request creates its topic twice @scaled', () => {
   fc.assert(
     fc.property(metadataLogArbitrary, (log) => {
       const metadata = new Metadata()
       const groups = new Set<number>()
-      const topicIds = new Set<string>()
+      const requests = new Set<string>()
       for (const entry of log) {
         for (const event of metadata.apply(entry).events) {
           if (event.kind !== 'partitions-created') continue
           if (event.placements[0]!.partition === 0) {
-            assert.ok(!topicIds.has(event.topic.id))
-            topicIds.add(event.topic.id)
+            // The controller derives a topic's id from its request id. These logs derive it from the name, to make references match.
+            const { requestId } = JSON.parse(Buffer.from(entry.body).toString()) as { requestId: string }
+            const request = `${event.topic.name} ${requestId}`
+            assert.ok(!requests.has(request))
+            requests.add(request)
           }
           for (const { group } of event.placements) {
             assert.ok(!groups.has(group))
