@@ -4,7 +4,7 @@ export const ANONYMOUS_GROUP = 'anonymous'
 export interface Holder {
   /** The caller's API key or issuer, or one name for all anonymous callers. Pools compare these first, as each can have many callers. */
   readonly group: string
-  /** Within the group: the subject of the credentials, or else the client's network. */
+  /** Tells apart the callers that share one API key or issuer: the subject of the credentials, or else the client's network. */
   readonly caller: string
   /** Administrators have reserved capacity in each pool. */
   readonly isAdmin: boolean

@@ -284,7 +284,7 @@ export class Peers {
   }
 }
 
-/** The peers whose view changed, or 'self' if this broker's state changed, which affects every group. */
+/** Compares two results of the failure detector. Returns the peers whose liveness or links differ, or 'self' if this broker's do. */
 export function changedBrokers(before: LinkView | undefined, now: LinkView): ReadonlySet<BrokerId> | 'self' {
   if (before === undefined || !isSameSelf(before, now)) return 'self'
   const changed = new Set<BrokerId>()

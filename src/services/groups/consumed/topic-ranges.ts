@@ -33,7 +33,7 @@ export class TopicRanges {
   /** By partition. Undefined if no replica has replied. */
   readonly #reported: (ReplicaRange | undefined)[] = []
   readonly #compactions = new Map<number, Compaction>()
-  /** By partition, the offset below which transactions left gaps. Unlike compaction, they never remove a record that a group has seen. */
+  /** By partition, the offset after the last gap that a transaction left. Below it, a group must read the log to learn which records exist. */
   readonly #appendedGaps: number[] = []
   readonly #listeners = new Set<() => void>()
   readonly #watches = new Map<AbortController, Placements>()
