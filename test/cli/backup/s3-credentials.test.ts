@@ -60,4 +60,6 @@ test('requests to S3 are signed with the credentials of a profile or a role @lon
   const none = await list({ AWS_EC2_METADATA_DISABLED: 'true' })
   assert.match(none.err, /needs credentials.*AWS_ACCESS_KEY_ID/s)
   assert.equal(none.code, 64)
+  const mistyped = await list({ AWS_EC2_METADATA_DISABLED: 'true', AWS_PROFILE: 'wrok' })
+  assert.match(mistyped.err, /Check that profile/)
 })

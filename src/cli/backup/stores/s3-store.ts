@@ -90,7 +90,10 @@ export class S3Store implements BackupStore {
     const credentials = await this.#provider().catch((cause: unknown) => {
       const message = `${this.target} needs credentials: ${printable(reasonOf(cause)).replace(/\.$/, '')}.`
       throw new CommandError(this.#hadCredentials ? EXIT.tryAgain : EXIT.usage, message, {
-        hint: 'Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE, or give this machine a role.',
+        hint:
+          variable('AWS_PROFILE') !== undefined
+            ? 'AWS_PROFILE takes precedence over keys. Check that profile in ~/.aws, or unset the variable.'
+            : 'Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE, or give this machine a role.',
         cause,
       })
     })
