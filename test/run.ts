@@ -1,5 +1,4 @@
 // Chooses the test files of a tier, and divides them among processes. docs/internals/testing.md describes the tiers.
-// Usage: node dist/test/run.js [--long] [--concurrency N] [PATH_PREFIX ...]
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { run } from 'node:test'
@@ -39,11 +38,24 @@ const START_ORDER = [
   '',
 ]
 
-const { values: options, positionals } = parseArgs({
-  options: { long: { type: 'boolean' }, concurrency: { type: 'string' } },
-  allowPositionals: true,
-})
-const prefixes = positionals.map((path) => path.replace(/^test\//, ''))
+function exitWithUsage(problem: string): never {
+  console.error(`${problem}\nUsage: npm test -- [--long | PATH_PREFIX ...] [--concurrency N]`)
+  process.exit(2)
+}
+
+function readArguments() {
+  try {
+    return parseArgs({
+      options: { long: { type: 'boolean' }, concurrency: { type: 'string' } },
+      allowPositionals: true,
+    })
+  } catch (error) {
+    return exitWithUsage((error as Error).message)
+  }
+}
+
+const { values: options, positionals } = readArguments()
+const prefixes = positionals.map((path) => path.replace(process.cwd(), '.').replace(/^(?:\.\/)?test\//, ''))
 const tier = prefixes.length > 0 ? undefined : options.long === true ? 'long' : 'quick'
 process.env['TEST_TIER'] = tier ?? ''
 // Tests stay on loopback, and with this variable every process of Node 20 needs more than twice as long to start.
@@ -64,7 +76,7 @@ const names = readdirSync('test', { recursive: true, encoding: 'utf8' })
   .filter((name) => name.endsWith('.test.ts') && !name.includes('node_modules') && isSelected(name))
   .toSorted((a, b) => rank(a) - rank(b) || a.localeCompare(b))
 const unmatched = prefixes.find((prefix) => !names.some((name) => name.startsWith(prefix)))
-if (unmatched !== undefined) throw new Error(`No test file starts with test/${unmatched}.`)
+if (unmatched !== undefined) exitWithUsage(`No test file starts with test/${unmatched}.`)
 
 const filesByProcess = new Map<string, string[]>(SHARED_PROCESSES.map(([name]) => [name, []]))
 for (const name of names) {

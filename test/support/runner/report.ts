@@ -1,5 +1,8 @@
+import { existsSync, readFileSync } from 'node:fs'
+import { SourceMap, type SourceMapPayload } from 'node:module'
 import type { TestEvent } from 'node:test/reporters'
 import { inspect } from 'node:util'
+import { transformSync } from 'esbuild'
 import colors from 'picocolors'
 
 /** A terminal redraws one line of progress. A log gets a new one only if nothing else has been printed for a while. */
@@ -29,7 +32,7 @@ export class Report {
   /** Reports the events of one process until it has ended. */
   async follow(name: string, events: AsyncIterable<TestEvent>): Promise<void> {
     const startMs = performance.now()
-    let [output, testCount, hasFailed] = ['', 0, false]
+    let [output, testCount, failedCount] = ['', 0, 0]
     for await (const event of events) {
       if (event.type === 'test:stdout' || event.type === 'test:stderr') output += event.data.message
       // Only the runner's own totals have no file.
@@ -38,16 +41,18 @@ export class Report {
         if (this.#options.listsEachTest) this.#print(colors.dim(`    ${event.data.message}`))
       } else if (event.type === 'test:fail') {
         this.#failed(event, name, output)
-        ;[output, hasFailed] = ['', true]
+        output = ''
+        failedCount++
       } else if (event.type === 'test:pass' && event.data.details.type !== 'suite') {
         this.#passed(event)
         testCount++
       }
     }
     this.#endedCount++
-    const mark = hasFailed ? colors.red('✖') : colors.green('✔')
+    const mark = failedCount > 0 ? colors.red('✖') : colors.green('✔')
     const figures = `${String(testCount).padStart(5)} passed ${secondsSince(startMs).padStart(7)}`
-    this.#print(`${mark} ${name.padEnd(46)}${colors.dim(figures)}`)
+    const failed = failedCount > 0 ? colors.red(`  ${failedCount} failed`) : ''
+    this.#print(`${mark} ${name.padEnd(46)}${colors.dim(figures)}${failed}`)
   }
 
   /** Returns whether all tests have passed. */
@@ -73,7 +78,9 @@ export class Report {
     const lines = output.trimEnd().split('\n').slice(-OUTPUT_LINES_MAX).join('\n')
     const printed = lines === '' ? '' : `\nIts process had printed:\n${colors.dim(lines)}`
     this.#print(`  ${title}`)
-    this.#failures.push(`${title}\n${inspect(details.error.cause ?? details.error)}${printed}`)
+    this.#failures.push(
+      `${title}\n${withSourceLines(inspect(details.error.cause ?? details.error))}${printed}`,
+    )
   }
 
   #totals(): string {
@@ -91,6 +98,29 @@ export class Report {
     process.stdout.write(text + end)
     this.#progress.refresh()
   }
+}
+
+/** Points stack frames at the TypeScript sources. Only failures pay for this, whereas source maps in the build would slow every test. */
+function withSourceLines(text: string): string {
+  const { compilerOptions } = JSON.parse(readFileSync('tsconfig.json', 'utf8'))
+  const options = {
+    loader: 'ts',
+    sourcemap: true,
+    target: compilerOptions.target,
+    tsconfigRaw: { compilerOptions },
+  } as const
+  return text.replaceAll(
+    /file:\S*\/dist\/(\S+)\.js:(\d+):(\d+)/g,
+    (frame, path: string, line: string, column: string) => {
+      if (!existsSync(`${path}.ts`)) return frame
+      const { map } = transformSync(readFileSync(`${path}.ts`, 'utf8'), options)
+      const entry = new SourceMap(JSON.parse(map) as SourceMapPayload).findEntry(
+        Number(line) - 1,
+        Number(column) - 1,
+      )
+      return 'originalLine' in entry ? `${path}.ts:${entry.originalLine + 1}` : frame
+    },
+  )
 }
 
 function secondsSince(startMs: number): string {
