@@ -152,6 +152,8 @@ export class Gateway {
     server.on('checkExpectation', (request, response) => this.#take(request, response, false))
     server.on('clientError', (error, socket) => handleConnectionError(error, socket, errorParts))
     server.on('upgrade', (request: IncomingMessage, socket: Socket, head: Buffer) => {
+      // If the request has an unfinished body, some versions of Node pass a stream of their own, which no WebSocket can use.
+      if (socket !== request.socket) return void request.socket.destroy()
       // Marking the socket keeps HTTP errors from being written to it.
       if (socket.destroyed || !this.#connections.markBroken(socket)) return void socket.destroy()
       // A WebSocket paces its own frames, so it uses the socket directly.
@@ -165,6 +167,8 @@ export class Gateway {
   #takesUpgrade(request: IncomingMessage): boolean {
     return (
       request.headers.upgrade?.toLowerCase() === 'websocket' &&
+      // Node hides the headers beyond its limit, and one of them could announce a body.
+      request.rawHeaders.length <= 2 * REQUEST_HEADERS_MAX &&
       !hasBody(request) &&
       this.#connections.pendingOn(request.socket).length === 0
     )

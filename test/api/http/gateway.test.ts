@@ -48,6 +48,9 @@ test('headers that are too large, too many or too slow are rejected @long', asyn
   const lines = (count: number) => Array.from({ length: count }, (_, index) => `H${index}: x\r\n`).join('')
   const many = await answerTo(t, port, `${LIVEZ}${lines(63)}\r\n`)
   assert.equal(problemOf(many).code, 'headers-too-large')
+  const handshake = 'GET /v1/ws HTTP/1.1\r\nHost: x\r\nConnection: upgrade, close\r\nUpgrade: websocket\r\n'
+  const hiddenBody = await answerTo(t, port, `${handshake}${lines(70)}Content-Length: 1\r\n\r\nx`)
+  assert.equal(problemOf(hiddenBody).code, 'headers-too-large')
   const enough = await answerTo(t, port, `${LIVEZ}${lines(62)}\r\n`)
   assert.ok(enough.startsWith('HTTP/1.1 200'))
   assert.equal((await fetch(`${url}/livez`)).status, 200)
