@@ -284,7 +284,7 @@ export class Peers {
   }
 }
 
-/** Compares two results of the failure detector. Returns the peers whose liveness or links differ, or 'self' if this broker's do. */
+/** Compares two results of the failure detector. Returns the peers whose status or links differ, or 'self' if this broker's status does. */
 export function changedBrokers(before: LinkView | undefined, now: LinkView): ReadonlySet<BrokerId> | 'self' {
   if (before === undefined || !isSameSelf(before, now)) return 'self'
   const changed = new Set<BrokerId>()

@@ -40,7 +40,7 @@ test('requests to S3 are signed with the credentials of a profile or a role @lon
   writeFileSync(file, '[work]\naws_access_key_id=profile\naws_secret_access_key=s\naws_session_token=t\n')
   const inherited = Object.keys(process.env).filter((name) => name.startsWith('AWS_'))
   const list = (variables: Record<string, string>) =>
-    runSynod(['backup', 'list', 's3://bucket'], {
+    runSynod(['backup', 'list', 's3://bucket', '--retry-seconds', '0'], {
       ...Object.fromEntries(inherited.map((name) => [name, ''])),
       HOME: home,
       AWS_ENDPOINT_URL: url,
@@ -48,15 +48,18 @@ test('requests to S3 are signed with the credentials of a profile or a role @lon
       ...variables,
     })
 
+  const pod = { AWS_WEB_IDENTITY_TOKEN_FILE: file, AWS_ROLE_ARN: 'arn:aws:iam::1:role/saver' }
   for (const [source, variables] of Object.entries({
     profile: { AWS_PROFILE: 'work', AWS_SHARED_CREDENTIALS_FILE: file },
-    pod: { AWS_WEB_IDENTITY_TOKEN_FILE: file, AWS_ROLE_ARN: 'arn:aws:iam::1:role/saver' },
+    pod,
     container: { AWS_CONTAINER_CREDENTIALS_FULL_URI: `${url}/container` },
     machine: {},
   })) {
     const { err } = await list(variables)
     assert.equal(signer, `${source},t`, err)
   }
+  const outage = await list({ ...pod, AWS_ENDPOINT_URL_STS: 'http://127.0.0.1:1' })
+  assert.equal(outage.code, 75, outage.err)
   const none = await list({ AWS_EC2_METADATA_DISABLED: 'true' })
   assert.match(none.err, /needs credentials.*AWS_ACCESS_KEY_ID/s)
   assert.equal(none.code, 64)

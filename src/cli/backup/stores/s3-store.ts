@@ -87,16 +87,23 @@ export class S3Store implements BackupStore {
     // Amazon's SDK is large, so only commands that use S3 load it.
     const sdk = await import('@aws-sdk/credential-provider-node')
     this.#provider ??= sdk.defaultProvider({ clientConfig: { region } })
-    const credentials = await this.#provider().catch((cause: unknown) => {
-      const message = `${this.target} needs credentials: ${printable(reasonOf(cause)).replace(/\.$/, '')}.`
-      throw new CommandError(this.#hadCredentials ? EXIT.tryAgain : EXIT.usage, message, {
-        hint:
-          variable('AWS_PROFILE') !== undefined
-            ? 'AWS_PROFILE takes precedence over keys. Check that profile in ~/.aws, or unset the variable.'
-            : 'Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE, or give this machine a role.',
-        cause,
-      })
-    })
+    const credentials = await this.#provider().catch(
+      (cause: Error & { syscall?: string; $fault?: string }) => {
+        const isOutage =
+          cause.name === 'TimeoutError' ||
+          cause.$fault === 'server' ||
+          /^(?:connect|getaddrinfo)$/.test(cause.syscall ?? '')
+        const message = `${this.target} needs credentials: ${printable(reasonOf(cause)).replace(/\.$/, '')}.`
+        if (isOutage || this.#hadCredentials) throw new CommandError(EXIT.tryAgain, message, { cause })
+        throw new CommandError(EXIT.usage, message, {
+          hint:
+            variable('AWS_PROFILE') !== undefined
+              ? 'AWS_PROFILE takes precedence over keys. Check that profile in ~/.aws, or unset the variable.'
+              : 'Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE, or give this machine a role.',
+          cause,
+        })
+      },
+    )
     this.#hadCredentials = true
     return new AwsClient({ ...credentials, region, service: 's3' })
   }
