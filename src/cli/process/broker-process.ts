@@ -61,12 +61,12 @@ export function restartAsBrokerProcess(budgetBytes: number): void {
     execArgv.length === process.execArgv.length && Object.keys(VARIABLES).every((name) => name in process.env)
   // A process that was started with `fork` does not restart, because it would lose the channel to its parent.
   if (isComplete || process.platform === 'win32' || process.channel !== undefined) return
-  // A restart would close inherited descriptors, and Node's permission model forbids it.
+  // A restart would close inherited descriptors, from which settings may come.
   const settings = [
     ...process.argv,
     ...Object.entries(env).flatMap(([name, value]) => (name.startsWith('SYNOD_') ? [value] : [])),
   ]
-  if (/\/(?:dev|proc\/self)\/(?:fd|stdin)/.test(settings.join()) || isGiven('--permission', process)) return
+  if (/\/(?:dev|proc\/self)\/(?:fd|stdin)/.test(settings.join())) return
   const args = [process.execPath, ...execArgv, ...process.argv.slice(1)]
   ;(process as Replaceable).execve?.(process.execPath, args, env)
 }

@@ -25,7 +25,9 @@ const RESPONSES: Readonly<Record<string, string>> = {
 
 test('requests to S3 are signed with the credentials of a profile or a role @long', async (t) => {
   let signer = ''
+  let failuresLeft = 0
   const server = createServer(({ url = '', headers }, response) => {
+    if (failuresLeft-- > 0) return void response.writeHead(503).end()
     signer = [
       /Credential=(\w+)/.exec(headers.authorization ?? '')?.[1],
       headers['x-amz-security-token'],
@@ -40,7 +42,7 @@ test('requests to S3 are signed with the credentials of a profile or a role @lon
   writeFileSync(file, '[work]\naws_access_key_id=profile\naws_secret_access_key=s\naws_session_token=t\n')
   const inherited = Object.keys(process.env).filter((name) => name.startsWith('AWS_'))
   const list = (variables: Record<string, string>) =>
-    runSynod(['backup', 'list', 's3://bucket', '--retry-seconds', '0'], {
+    runSynod(['backup', 'list', 's3://bucket'], {
       ...Object.fromEntries(inherited.map((name) => [name, ''])),
       HOME: home,
       AWS_ENDPOINT_URL: url,
@@ -58,8 +60,10 @@ test('requests to S3 are signed with the credentials of a profile or a role @lon
     const { err } = await list(variables)
     assert.equal(signer, `${source},t`, err)
   }
-  const outage = await list({ ...pod, AWS_ENDPOINT_URL_STS: 'http://127.0.0.1:1' })
-  assert.equal(outage.code, 75, outage.err)
+  // Amazon's SDK gives up after three attempts.
+  failuresLeft = 3
+  const { err } = await list(pod)
+  assert.equal(signer, 'pod,t', err)
   const none = await list({ AWS_EC2_METADATA_DISABLED: 'true' })
   assert.match(none.err, /needs credentials.*AWS_ACCESS_KEY_ID/s)
   assert.equal(none.code, 64)

@@ -88,10 +88,10 @@ export class S3Store implements BackupStore {
     const sdk = await import('@aws-sdk/credential-provider-node')
     this.#provider ??= sdk.defaultProvider({ clientConfig: { region } })
     const credentials = await this.#provider().catch(
-      (cause: Error & { syscall?: string; $fault?: string }) => {
+      (cause: Error & { syscall?: string; $metadata?: { httpStatusCode?: number } }) => {
         const isOutage =
           cause.name === 'TimeoutError' ||
-          cause.$fault === 'server' ||
+          (cause.$metadata?.httpStatusCode ?? 0) >= 500 ||
           /^(?:connect|getaddrinfo)$/.test(cause.syscall ?? '')
         const message = `${this.target} needs credentials: ${printable(reasonOf(cause)).replace(/\.$/, '')}.`
         if (isOutage || this.#hadCredentials) throw new CommandError(EXIT.tryAgain, message, { cause })
