@@ -4,7 +4,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { checkHistoryFile, HistoryFile } from '../../support/history/history-file.ts'
 import type { Operation, Outcome } from '../../support/history/operation.ts'
 import { Random } from '../../support/random.ts'
-import { eventually } from '../../support/eventually.ts'
+import { eventually, within } from '../../support/eventually.ts'
 import { ChaosCluster } from './chaos-cluster.ts'
 import { startProducers, startReaders } from './load/clients.ts'
 import { DamagedDisks } from './disk/damaged-disks.ts'
@@ -164,6 +164,12 @@ class ChaosRun {
     let finishing: Promise<ChaosReport['meetings']> | undefined
     let groups: ChaosReport['groups']
     try {
+      // On a busy machine, the faults of a short run may leave no time in which a request succeeds.
+      await within(HEAL_MS_MAX, () => {
+        const working = [...this.#operations.values()].filter(({ ok }) => ok > 0)
+        if (!trimmer.hasTrimmed || working.length < producers.length)
+          throw new Error('A producer or the trimmer fails without any fault.')
+      })
       await this.#inject(groupLoad)
       groupLoad?.endFaults()
       finishing = workload?.finish()

@@ -96,6 +96,10 @@ export class Trimmer {
     this.#truth.reported(this.#topic, partition, logStart)
   }
 
+  get hasTrimmed(): boolean {
+    return this.#counts.done > 0
+  }
+
   async stop(): Promise<void> {
     this.#isStopping = true
     await this.#done
