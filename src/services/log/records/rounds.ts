@@ -144,7 +144,7 @@ export class Rounds {
         return this.#activate(step)
       case 'free':
         // A step cannot free entries that follow it.
-        if (step.throughSlot >= at.slot) return
+        if (step.throughSlot > at.slot) return
         this.#state.set({ ...state, freeThrough: Math.max(state.freeThrough, step.throughSlot) })
     }
   }

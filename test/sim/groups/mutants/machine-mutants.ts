@@ -14,12 +14,10 @@ const MUTANTS: readonly GroupsMutant[] = [
     about: 'Some acks are confirmed but not stored.',
     rule: 'G1',
     swarm: { styles: ['queue'] },
-    install: wrapping(
-      QueueRecords,
-      'settleRecord',
-      (settle) => (group, delivery, id, outcome) =>
-        (outcome.as === 'done' && delivery % 7 === 0) || settle(group, delivery, id, outcome),
-    ),
+    install: wrapping(QueueRecords, 'settle', (settle) => (group, command) => {
+      const rest = command.rest?.as === 'done' ? undefined : command.rest
+      return settle(group, command.delivery % 7 === 0 ? { ...command, ack: undefined, rest } : command)
+    }),
   },
   {
     name: 'release-acks',
