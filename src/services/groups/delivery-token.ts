@@ -3,7 +3,7 @@ import { SynodError } from '../../base/errors.ts'
 import type { GroupId } from '../../base/ids.ts'
 import type { GroupRef } from './port/groups.ts'
 import { GROUP_LIMITS } from './port/settings.ts'
-import type { RecordRun } from './machine/commands.ts'
+import { countInRuns, type RecordRun } from './machine/commands.ts'
 
 /** The contents of a delivery's token. It has all that an ack needs, so it works at any broker, even after the lease expired. */
 export interface DeliveryToken {
@@ -41,8 +41,7 @@ export function decodeToken(ref: GroupRef, token: string): DeliveryToken {
   const runs: RecordRun[] = []
   for (let at = HEAD_BYTES; at < bytes.length; at += RUN_BYTES)
     runs.push([bytes.readUInt16BE(at), bytes.readUIntBE(at + 2, 6), bytes.readUInt16BE(at + 8)])
-  if (runs.reduce((sum, [, , count]) => sum + count, 0) > GROUP_LIMITS.recordsPerDelivery)
-    throw invalid(ref, token)
+  if (countInRuns(runs) > GROUP_LIMITS.recordsPerDelivery) throw invalid(ref, token)
   return { group: bytes.readUIntBE(4, 6), delivery: bytes.readUIntBE(10, 6), runs }
 }
 

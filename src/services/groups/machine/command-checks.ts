@@ -8,7 +8,7 @@ import { GROUP_LIMITS, GROUP_MODES } from '../port/settings.ts'
 import { RECORD_ACTIONS } from '../port/status.ts'
 import { PARTITIONS_PER_TOPIC_MAX } from '../../../base/topic.ts'
 import { SELECTION_LIMITS } from '../../log/port/selection.ts'
-import type { ShardCommand, ShardRefusal, RecordRun } from './commands.ts'
+import { countInRuns, type ShardCommand, type ShardRefusal, type RecordRun } from './commands.ts'
 
 type Check = (value: unknown) => boolean
 type Shape = Readonly<Record<string, Check>>
@@ -89,7 +89,7 @@ const run: Check = (value) =>
 const runs =
   (recordsMax: number): Check =>
   (value) =>
-    list(run)(value) && (value as RecordRun[]).reduce((sum, [, , count]) => sum + count, 0) <= recordsMax
+    list(run)(value) && countInRuns(value as RecordRun[]) <= recordsMax
 
 const groupName = text(GROUP_NAME_BYTES_MAX)
 const kafkaText = text(KAFKA_GROUP_LIMITS.textBytes)

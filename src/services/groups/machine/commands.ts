@@ -18,6 +18,10 @@ import type { KafkaCommand, KafkaResults } from './kafka/commands.ts'
 /** Consecutive records of one partition. */
 export type RecordRun = readonly [partition: number, first: number, count: number]
 
+export function countInRuns(runs: readonly RecordRun[]): number {
+  return runs.reduce((sum, [, , count]) => sum + count, 0)
+}
+
 /** What the coordinator knows about the log of a consumed partition. */
 export interface LogRange {
   readonly partition: number

@@ -1,5 +1,5 @@
 import type { RecordId } from '../port/status.ts'
-import type { Results, SettleCommand } from './commands.ts'
+import { countInRuns, type Results, type SettleCommand } from './commands.ts'
 import type { KeyBacklogs } from './key-backlogs.ts'
 import type { OpenRecord } from './open-records.ts'
 import { backoffMs, expiryDelayMs, expiryOf, isExhausted, failureDelayMs, storedReason } from './policy.ts'
@@ -280,7 +280,7 @@ export class QueueRecords {
   #afterReturns(delivery: Delivery, returnedCount = 0): void {
     const { group, runs } = delivery
     // Most commands settle a whole delivery at once, and then its records need not be looked up again.
-    const isWhole = returnedCount === runs.reduce((sum, [, , count]) => sum + count, 0)
+    const isWhole = returnedCount === countInRuns(runs)
     if (isWhole || this.held(delivery).length === 0) this.#state.removeDelivery(delivery)
     for (const [index] of runs) {
       const partition = group.partitions[index]
