@@ -32,8 +32,10 @@ export class S3Store implements BackupStore {
   /** Caches the credentials, and renews those of a role before they expire. */
   #provider: ReturnType<typeof defaultProvider> | undefined
   #hadCredentials = false
+  /** aws4fetch derives one signing key for each secret and day, and keeps it here. */
+  readonly #signingKeys = new Map<string, ArrayBuffer>()
 
-  /** Fails with exit code `usage` if the URL is malformed or the AWS credentials are missing. */
+  /** Fails with exit code `usage` if the URL is malformed. The first request looks up the credentials. */
   constructor(target: string, retry: RetryPolicy) {
     const [bucket = '', ...folders] = target.slice('s3://'.length).split('/')
     if (!/^\w[\w.-]+$/.test(bucket) || folders.includes('.') || folders.includes('..'))
@@ -87,25 +89,27 @@ export class S3Store implements BackupStore {
     // Amazon's SDK is large, so only commands that use S3 load it.
     const sdk = await import('@aws-sdk/credential-provider-node')
     this.#provider ??= sdk.defaultProvider({ clientConfig: { region } })
-    const credentials = await this.#provider().catch(
-      (cause: Error & { syscall?: string; $metadata?: { httpStatusCode?: number } }) => {
-        const isOutage =
-          cause.name === 'TimeoutError' ||
-          (cause.$metadata?.httpStatusCode ?? 0) >= 500 ||
-          /^(?:connect|getaddrinfo)$/.test(cause.syscall ?? '')
-        const message = `${this.target} needs credentials: ${printable(reasonOf(cause)).replace(/\.$/, '')}.`
-        if (isOutage || this.#hadCredentials) throw new CommandError(EXIT.tryAgain, message, { cause })
-        throw new CommandError(EXIT.usage, message, {
-          hint:
-            variable('AWS_PROFILE') !== undefined
-              ? 'AWS_PROFILE takes precedence over keys. Check that profile in ~/.aws, or unset the variable.'
-              : 'Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE, or give this machine a role.',
-          cause,
-        })
-      },
-    )
+    const credentials = await this.#provider().catch((cause: Error) => this.#failWithoutCredentials(cause))
     this.#hadCredentials = true
-    return new AwsClient({ ...credentials, region, service: 's3' })
+    return new AwsClient({ ...credentials, region, service: 's3', cache: this.#signingKeys })
+  }
+
+  #failWithoutCredentials(
+    cause: Error & { syscall?: string; $metadata?: { httpStatusCode?: number } },
+  ): never {
+    const isOutage =
+      cause.name === 'TimeoutError' ||
+      (cause.$metadata?.httpStatusCode ?? 0) >= 500 ||
+      /^(?:connect|getaddrinfo)$/.test(cause.syscall ?? '')
+    const message = `${this.target} needs credentials: ${printable(reasonOf(cause)).replace(/\.$/, '')}.`
+    if (isOutage || this.#hadCredentials) throw new CommandError(EXIT.tryAgain, message, { cause })
+    throw new CommandError(EXIT.usage, message, {
+      hint:
+        variable('AWS_PROFILE') !== undefined
+          ? 'AWS_PROFILE takes precedence over keys. Check that profile in ~/.aws, or unset the variable.'
+          : 'Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE, or give this machine a role.',
+      cause,
+    })
   }
 
   /** The body of the response, or undefined if the object does not exist. */
