@@ -69,7 +69,7 @@ const FOR_NODE = {
   logLevel: 'warning',
 }
 
-/** Amazon's SDK becomes one minified file. Built with the rest, it would be twice as large, and twenty files. */
+/** Amazon's SDK becomes one minified file. The main build would leave it unminified, and split it at each dynamic import. */
 const AWS = { name: '@aws-sdk/credential-provider-node', file: 'aws-credentials.js' }
 const awsBuild = build({
   ...FOR_NODE,

@@ -117,7 +117,7 @@ export class Membership {
   spread(): void {
     const { clusterId } = this.#options.store.identity
     const { configuration } = this.#firstState()
-    // There is no initial configuration to send if this broker joined later, or the voters have changed since.
+    // This broker knows the initial configuration only if it helped to form the cluster and the voters have not changed since.
     if (configuration.number !== FIRST_NUMBER) return
     const voters = configuration.voters.map(({ broker, store }) => ({ broker, store }))
     void spreadConfiguration({ clusterId, voters }, this.#calls())

@@ -40,7 +40,7 @@ export function missingQuorumReason({ self, configuration, leader, isVoter, view
 }
 
 /**
- * Why this broker cannot store records, if it cannot, judged by its links to peers and by their disks. A missing controller is no reason:
+ * Explains why this broker cannot store records, based on its links to peers and on their disks. The check ignores a missing controller:
  * writes continue during its election, and a load balancer would otherwise drop all brokers at once.
  */
 export function writeBlocker({

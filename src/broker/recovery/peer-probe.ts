@@ -71,7 +71,7 @@ async function helloFrom(
 
 /**
  * Asks the peers whether an unsafe recovery has declared this store lost. A peer that reaches a controller knows of every recovery, so
- * after its reply there is no need to wait for peers that are down.
+ * once it has replied, this broker stops waiting for peers that are down.
  */
 export function isGivenUp(
   store: StoreId,

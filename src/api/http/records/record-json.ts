@@ -150,7 +150,7 @@ export function withMembers(json: string, members: object): string {
   return `${json.slice(0, -1)},${JSON.stringify(members).slice(1)}`
 }
 
-/** The JSON field `term`, with its leading comma, for a record that a consumer group delivers. Empty if there is no term. */
+/** Encodes the `term` field of a delivered record as JSON, with a leading comma. Returns '' if `term` is undefined. */
 export function termMember(term: string | undefined): string {
   return term === undefined ? '' : `,"term":"${term}"`
 }

@@ -32,7 +32,7 @@ const ESCAPES: Readonly<Record<PageType, (text: string) => string>> = {
 }
 /** Only this many characters of an Accept header are parsed. A browser's has fewer than 200. */
 const ACCEPT_LENGTH_MAX = 1_024
-/** The noun that a 404 message uses for a page below each path, as in "There is no error code 'x'". */
+/** Maps each path prefix to the noun with which a 404 response names the missing page, such as 'error code'. */
 const NOUNS: ReadonlyMap<string, string> = new Map([
   ['/docs', 'page'],
   ['/docs/api', 'operation'],

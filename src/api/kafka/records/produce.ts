@@ -148,7 +148,7 @@ function respond(
     })),
   }))
   if (request.acks !== 0) return { responses }
-  // With acks=0 there is no response, so signal an error by disconnecting, as Kafka does. The producer then refreshes its metadata.
+  // A producer with acks=0 gets no response, so the broker reports an error by disconnecting. The producer then reloads its metadata.
   if (
     responses.some(({ partitionResponses }) => partitionResponses.some((outcome) => 'errorCode' in outcome))
   )

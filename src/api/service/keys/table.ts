@@ -97,7 +97,7 @@ function positionOf(token: string, topic: Topic): TablePosition {
   try {
     if (cursor !== undefined) requireHistory(topic, cursor)
   } catch (error) {
-    // Replace the hint with advice to start over: the rest of this snapshot is gone, so there is no position to continue from.
+    // The rest of this snapshot is gone, so the client cannot resume. The new hint tells it to start over.
     if (!hasCode(error, 'history-lost') && !hasCode(error, 'topic-deleted')) throw error
     throw new SynodError(error.code, error.message, { hint })
   }

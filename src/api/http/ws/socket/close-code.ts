@@ -39,7 +39,7 @@ export const CLOSE_REASONS: Readonly<Record<keyof typeof CLOSE_CODE, string>> = 
   ENDED: 'a simple subscription failed permanently: do not repeat the same request',
 }
 
-/** Whether the error suggests that this broker cannot reach a majority: there is no leader, or its replica stays behind. */
+/** Whether the error suggests that this broker cannot reach a majority: it finds no leader, or its replica cannot catch up. */
 export function findsNoQuorum(error: unknown): boolean {
   return isLeaderless(error) || (error instanceof SynodError && error.code === 'replica-behind')
 }
