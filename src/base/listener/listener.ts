@@ -9,6 +9,7 @@ import { PacedSocket, socketOf } from './paced-socket.ts'
 import { disconnect } from './raw-socket.ts'
 import { ReadPace } from './read-pace.ts'
 import { TlsFront, type TlsFrontOptions } from './tls-front.ts'
+import { TlsRecordPace } from './tls-record-pace.ts'
 
 /** Passes a connection to the HTTP server, with the input that was read from it and not used. */
 export type ServeHttp = (unused: readonly Buffer[]) => void
@@ -56,6 +57,7 @@ export class Listener {
   readonly #tcp: Server
   readonly #front: TlsFront | undefined
   readonly #pace = new ReadPace()
+  readonly #recordPace = new TlsRecordPace()
   readonly #claims = new WeakMap<Socket, Claim>()
   /** Connections that another process accepted. The TCP server does not count them. */
   readonly #adopted = new Set<Socket>()
@@ -105,6 +107,7 @@ export class Listener {
     const claim = this.claimOf(socket)
     let paced: PacedSocket | undefined
     claim.unpin(() => disconnect(paced ?? socket))
+    if ('encrypted' in socket) this.#recordPace.watch(socket, claim)
     const serveHttp = (http: HttpServer, unused?: readonly Buffer[]): void => {
       paced = new PacedSocket(socket, claim, this.#pace, unused)
       http.emit('connection', paced)

@@ -5,6 +5,8 @@ import { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import type { Server as TlsServer } from 'node:tls'
 
+const observers = new WeakMap<Duplex, (chunk: Buffer) => void>()
+
 function expectMember(isPresent: boolean, name: string): asserts isPresent {
   if (isPresent) return
   throw new Error(
@@ -47,15 +49,45 @@ export function queuedBytesOf(socket: Socket): number {
  * until its buffer is full. Returns the function that ends the diversion.
  */
 export function divertInput(socket: Duplex, receive: (chunk: Buffer) => boolean): () => void {
-  const push = Duplex.prototype.push.bind(socket)
   const buffered = socket.read() as Buffer | null
-  socket.push = (chunk: Buffer | null) => (chunk === null ? push(null) : receive(chunk))
+  receiveWith(socket, receive)
   if (buffered !== null) receive(buffered)
-  return () => void (socket.push = push)
+  return () => receiveWith(socket, Duplex.prototype.push.bind(socket))
 }
 
 export function continueInput(socket: Duplex): void {
   Duplex.prototype.push.call(socket, Buffer.alloc(0))
+}
+
+/** Shows each of a socket's reads to `observe`, also while they are diverted. A `data` listener would miss those. */
+export function observeInput(socket: Duplex, observe: (chunk: Buffer) => void): void {
+  observers.set(socket, observe)
+  receiveWith(socket, Duplex.prototype.push.bind(socket))
+}
+
+function receiveWith(socket: Duplex, receive: (chunk: Buffer) => boolean): void {
+  const observe = observers.get(socket)
+  socket.push = (chunk: Buffer | null) => {
+    if (chunk === null) return Duplex.prototype.push.call(socket, null)
+    observe?.(chunk)
+    return receive(chunk)
+  }
+}
+
+/** Leaves a socket's input in the kernel until the returned function is called. After `pause`, the socket would still read ahead. */
+export function suspendInput(socket: Socket): () => void {
+  type Handle = { reading?: boolean; readStart: () => number; readStop?: () => number }
+  const handle = (socket as { _handle?: Handle | null })._handle
+  if (handle === null) return () => {}
+  expectMember(handle?.readStop !== undefined, 'Socket._handle.readStop')
+  const { readStart } = handle
+  handle.readStop()
+  // The socket's user may pause and resume it meanwhile. That only sets `reading`.
+  handle.readStart = () => 0
+  return () => {
+    handle.readStart = readStart
+    if (handle.reading === true && !socket.destroyed) handle.readStart()
+  }
 }
 
 /** Gives bytes to the listeners of a flowing stream at once. `push` may buffer them, and costs a tick for each call. */

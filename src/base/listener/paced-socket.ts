@@ -10,8 +10,6 @@ const FREE_LINES = 40
 const USUAL_LINES_MAX = 256
 /** The parser spends more time on a smaller chunk than the broker spends on its bytes. */
 const SMALL_CHUNK_BYTES = 256
-/** A read below `SMALL_CHUNK_BYTES` counts as at least this many lines. With TLS, a client can make each byte a read of its own. */
-const SMALL_READ_LINES = 8
 /** The size line of a large chunk, and the line break after its content. */
 const CHUNK_FRAMING_BYTES = 10
 /** The memory of an idle connection. */
@@ -171,8 +169,7 @@ export class PacedSocket extends Duplex {
     this.#work = 0
     emitInput(this, bytes)
     if (this.#claim.holder.isAdmin) return
-    const linesMin = bytes.length < SMALL_CHUNK_BYTES ? SMALL_READ_LINES : 0
-    const lineCount = Math.max(linesMin, countLines(bytes, this.#framingBytes / CRLF.length))
+    const lineCount = countLines(bytes, this.#framingBytes / CRLF.length)
     const work = this.#work + Math.max(0, lineCount - this.#freeLines) * PARSER_WORK.line
     this.#freeLines = Math.max(0, this.#freeLines - lineCount)
     if (work > 0) this.#pace.charge(payer, work)

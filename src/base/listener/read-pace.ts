@@ -4,14 +4,14 @@ import type { Holder } from '../pools/holder.ts'
 /** The cost of small input to Node's HTTP parser, in microseconds. A header has one line, and a chunk has two. */
 export const PARSER_WORK = { line: 1, pipelinedRequest: 16 } as const
 /** Each iteration of the event loop pays off this much of a group's debt. */
-const WORK_PER_ITERATION = 1_024
+export const WORK_PER_ITERATION = 1_024
 /** A caller that adds to a larger debt has to wait. */
 const CALLER_DEBT_MAX = 16_384
 /** Above this debt, the whole group waits, because it can have any number of callers. */
 const GROUP_DEBT_MAX = 4 * CALLER_DEBT_MAX
 const DEBTORS_MAX = 10_000
 
-/** The excess HTTP parser work of one group of callers. It shrinks with each event loop iteration; paused connections wait for zero. */
+/** The excess parser work of one group of callers. It shrinks with each event loop iteration; paused connections wait for zero. */
 interface Debt {
   work: number
   readonly debtors: Set<string>

@@ -1,4 +1,5 @@
 // listener.test.ts covers `respondAfterHalfClose` and `queuedBytesOf`. read-pace.test.ts covers `resetSocket` and `emitInput`.
+// tls-record-pace.test.ts covers `observeInput` and `suspendInput`.
 import assert from 'node:assert/strict'
 import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'

@@ -217,12 +217,3 @@ test('an ordinary request is not charged, and neither are the lines of a large b
   assert.match(await answerOf(client), /length 7680$/)
   assert.equal(charge.mock.callCount(), 0)
 })
-
-test('tiny TLS records are charged, although they hold no line', async (t) => {
-  const charge = t.mock.method(ReadPace.prototype, 'charge')
-  const client = (await open(t, { isEncrypted: true })).dial()
-  for (const text of ['POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 20\r\n\r\n', ...upTo(20).map(() => 'x')])
-    await new Promise((resolve) => client.write(text, resolve))
-  assert.match(await answerOf(client), /length 20$/)
-  assert.ok(charge.mock.callCount() > 0)
-})
