@@ -164,17 +164,12 @@ class ChaosRun {
     let finishing: Promise<ChaosReport['meetings']> | undefined
     let groups: ChaosReport['groups']
     try {
-      // On a busy machine, the faults of a short run may leave no time in which a request succeeds.
-      await within(HEAL_MS_MAX, () => {
-        const working = [...this.#operations.values()].filter(({ ok }) => ok > 0)
-        if (!trimmer.hasTrimmed || working.length < producers.length)
-          throw new Error('A producer or the trimmer fails without any fault.')
-      })
       await this.#inject(groupLoad)
       groupLoad?.endFaults()
       finishing = workload?.finish()
-      await Promise.all([trimmer, ...producers].map((each) => each.stop()))
       await this.#untilWell(operator)
+      await this.#untilWorking(trimmer, producers.length)
+      await Promise.all([trimmer, ...producers].map((each) => each.stop()))
       await finishing
       await disableRetention(urls, TOPIC).catch((error: unknown) => this.#wrong(String(error)))
       await this.#settle(readers, { replicas, trimmer })
@@ -250,6 +245,17 @@ class ChaosRun {
     await pause(durationMs)
     await Promise.all(heals.map((heal) => heal()))
     this.#episodes.push({ kinds: faults.map(({ kind }) => kind), startMs, endMs: performance.now() })
+  }
+
+  /** Waits until the trimmer and each producer have succeeded once more. Success before the faults would say nothing about recovery. */
+  async #untilWorking(trimmer: Trimmer, producerCount: number): Promise<void> {
+    const successes = () => [trimmer.doneCount, ...[...this.#operations.values()].map(({ ok }) => ok)]
+    const before = successes()
+    await within(HEAL_MS_MAX, () => {
+      const working = successes().filter((count, index) => count > (before[index] ?? 0))
+      if (working.length <= producerCount)
+        throw new Error('A producer or the trimmer fails after the last fault.')
+    }).catch((error: unknown) => this.#wrong(String(error)))
   }
 
   /** Waits until every damaged disk has recovered. */

@@ -28,10 +28,8 @@ test('keeps all guarantees under crashes, pauses, network partitions and disk lo
     say: (sentence) => t.diagnostic(sentence),
   })
   assert.ok(isClean(report), `${showReport(report)}\n\nThe history is ${report.historyPath}.`)
-  for (const [producer, { ok }] of report.operations) assert.ok(ok > 0, `${producer} stored nothing`)
   assert.ok(report.faults.size >= 4, `${report.faults.size} kinds of fault`)
   assert.ok(report.verdict.seen > 3 * report.verdict.produced.ok, 'every reader reads everything')
-  assert.ok(report.trims.done > 0, 'something is trimmed')
   for (const { name, work } of report.groups) assert.ok(work.records > 0, `group ${name} processed nothing`)
   rmSync(folder, { recursive: true })
 })

@@ -96,8 +96,8 @@ export class Trimmer {
     this.#truth.reported(this.#topic, partition, logStart)
   }
 
-  get hasTrimmed(): boolean {
-    return this.#counts.done > 0
+  get doneCount(): number {
+    return this.#counts.done
   }
 
   async stop(): Promise<void> {
