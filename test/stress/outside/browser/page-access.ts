@@ -24,7 +24,8 @@ const USE_COOKIE = `(async (url) => {
   const opens = (connection) => new Promise((resolve) => {
     connection.onopen = connection.onerror = ({ type }) => { connection.close(); resolve(type === 'open') }
   })
-  await fetch(url + '/v1/topics/feedback/records', { method: 'POST', mode: 'no-cors', credentials: 'include', body: 'by cookie' })
+  // The browser sends this request, but Cross-Origin-Resource-Policy makes it fail afterwards at other origins.
+  await fetch(url + '/v1/topics/feedback/records', { method: 'POST', mode: 'no-cors', credentials: 'include', body: 'by cookie' }).catch(() => {})
   return [
     await fetch(topic, { credentials: 'include' }).then(({ ok }) => ok, () => false),
     await opens(new EventSource(topic + '/events', { withCredentials: true })),

@@ -7,7 +7,7 @@ import re
 import schemathesis
 
 
-@schemathesis.serializer("application/x-ndjson")
+@schemathesis.serializer("application/x-ndjson", "application/vnd.synod.copy")
 def lines_of_json(ctx, value):
     """The bytes themselves: a dictionary would be sent as a form."""
     if isinstance(value, bytes):
@@ -37,6 +37,7 @@ RIGHT_REJECTIONS = re.compile(
             "An erasure takes up to",
             # A schema counts characters, not bytes.
             "is not a valid group name",
+            "The body is larger than",
             "A recovery needs 'lost'",
             # A selection has one validator for all protocols.
             "A key prefix is empty",
@@ -58,11 +59,16 @@ RIGHT_REJECTIONS = re.compile(
             "is not a valid value for 'delay'",
             # Which brokers exist is not a matter of the schema.
             "There is no broker",
+            # Nor is the state of a key, or which topics are internal.
+            r"The key \w+ expired at",
+            "Only a partition of an internal topic can be reset",
+            # The format uri allows any scheme.
+            "expected an https:// or http:// URL",
             # This depends on the group's mode.
             "An ordered group cannot replay",
             # These bodies need one of several fields. Generated clients cannot handle `oneOf` there.
             "needs either 'records' or 'state'",
-            "needs either lists of records or 'all'",
+            "has neither 'delay' nor 'at'",
             "applies only to records that are",
             "does not say what happened to the delivery",
         ]
@@ -75,6 +81,9 @@ def filter_failure(ctx, failure, case, response):
     """Returns False for a response that is right although a check objects to it."""
     kind = type(failure).__name__
     if kind == "AcceptedNegativeData":
+        # HTTP cannot tell a missing body from a text without lines.
+        if case.path.endswith("/lines") and "Missing request body" in failure.message:
+            return False
         # The document says that an optional field that is null counts as omitted.
         return not is_valid_without_nulls(case, failure)
     if response.status_code < 400 or not response.content.startswith(b"{"):
