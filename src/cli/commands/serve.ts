@@ -1,9 +1,8 @@
-import { statSync } from 'node:fs'
 import { Option, type Command } from 'commander'
 import { createLogger } from '../../base/observability/logger.ts'
 import { loadConfig, type BrokerConfig, type ConfigInput } from '../../broker/config/config.ts'
 import { planProcesses, processConfig } from '../../broker/config/processes.ts'
-import { configFields, type ConfigField } from '../../broker/config/schema.ts'
+import { configFields, valueAt, type ConfigField } from '../../broker/config/schema.ts'
 import { listenerUrl } from '../client/probe.ts'
 import { restartAsBrokerProcess } from '../process/broker-process.ts'
 import { asCommandError, EXIT } from '../process/errors.ts'
@@ -82,9 +81,9 @@ function docOf(field: ConfigField): string {
 async function serve(options: ServeOptions, flags: ConfigFlags, output: Output): Promise<void> {
   try {
     const { config, warnings } = loadConfig({ file: options.config, env: process.env, flags })
-    // Re-execute with a broker's Node options, unless --config is a pipe, which the new program could not read a second time.
-    if (options.config === undefined || statSync(options.config).isFile())
-      restartAsBrokerProcess(config.memory.budgetBytes)
+    const named = configFields().map(({ path }) => path.endsWith('File') && valueAt(config, path))
+    const files = [options.config, ...named].filter((file) => typeof file === 'string')
+    restartAsBrokerProcess(config.memory.budgetBytes, files)
     const stopRequested = stopRequest(options.readyJson === true)
     if (options.process !== undefined) {
       const [index = 0, count = 1] = options.process.split('/').map(Number)

@@ -1,4 +1,5 @@
 // The options of Node and of the C library that a broker runs with. Both read them only when the process starts.
+import { existsSync, statSync } from 'node:fs'
 import { memoryLimitBytes } from '../../broker/config/memory.ts'
 
 const MIB = 2 ** 20
@@ -53,22 +54,23 @@ type Replaceable = { execve?: (file: string, args: readonly string[], env: Proce
 
 /**
  * Starts this program again with a broker's options, unless it has them. The new program replaces this one and keeps its
- * pid, so service managers and signals still reach the broker. Where Node cannot do that, the broker runs as it is.
+ * pid, so service managers and signals still reach the broker. The broker runs as it is where Node cannot do that, or if the new
+ * program could not read one of the `files`.
  */
-export function restartAsBrokerProcess(budgetBytes: number): void {
+export function restartAsBrokerProcess(budgetBytes: number, files: readonly string[]): void {
   const { execArgv, env } = brokerProcess(process, budgetBytes)
   const isComplete =
     execArgv.length === process.execArgv.length && Object.keys(VARIABLES).every((name) => name in process.env)
   // A process that was started with `fork` does not restart, because it would lose the channel to its parent.
   if (isComplete || process.platform === 'win32' || process.channel !== undefined) return
-  // A restart would close inherited descriptors, from which settings may come.
-  const settings = [
-    ...process.argv,
-    ...Object.entries(env).flatMap(([name, value]) => (name.startsWith('SYNOD_') ? [value] : [])),
-  ]
-  if (/\/(?:dev|proc\/self)\/(?:fd|stdin)/.test(settings.join())) return
+  if (!files.every(isReadableAfterRestart)) return
   const args = [process.execPath, ...execArgv, ...process.argv.slice(1)]
   ;(process as Replaceable).execve?.(process.execPath, args, env)
+}
+
+/** A pipe can be read only once, and a restart closes inherited descriptors. */
+function isReadableAfterRestart(file: string): boolean {
+  return !/^\/(?:dev|proc\/self)\/fd\//.test(file) && existsSync(file) && statSync(file).isFile()
 }
 
 /** Has the effect of `--disable-proto=delete` in a process that was started without that flag. */

@@ -17,10 +17,10 @@ interface Serving {
 }
 
 /** Starts `synod serve` from a shell that runs `before` first. Kills it after the test. */
-async function serve(t: TestContext, before = 'true'): Promise<Serving> {
+async function serve(t: TestContext, before = 'true', flags = ''): Promise<Serving> {
   const [port = 0] = await freePorts(1, '127.0.0.1', new Set())
   const settings = `--broker-id 1 --public-port ${port} --internal-port 0 --auto-create-topics --data-folder "$0"`
-  const command = `${before} && exec "${process.execPath}" "${MAIN}" serve ${settings}`
+  const command = `${before} && exec "${process.execPath}" "${MAIN}" serve ${settings} ${flags}`
   const child = spawn('sh', ['-c', command, tempDir(t)], { stdio: ['ignore', 'pipe', 'ignore'] })
   t.after(() => child.kill('SIGKILL'))
   return { port, child }
@@ -62,6 +62,16 @@ test('A broker that is started without options has no __proto__, and since Node 
   assert.deepEqual(facts, { pid: child.pid, hasProto: false })
   if ('execve' in process) assert.ok(youngMib <= 4, line)
 })
+
+for (const [source, before] of [
+  ['settings from a named pipe', 'mkfifo settings && { echo "memory: 256MiB" >settings & }'],
+  ['a secret from an inherited descriptor', 'exec 7<secret && echo "clusterSecretFile: /dev/fd/7" >settings'],
+])
+  test(`A broker starts with ${source}`, async (t) => {
+    const folder = tempDir(t)
+    writeFileSync(join(folder, 'secret'), '0123456789abcdef'.repeat(4), { mode: 0o600 })
+    await isReady((await serve(t, `cd "${folder}" && ${before}`, '--config settings')).port)
+  })
 
 const withoutLimits = process.platform === 'win32' ? 'Windows has no such limit.' : false
 
