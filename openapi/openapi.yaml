@@ -5534,52 +5534,6 @@ components:
       required:
         - action
       additionalProperties: false
-    Unparked:
-      type: object
-      properties:
-        replayed:
-          type: integer
-          minimum: 0
-          maximum: 9007199254740991
-          description: The number of replayed records.
-          format: int64
-        dismissed:
-          type: integer
-          minimum: 0
-          maximum: 9007199254740991
-          description: The number of dismissed records.
-          format: int64
-      required:
-        - replayed
-        - dismissed
-    Unpark:
-      type: object
-      properties:
-        replay:
-          type: array
-          items:
-            type: string
-            pattern: ^(\d{1,5})@(\d{1,15})$
-            description: A record, as partition@offset.
-            example: 0@17
-          maxItems: 1000
-          description: Deliver these records again, starting at attempt 1.
-        dismiss:
-          type: array
-          items:
-            type: string
-            pattern: ^(\d{1,5})@(\d{1,15})$
-            description: A record, as partition@offset.
-            example: 0@17
-          maxItems: 1000
-          description: Treat these records as done.
-        all:
-          type: string
-          enum:
-            - replay
-            - dismiss
-          description: "Instead of the lists: what to do with all parked records."
-      additionalProperties: false
     GroupCopyList:
       type: object
       properties:
@@ -11330,47 +11284,6 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/UnfinishedRecordList"
-        default:
-          $ref: "#/components/responses/Problem"
-    post:
-      operationId: unparkRecords
-      tags:
-        - groups
-      summary: Replay or dismiss parked records
-      description: Short for the actions `replay` and `dismiss` of `POST …/records`, in this order. Needs `manage:{topic}`.
-      x-problems:
-        - topic-not-found
-        - topic-deleted
-        - group-not-found
-        - not-enough-in-sync
-        - no-leader
-        - no-quorum
-        - partition-stopped
-        - outcome-unknown
-        - malformed-json
-        - unknown-field
-        - invalid-field
-        - batch-too-large
-        - unsupported-media-type
-      parameters:
-        - $ref: "#/components/parameters/topic-path"
-        - $ref: "#/components/parameters/group-path"
-      requestBody:
-        required: true
-        content:
-          application/json:
-            example:
-              replay:
-                - 0@17
-            schema:
-              $ref: "#/components/schemas/Unpark"
-      responses:
-        "200":
-          description: Done.
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/Unparked"
         default:
           $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/groups/{group}/errors:

@@ -81,7 +81,7 @@ export const CLIENT = 'synod-client'
 /** The console calls brokers only through the public API, but it bundles these pure modules instead of repeating them. */
 const IN_BROWSER = [
   // Wording and figures that it shares with the command.
-  ...inside('src/base', 'display did-you-mean.ts json-line.ts codec/json-syntax.ts codec/shell-word.ts'),
+  ...inside('src/base', 'display did-you-mean.ts json.ts codec/json-syntax.ts codec/shell-word.ts'),
   // Names, settings, filters and grants, which it checks as a broker would.
   ...inside(
     'src/base',

@@ -50,3 +50,15 @@ export function addToSum<Key>(sums: Map<Key, number>, key: Key, amount: number):
   if (sum === 0) sums.delete(key)
   else sums.set(key, sum)
 }
+
+/** Like `Map.groupBy`, which Node 20 lacks. */
+export function groupBy<Item, Key>(items: Iterable<Item>, keyOf: (item: Item) => Key): Map<Key, Item[]> {
+  const groups = new Map<Key, Item[]>()
+  for (const item of items) {
+    const key = keyOf(item)
+    const group = groups.get(key)
+    if (group === undefined) groups.set(key, [item])
+    else group.push(item)
+  }
+  return groups
+}

@@ -55,6 +55,16 @@ export function overloaded(detail: string): SynodError {
   return new SynodError('overloaded', detail, { retryAfterMs: 1_000 })
 }
 
+/** A part of a request other than its body is invalid, such as a query parameter or a header. */
+export function invalidParameter(detail: string, hint: string | undefined): SynodError {
+  return new SynodError('invalid-parameter', detail, { hint })
+}
+
+/** A field in the body of a request is invalid. */
+export function invalidField(detail: string, hint: string): SynodError {
+  return new SynodError('invalid-field', detail, { hint })
+}
+
 export function configError({ field, detail, hint }: ConfigProblem): SynodError {
   return new SynodError('invalid-config', detail, { hint, facts: { field } })
 }
@@ -70,13 +80,13 @@ export function groupConfigDiffers(name: string, differences: readonly Differenc
 export function rejectInternalTopic(name: string): void {
   if (!isInternalTopic(name)) return
   if (name === AUDIT_TOPIC)
-    throw new SynodError('invalid-parameter', `The topic ${name} is read-only: only the brokers change it.`, {
-      hint: sh`Read it with: synod tail ${name} --from earliest`,
-    })
-  throw new SynodError(
-    'invalid-parameter',
+    throw invalidParameter(
+      `The topic ${name} is read-only: only the brokers change it.`,
+      sh`Read it with: synod tail ${name} --from earliest`,
+    )
+  throw invalidParameter(
     `Topic names that begin with '${RESERVED_TOPIC_PREFIX}' are reserved.`,
-    { hint: 'Choose another name.' },
+    'Choose another name.',
   )
 }
 
@@ -158,4 +168,17 @@ export function afterChange<Result>(change: string, steps: () => Promise<Result>
   return steps().catch((error: unknown) => {
     throw withSideEffects(change, error)
   })
+}
+
+export function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error)
+}
+
+/** A code such as 'ENOENT', or '' if the error has none. */
+export function codeOf(error: unknown): string {
+  return error instanceof Error && 'code' in error ? String(error.code) : ''
+}
+
+export function asError(error: unknown): Error {
+  return error instanceof Error ? error : new Error(String(error))
 }

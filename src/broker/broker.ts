@@ -26,7 +26,7 @@ import type { GatewayOptions } from '../api/http/options.ts'
 import { createLogger, type Logger } from '../base/observability/logger.ts'
 import { createMetrics, type Metrics } from '../base/observability/metrics.ts'
 import { countStages, type Stages } from '../base/observability/stages.ts'
-import { SynodError } from '../base/errors.ts'
+import { asError, SynodError } from '../base/errors.ts'
 import { sleep, SYSTEM_CLOCK } from '../base/time/clock.ts'
 import type { DamageReport } from '../replication/storage/log-store.ts'
 import { isCallFailure } from '../replication/routing/call-table.ts'
@@ -386,10 +386,6 @@ function monitorController({ services }: Composition): Ticker {
       if (!isCallFailure(error)) throw error
     })
   })
-}
-
-function asError(error: unknown): Error {
-  return error instanceof Error ? error : new Error(String(error))
 }
 
 /** Whether an operator must fix this error. Such errors are not bugs, so they are logged without a stack trace. */

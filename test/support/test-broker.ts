@@ -207,7 +207,6 @@ export class TestBroker {
         if (isBugInTask(facts)) this.failures.push(facts['error'])
         warn(facts, message)
       },
-      child: () => logger,
     }
     return logger
   }

@@ -826,22 +826,22 @@ func (e ProblemSideEffects) Valid() bool {
 
 // Defines values for RecordActionAction.
 const (
-	RecordActionActionDismiss RecordActionAction = "dismiss"
-	RecordActionActionPark    RecordActionAction = "park"
-	RecordActionActionReplay  RecordActionAction = "replay"
-	RecordActionActionRetry   RecordActionAction = "retry"
+	Dismiss RecordActionAction = "dismiss"
+	Park    RecordActionAction = "park"
+	Replay  RecordActionAction = "replay"
+	Retry   RecordActionAction = "retry"
 )
 
 // Valid indicates whether the value is a known member of the RecordActionAction enum.
 func (e RecordActionAction) Valid() bool {
 	switch e {
-	case RecordActionActionDismiss:
+	case Dismiss:
 		return true
-	case RecordActionActionPark:
+	case Park:
 		return true
-	case RecordActionActionReplay:
+	case Replay:
 		return true
-	case RecordActionActionRetry:
+	case Retry:
 		return true
 	default:
 		return false
@@ -1205,24 +1205,6 @@ const (
 func (e TransactionSettlementRest) Valid() bool {
 	switch e {
 	case TransactionSettlementRestDone:
-		return true
-	default:
-		return false
-	}
-}
-
-// Defines values for UnparkAll.
-const (
-	UnparkAllDismiss UnparkAll = "dismiss"
-	UnparkAllReplay  UnparkAll = "replay"
-)
-
-// Valid indicates whether the value is a known member of the UnparkAll enum.
-func (e UnparkAll) Valid() bool {
-	switch e {
-	case UnparkAllDismiss:
-		return true
-	case UnparkAllReplay:
 		return true
 	default:
 		return false
@@ -5147,30 +5129,6 @@ type UnfinishedRecordList struct {
 	Total int64 `json:"total"`
 }
 
-// Unpark defines model for Unpark.
-type Unpark struct {
-	// All Instead of the lists: what to do with all parked records.
-	All *UnparkAll `json:"all,omitempty"`
-
-	// Dismiss Treat these records as done.
-	Dismiss *[]string `json:"dismiss,omitempty"`
-
-	// Replay Deliver these records again, starting at attempt 1.
-	Replay *[]string `json:"replay,omitempty"`
-}
-
-// UnparkAll Instead of the lists: what to do with all parked records.
-type UnparkAll string
-
-// Unparked defines model for Unparked.
-type Unparked struct {
-	// Dismissed The number of dismissed records.
-	Dismissed int64 `json:"dismissed"`
-
-	// Replayed The number of replayed records.
-	Replayed int64 `json:"replayed"`
-}
-
 // Webhook The fields from `selection` on are omitted if its group is unavailable.
 type Webhook struct {
 	Config *GroupConfig `json:"config,omitempty"`
@@ -6427,9 +6385,6 @@ type AlterGroupApplicationMergePatchPlusJSONRequestBody = GroupChange
 // CreateGroupJSONRequestBody defines body for CreateGroup for application/json ContentType.
 type CreateGroupJSONRequestBody = GroupSpec
 
-// UnparkRecordsJSONRequestBody defines body for UnparkRecords for application/json ContentType.
-type UnparkRecordsJSONRequestBody = Unpark
-
 // ChangeGroupRecordsJSONRequestBody defines body for ChangeGroupRecords for application/json ContentType.
 type ChangeGroupRecordsJSONRequestBody = RecordAction
 
@@ -7376,24 +7331,6 @@ type ClientInterface interface {
 	//
 	// Corresponds with GET /v1/topics/{topic}/groups/{group}/parked (the `ListParkedRecords` operationId).
 	ListParkedRecords(ctx context.Context, topic TopicPath, group GroupPath, params *ListParkedRecordsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
-
-	// UnparkRecordsWithBody Replay or dismiss parked records
-	//
-	// Short for the actions `replay` and `dismiss` of `POST …/records`, in this order. Needs `manage:{topic}`.
-	//
-	// Takes any type of body and a specified content type.
-	//
-	// Corresponds with POST /v1/topics/{topic}/groups/{group}/parked (the `UnparkRecords` operationId).
-	UnparkRecordsWithBody(ctx context.Context, topic TopicPath, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
-
-	// UnparkRecords Replay or dismiss parked records
-	//
-	// Short for the actions `replay` and `dismiss` of `POST …/records`, in this order. Needs `manage:{topic}`.
-	//
-	// Takes a body of the `application/json` content type.
-	//
-	// Corresponds with POST /v1/topics/{topic}/groups/{group}/parked (the `UnparkRecords` operationId).
-	UnparkRecords(ctx context.Context, topic TopicPath, group GroupPath, body UnparkRecordsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListGroupRecords List the records that are running, waiting or parked
 	//
@@ -9267,44 +9204,6 @@ func (c *Client) FetchNext(ctx context.Context, topic TopicPath, group GroupPath
 // Corresponds with GET /v1/topics/{topic}/groups/{group}/parked (the `ListParkedRecords` operationId).
 func (c *Client) ListParkedRecords(ctx context.Context, topic TopicPath, group GroupPath, params *ListParkedRecordsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewListParkedRecordsRequest(c.Server, topic, group, params)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
-// UnparkRecordsWithBody Replay or dismiss parked records
-//
-// Short for the actions `replay` and `dismiss` of `POST …/records`, in this order. Needs `manage:{topic}`.
-//
-// Takes any type of body and a specified content type.
-//
-// Corresponds with POST /v1/topics/{topic}/groups/{group}/parked (the `UnparkRecords` operationId).
-func (c *Client) UnparkRecordsWithBody(ctx context.Context, topic TopicPath, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewUnparkRecordsRequestWithBody(c.Server, topic, group, contentType, body)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
-// UnparkRecords Replay or dismiss parked records
-//
-// Short for the actions `replay` and `dismiss` of `POST …/records`, in this order. Needs `manage:{topic}`.
-//
-// Takes a body of the `application/json` content type.
-//
-// Corresponds with POST /v1/topics/{topic}/groups/{group}/parked (the `UnparkRecords` operationId).
-func (c *Client) UnparkRecords(ctx context.Context, topic TopicPath, group GroupPath, body UnparkRecordsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewUnparkRecordsRequest(c.Server, topic, group, body)
 	if err != nil {
 		return nil, err
 	}
@@ -13918,60 +13817,6 @@ func NewListParkedRecordsRequest(server string, topic TopicPath, group GroupPath
 	return req, nil
 }
 
-// NewUnparkRecordsRequest calls the generic UnparkRecords builder with application/json body
-func NewUnparkRecordsRequest(server string, topic TopicPath, group GroupPath, body UnparkRecordsJSONRequestBody) (*http.Request, error) {
-	var bodyReader io.Reader
-	buf, err := json.Marshal(body)
-	if err != nil {
-		return nil, err
-	}
-	bodyReader = bytes.NewReader(buf)
-	return NewUnparkRecordsRequestWithBody(server, topic, group, "application/json", bodyReader)
-}
-
-// NewUnparkRecordsRequestWithBody constructs an http.Request for the UnparkRecords method, with any body, and a specified content type
-func NewUnparkRecordsRequestWithBody(server string, topic TopicPath, group GroupPath, contentType string, body io.Reader) (*http.Request, error) {
-	var err error
-
-	var pathParam0 string
-
-	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
-	if err != nil {
-		return nil, err
-	}
-
-	var pathParam1 string
-
-	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "group", group, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
-	if err != nil {
-		return nil, err
-	}
-
-	serverURL, err := url.Parse(server)
-	if err != nil {
-		return nil, err
-	}
-
-	operationPath := fmt.Sprintf("/v1/topics/%s/groups/%s/parked", pathParam0, pathParam1)
-	if operationPath[0] == '/' {
-		operationPath = "." + operationPath
-	}
-
-	queryURL, err := serverURL.Parse(operationPath)
-	if err != nil {
-		return nil, err
-	}
-
-	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
-	if err != nil {
-		return nil, err
-	}
-
-	req.Header.Add("Content-Type", contentType)
-
-	return req, nil
-}
-
 // NewListGroupRecordsRequest constructs an http.Request for the ListGroupRecords method
 func NewListGroupRecordsRequest(server string, topic TopicPath, group GroupPath, params *ListGroupRecordsParams) (*http.Request, error) {
 	var err error
@@ -18565,24 +18410,6 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v1/topics/{topic}/groups/{group}/parked (the `ListParkedRecords` operationId).
 	ListParkedRecordsWithResponse(ctx context.Context, topic TopicPath, group GroupPath, params *ListParkedRecordsParams, reqEditors ...RequestEditorFn) (*ListParkedRecordsResponse, error)
 
-	// UnparkRecordsWithBodyWithResponse Replay or dismiss parked records
-	//
-	// Short for the actions `replay` and `dismiss` of `POST …/records`, in this order. Needs `manage:{topic}`.
-	//
-	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with POST /v1/topics/{topic}/groups/{group}/parked (the `UnparkRecords` operationId).
-	UnparkRecordsWithBodyWithResponse(ctx context.Context, topic TopicPath, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*UnparkRecordsResponse, error)
-
-	// UnparkRecordsWithResponse Replay or dismiss parked records
-	//
-	// Short for the actions `replay` and `dismiss` of `POST …/records`, in this order. Needs `manage:{topic}`.
-	//
-	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with POST /v1/topics/{topic}/groups/{group}/parked (the `UnparkRecords` operationId).
-	UnparkRecordsWithResponse(ctx context.Context, topic TopicPath, group GroupPath, body UnparkRecordsJSONRequestBody, reqEditors ...RequestEditorFn) (*UnparkRecordsResponse, error)
-
 	// ListGroupRecordsWithResponse List the records that are running, waiting or parked
 	//
 	// Leased records are sorted by the start of their lease, and others by partition and offset. A page ends early when its records reach 1 MiB. In an ordered group, only the record at the position of a partition is leased or waiting. Keys, values and headers need the right to read the topic. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
@@ -22387,54 +22214,6 @@ func (r ListParkedRecordsResponse) ContentType() string {
 	return ""
 }
 
-type UnparkRecordsResponse struct {
-	Body         []byte
-	HTTPResponse *http.Response
-	// JSON200 the response for an HTTP 200 `application/json` response
-	JSON200 *Unparked
-	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
-	ApplicationproblemJSONDefault *Problem
-}
-
-// GetJSON200 returns the response for an HTTP 200 `application/json` response
-func (r UnparkRecordsResponse) GetJSON200() *Unparked {
-	return r.JSON200
-}
-
-// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r UnparkRecordsResponse) GetApplicationproblemJSONDefault() *Problem {
-	return r.ApplicationproblemJSONDefault
-}
-
-// GetBody returns the raw response body bytes
-func (r UnparkRecordsResponse) GetBody() []byte {
-	return r.Body
-}
-
-// Status returns HTTPResponse.Status
-func (r UnparkRecordsResponse) Status() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Status
-	}
-	return http.StatusText(0)
-}
-
-// StatusCode returns HTTPResponse.StatusCode
-func (r UnparkRecordsResponse) StatusCode() int {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.StatusCode
-	}
-	return 0
-}
-
-// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r UnparkRecordsResponse) ContentType() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Header.Get("Content-Type")
-	}
-	return ""
-}
-
 type ListGroupRecordsResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
@@ -26037,36 +25816,6 @@ func (c *ClientWithResponses) ListParkedRecordsWithResponse(ctx context.Context,
 	return ParseListParkedRecordsResponse(rsp)
 }
 
-// UnparkRecordsWithBodyWithResponse Replay or dismiss parked records
-//
-// Short for the actions `replay` and `dismiss` of `POST …/records`, in this order. Needs `manage:{topic}`.
-//
-// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
-//
-// Corresponds with POST /v1/topics/{topic}/groups/{group}/parked (the `UnparkRecords` operationId).
-func (c *ClientWithResponses) UnparkRecordsWithBodyWithResponse(ctx context.Context, topic TopicPath, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*UnparkRecordsResponse, error) {
-	rsp, err := c.UnparkRecordsWithBody(ctx, topic, group, contentType, body, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseUnparkRecordsResponse(rsp)
-}
-
-// UnparkRecordsWithResponse Replay or dismiss parked records
-//
-// Short for the actions `replay` and `dismiss` of `POST …/records`, in this order. Needs `manage:{topic}`.
-//
-// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
-//
-// Corresponds with POST /v1/topics/{topic}/groups/{group}/parked (the `UnparkRecords` operationId).
-func (c *ClientWithResponses) UnparkRecordsWithResponse(ctx context.Context, topic TopicPath, group GroupPath, body UnparkRecordsJSONRequestBody, reqEditors ...RequestEditorFn) (*UnparkRecordsResponse, error) {
-	rsp, err := c.UnparkRecords(ctx, topic, group, body, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseUnparkRecordsResponse(rsp)
-}
-
 // ListGroupRecordsWithResponse List the records that are running, waiting or parked
 //
 // Leased records are sorted by the start of their lease, and others by partition and offset. A page ends early when its records reach 1 MiB. In an ordered group, only the record at the position of a partition is leased or waiting. Keys, values and headers need the right to read the topic. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
@@ -29571,39 +29320,6 @@ func ParseListParkedRecordsResponse(rsp *http.Response) (*ListParkedRecordsRespo
 	switch {
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
 		var dest UnfinishedRecordList
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.JSON200 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSONDefault = &dest
-
-	}
-
-	return response, nil
-}
-
-// ParseUnparkRecordsResponse parses an HTTP response from a UnparkRecordsWithResponse call
-func ParseUnparkRecordsResponse(rsp *http.Response) (*UnparkRecordsResponse, error) {
-	bodyBytes, err := io.ReadAll(rsp.Body)
-	defer func() { _ = rsp.Body.Close() }()
-	if err != nil {
-		return nil, err
-	}
-
-	response := &UnparkRecordsResponse{
-		Body:         bodyBytes,
-		HTTPResponse: rsp,
-	}
-
-	switch {
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
-		var dest Unparked
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}

@@ -1,5 +1,5 @@
 import { base64Of } from '../../snippets/call.ts'
-import { escapeLineSeparators, onOneLine } from '../../../src/base/json-line.ts'
+import { escapeLineSeparators, onOneLine } from '../../../src/base/json.ts'
 import { textOf } from '../values/bytes.ts'
 import { byPath } from '../values/columns.ts'
 import { fieldsOf } from '../values/json.ts'

@@ -1,7 +1,7 @@
-import { SynodError, type ErrorCode } from '../../base/errors.ts'
+import { invalidParameter, SynodError, type ErrorCode } from '../../base/errors.ts'
 import { redact } from '../../base/redact.ts'
 import type { AuditEvent } from '../../services/access/audit/events.ts'
-import { UNKNOWN_CALLER } from '../../services/access/principal.ts'
+import { UNKNOWN_CALLER, UnknownCredentials } from '../../services/access/principal.ts'
 import { Refusal } from '../../services/access/requirements.ts'
 import { ClientGone, type AccessRule, type Caller } from './caller.ts'
 
@@ -48,7 +48,8 @@ export function auditSecretUse(caller: Caller, subject: AuditSubject = caller): 
 /** Records wrong credentials, missing grants, exceeded limits, and every error of a change. */
 export function auditError(caller: Caller, error: unknown, subject: AuditSubject = caller): void {
   const code = error instanceof SynodError ? error.code : 'internal'
-  if (isDenial(error)) {
+  // A broker that has not caught up answers unknown credentials with a retryable error, which is still a refusal.
+  if (isDenial(error) || (error instanceof Error && error.cause instanceof UnknownCredentials)) {
     const refusal = error instanceof Refusal ? error : undefined
     caller.ports.audit.recordRefusal({
       ...eventOf(caller, subject, 'refused', refusal?.principal),
@@ -84,9 +85,10 @@ export async function auditFirstUse<Result extends { readonly created: boolean }
 export function checkRecordable(value: unknown): void {
   const text = JSON.stringify(value)
   if (redact(text) === text) return
-  throw new SynodError('invalid-parameter', 'A name or a field looks like a key, a token or a JWT.', {
-    hint: 'Choose another one, because the audit log would hide it. If it is a real credential, consider revoking it.',
-  })
+  throw invalidParameter(
+    'A name or a field looks like a key, a token or a JWT.',
+    'Choose another one, because the audit log would hide it. If it is a real credential, consider revoking it.',
+  )
 }
 
 function changesOf({ changes = new Map() }: AuditSubject): AuditEvent['changes'] {

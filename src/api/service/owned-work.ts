@@ -1,5 +1,5 @@
 // Background work that runs with the rights of an API key or issuer: transactions, schedules, webhooks and dead-letter copying.
-import { afterChange, ignoreExpected, SynodError } from '../../base/errors.ts'
+import { invalidField, afterChange, ignoreExpected, SynodError } from '../../base/errors.ts'
 import { waitAtMost } from '../../base/time/clock.ts'
 import { keyOwner, whyStopped } from '../../services/access/owner.ts'
 import { ANONYMOUS, authorOf } from '../../services/access/principal.ts'
@@ -102,8 +102,7 @@ export async function transferWork(caller: Caller, group: string, keyId: string)
     throw new SynodError('not-found', `There is no key ${keyId}.`, {
       hint: 'List the keys with GET /v1/keys.',
     })
-  if (typeof rights === 'string')
-    throw new SynodError('invalid-field', rights, { hint: 'Choose another key.' })
+  if (typeof rights === 'string') throw invalidField(rights, 'Choose another key.')
   const work = await ownedWork(caller, group)
   if (work.isIncomplete)
     throw new SynodError('no-quorum', `Not all shards said what ${group} owns, so nothing was transferred.`)
@@ -114,10 +113,9 @@ export async function transferWork(caller: Caller, group: string, keyId: string)
     ...work.deadLetters.flatMap(({ target }) => missingGrants(rights.grants, 'produce', { topic: target })),
   ])
   if (missing.size > 0)
-    throw new SynodError(
-      'invalid-field',
+    throw invalidField(
       `The key ${keyId} lacks ${[...missing].slice(0, 10).join(', ')}, so it cannot take over this work.`,
-      { hint: 'Give it these grants, or choose another key. Nothing was transferred.' },
+      'Give it these grants, or choose another key. Nothing was transferred.',
     )
   caller.authorizeAgain({ rule: 'admin' })
   if (work.webhooks.length > 0) await webhooks.transfer(group, owner, authorOf(caller.principal))

@@ -1,4 +1,4 @@
-import { hasCode, isChangeableRefusal, SynodError } from '../../base/errors.ts'
+import { invalidField, hasCode, isChangeableRefusal, SynodError } from '../../base/errors.ts'
 import type { GroupId } from '../../base/ids.ts'
 import type { GroupRef, TransactionAck } from '../../services/groups/port/groups.ts'
 import { requireWritableTopic } from '../../services/log/port/log.ts'
@@ -119,9 +119,10 @@ async function run(caller: Caller, request: TransactionRequest) {
 /** Checks all that it can before the transaction begins, because an aborted append leaves a gap. */
 async function prepare(caller: Caller, { records, settle }: TransactionRequest): Promise<Prepared> {
   if (records.length + settle.length === 0)
-    throw new SynodError('invalid-field', 'The transaction has neither records nor settlements.', {
-      hint: 'Send {"records":[{"topic":"greetings","text":"hello"}]}.',
-    })
+    throw invalidField(
+      'The transaction has neither records nor settlements.',
+      'Send {"records":[{"topic":"greetings","text":"hello"}]}.',
+    )
   const indexesByTopic = new Map(records.map(({ topic }) => [topic, [] as number[]]))
   for (const [index, { topic }] of records.entries()) indexesByTopic.get(topic)!.push(index)
   const groups = new Map(settle.map((each) => [addressText(each), each]))
@@ -230,12 +231,9 @@ function checkAcks(settle: readonly GroupAck[]): void {
     const { ack } = each
     const holder = `${addressText(each)} ${'fence' in ack ? ack.fence : ack.delivery}`
     if (seen.has(holder))
-      throw new SynodError(
-        'invalid-field',
+      throw invalidField(
         `Two settlements of group '${each.group.slice(0, 260)}' have the same delivery or fence.`,
-        {
-          hint: 'Put all their records into one `done`.',
-        },
+        'Put all their records into one `done`.',
       )
     seen.add(holder)
     checkDistinct(ack.done ?? [])

@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer'
 import { writeSync } from 'node:fs'
 import { pino, stdTimeFunctions } from 'pino'
-import { escapeLineSeparators } from '../json-line.ts'
+import { escapeLineSeparators } from '../json.ts'
 import { HIDDEN, redact, SECRET_NAMES } from '../redact.ts'
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error'
@@ -15,8 +15,6 @@ export interface Logger {
   info(facts: LogFields, message: string): void
   warn(facts: LogFields, message: string): void
   error(facts: LogFields, message: string): void
-  /** A logger that adds these facts to each line. */
-  child(facts: LogFields): Logger
 }
 
 export interface LoggerOptions {

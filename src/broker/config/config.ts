@@ -1,7 +1,8 @@
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync, statSync } from 'node:fs'
 import { totalmem } from 'node:os'
 import { parse as parseYaml } from 'yaml'
 import type { ZodError } from 'zod'
+import { isJsonObject } from '../../base/json.ts'
 import {
   budgetWithin,
   bytesOfSize,
@@ -160,6 +161,11 @@ function check(settings: ValidSettings, warnings: readonly string[]): BrokerConf
   const report = (problem: string): void => void problems.push(problem)
   const id = brokerId(settings.brokerId)
   const seeds = settings.seeds.flatMap((text) => parseSeed(text, report))
+  const { clusterSecretFile: file = '' } = settings
+  if (existsSync(file) && statSync(file).isFIFO())
+    throw invalid([
+      `${file} is a pipe, but a broker rereads its secret. Use a file, or SYNOD_CLUSTER_SECRET.`,
+    ])
   const secrets = readSecrets(settings, report)
   const isWild = (name: string): boolean => name === '0.0.0.0' || name === '::'
 
@@ -232,9 +238,8 @@ function readFile(file: string): Record<string, unknown> {
     throw invalid([`The configuration file ${file} cannot be read: ${reason}.`])
   }
   if (content === null || content === undefined) return {}
-  if (typeof content !== 'object' || Array.isArray(content))
-    throw invalid([`The configuration file ${file} is not an object of settings.`])
-  return content as Record<string, unknown>
+  if (!isJsonObject(content)) throw invalid([`The configuration file ${file} is not an object of settings.`])
+  return content
 }
 
 function setAt(settings: Record<string, unknown>, path: string, value: unknown): void {
@@ -243,8 +248,7 @@ function setAt(settings: Record<string, unknown>, path: string, value: unknown):
   let parent = settings
   for (const name of names) {
     const child = parent[name]
-    const isObject = typeof child === 'object' && child !== null && !Array.isArray(child)
-    const next = isObject ? (child as Record<string, unknown>) : {}
+    const next = isJsonObject(child) ? child : {}
     parent[name] = next
     parent = next
   }

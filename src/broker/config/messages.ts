@@ -1,4 +1,5 @@
 import type { z } from 'zod'
+import { groupBy } from '../../base/collections.ts'
 import { suggestName } from '../../base/did-you-mean.ts'
 import { namesAt, valueAt } from './schema.ts'
 
@@ -6,13 +7,7 @@ type Issue = z.core.$ZodIssue
 
 /** Keeps the first issue per setting. After a type error, further issues about bounds would be misleading. */
 export function firstOfEach(issues: readonly Issue[]): Issue[] {
-  const seen = new Set<string>()
-  return issues.filter(({ path }) => {
-    const setting = path.join('.')
-    const isFirst = !seen.has(setting)
-    seen.add(setting)
-    return isFirst
-  })
+  return [...groupBy(issues, ({ path }) => path.join('.')).values()].map(([first]) => first!)
 }
 
 /** Describes an issue, with one sentence per unknown name. Never includes the value of a secret. */

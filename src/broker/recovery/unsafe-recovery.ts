@@ -1,11 +1,11 @@
 import { sh } from '../../base/codec/shell-word.ts'
-import { inParts } from '../../base/collections.ts'
+import { groupBy, inParts } from '../../base/collections.ts'
 import { SHARD_TOPIC_NAME } from '../../services/groups/coordinator/shard.ts'
 import type { RewindGroups } from '../../services/groups/service.ts'
 import type { ControllerCalls } from '../../services/metadata/controller-calls.ts'
 import type { TopicDirectory } from '../../services/metadata/topics.ts'
 import { RECOVERED_GROUPS_MAX } from '../../services/metadata/machine/commands/replacement-commands.ts'
-import { hasCode, isLeaderless, SynodError } from '../../base/errors.ts'
+import { overloaded, hasCode, isLeaderless, SynodError } from '../../base/errors.ts'
 import type { Metadata } from '../../services/metadata/machine/metadata.ts'
 import type { BrokerConfig } from '../config/config.ts'
 import { sleep } from '../../base/time/clock.ts'
@@ -17,7 +17,6 @@ import {
   cutTopics,
   planRecovery,
   rewindsOf,
-  type Copy,
   type CutTopic,
   type RecoveryPlan,
   type Rescue,
@@ -69,10 +68,7 @@ class UnsafeRecovery {
 
   /** Runs a recovery. Errors: 'would-lose-quorum' if it is unnecessary or unsafe; 'overloaded', 'replica-damaged', 'no-quorum'. */
   async run(request: RecoveryRequest): Promise<Recovery> {
-    if (this.#isRunning)
-      throw new SynodError('overloaded', 'This broker is already running a recovery.', {
-        retryAfterMs: 1_000,
-      })
+    if (this.#isRunning) throw overloaded('This broker is already running a recovery.')
     this.#isRunning = true
     try {
       const responding = await this.#rollCall()
@@ -130,9 +126,8 @@ class UnsafeRecovery {
       if (metadata.appliedSlot !== appliedSlot)
         throw new SynodError('no-quorum', 'The metadata keeps changing.')
       const survivors = responding.filter((_, at) => !reports[at]!.isFenced)
-      const copies = new Map<GroupId, Copy[]>()
-      for (const copy of reports.flatMap((report) => (report.isFenced ? [] : report.copies)))
-        copies.set(copy.group, [...(copies.get(copy.group) ?? []), copy])
+      const unfenced = reports.flatMap((report) => (report.isFenced ? [] : report.copies))
+      const copies = groupBy(unfenced, (copy) => copy.group)
       const plan = planRecovery(metadata, { survivors, copies })
       for (const [at, { hears }] of reports.entries()) {
         const alive = hears.find((id) => plan.lostBrokers.includes(id) && !includesBroker(responding, id))

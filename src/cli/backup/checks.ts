@@ -1,5 +1,6 @@
 // The checks that a saved topic must pass to be restored. Shared by the restore, its dry run and `verify`.
 import type { Schemas } from 'synod-client/api'
+import { parseJsonIfValid } from '../../base/json.ts'
 import { hasCode } from '../../base/errors.ts'
 import { topicSettings } from '../../base/topic-settings.ts'
 import { isInternalTopic } from '../../base/topic.ts'
@@ -62,12 +63,8 @@ export function readList<Kind extends ListName>(
 
 async function readItems<Item>(store: BackupStore, kind: ListName | 'spans', block: Block): Promise<Item[]> {
   const text = (await readBlock(store, block)).toString()
-  let items: Item[]
-  try {
-    items = JSON.parse(text) as typeof items
-  } catch {
-    throw new DamagedBackupError(block.file, 'is not JSON')
-  }
+  const items = parseJsonIfValid(text) as Item[] | undefined
+  if (items === undefined) throw new DamagedBackupError(block.file, 'is not JSON')
   await checkShape(block.file, kind, items)
   if (items.length !== block.count)
     throw new DamagedBackupError(block.file, `has ${items.length} items instead of ${block.count}`)

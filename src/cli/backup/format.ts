@@ -3,6 +3,7 @@ import { createHash, randomBytes } from 'node:crypto'
 import { promisify } from 'node:util'
 import { gunzip, gzip } from 'node:zlib'
 import type { Schemas } from 'synod-client/api'
+import { jsonFieldsOf } from '../../base/json.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import type { BackupStore } from './stores/store.ts'
 
@@ -125,12 +126,7 @@ export async function readManifest(store: BackupStore, id: string): Promise<Mani
   const name = manifestFile(id)
   const bytes = await store.get(name)
   if (bytes === undefined) return undefined
-  let file: { sha256?: string; format?: number; backup?: Manifest } = {}
-  try {
-    file = { ...(JSON.parse(bytes.toString()) as object) }
-  } catch {
-    // The checksum test below fails too, and reports the damage.
-  }
+  const file: { sha256?: string; format?: number; backup?: Manifest } = jsonFieldsOf(bytes.toString())
   const { sha256, format, backup } = file
   if (sha256 !== sha256Of(JSON.stringify([format, backup])) || backup?.id !== id)
     throw new DamagedBackupError(name, 'does not match its checksum')
@@ -161,8 +157,8 @@ export function withSpans(block: RecordBlock): Block[] {
   return block.spans === undefined ? [block] : [block, block.spans]
 }
 
-export function totalOf(blocks: readonly Block[], field: 'bytes' | 'plainBytes' | 'count'): number {
-  return blocks.reduce((sum, block) => sum + block[field], 0)
+export function totalOf<Field extends string>(rows: readonly Record<Field, number>[], field: Field): number {
+  return rows.reduce((sum, row) => sum + row[field], 0)
 }
 
 /** Returns a test of whether a block is in the store now, with the right size. It reads no block. */

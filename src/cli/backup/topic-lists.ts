@@ -5,7 +5,7 @@ import { plural } from '../../base/display/words.ts'
 import { isWebhookGroup, webhookGroup } from '../../services/groups/port/name.ts'
 import { dataOf, given } from '../client/cluster-client.ts'
 import { withHint } from '../client/errors.ts'
-import { mapConcurrently } from '../../base/collections.ts'
+import { groupBy, mapConcurrently } from '../../base/collections.ts'
 import { namesText } from '../process/text.ts'
 import { readList, type ListItems } from './checks.ts'
 import type { ListName } from './format.ts'
@@ -54,12 +54,7 @@ async function restoreSchedules(job: RestoringJob, planned: PlannedTopic): Promi
   let [count, dueCount] = [0, 0]
   const formerOwners = new Set<string>()
   for await (const schedules of pagesOf(job, planned, 'schedules')) {
-    const byTime = new Map<number, typeof schedules>()
-    for (const schedule of schedules) {
-      const dueMs = Date.parse(schedule.at)
-      if (!byTime.has(dueMs)) byTime.set(dueMs, [])
-      byTime.get(dueMs)!.push(schedule)
-    }
+    const byTime = groupBy(schedules, ({ at }) => Date.parse(at))
     await mapConcurrently([...byTime], SCHEDULE_REQUESTS_MAX, async ([dueMs, simultaneous]) => {
       for (const schedule of simultaneous) {
         if (!(await putSchedule(job, planned.name, schedule))) continue

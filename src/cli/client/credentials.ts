@@ -1,7 +1,8 @@
 import { readFileSync } from 'node:fs'
 import { checkServerIdentity, rootCertificates, type ConnectionOptions } from 'node:tls'
+import { messageOf } from '../../base/errors.ts'
 import { parseCertificates, pemOf, trustAnchors } from '../../base/listener/trust-anchors.ts'
-import { CommandError, EXIT, messageOf } from '../process/errors.ts'
+import { CommandError, EXIT } from '../process/errors.ts'
 
 /** The credentials that this process sends to brokers, and the certificates that it trusts. Both are read on demand. Errors: `usage`. */
 export interface ClientCredentials {

@@ -1,10 +1,11 @@
 // Turns the errors of the client library into messages, hints and exit codes.
+import { codeOf } from '../../base/errors.ts'
 import { sh } from '../../base/codec/shell-word.ts'
 import { NoResponse, SynodProblem, type Problem } from 'synod-client'
 import { reasonOf } from 'synod-client/internal/reachability'
 import { ERRORS } from '../../base/error-codes.ts'
 import { isLoopbackUrl } from '../../base/loopback.ts'
-import { codeOf, CommandError, EXIT } from '../process/errors.ts'
+import { CommandError, EXIT } from '../process/errors.ts'
 import { variable } from './credentials.ts'
 
 /** An error response from the cluster. */

@@ -1,7 +1,8 @@
 import { Command, CommanderError } from 'commander'
+import { messageOf } from '../../base/errors.ts'
 import { redact } from '../../base/redact.ts'
 import { VERSION } from '../../base/version.ts'
-import { CommandError, EXIT, EXIT_CODES_TEXT, messageOf } from '../process/errors.ts'
+import { CommandError, EXIT, EXIT_CODES_TEXT } from '../process/errors.ts'
 import { errorColors, type Output } from '../process/output.ts'
 import { printable } from '../process/text.ts'
 

@@ -1,9 +1,9 @@
-import { InvalidArgumentError, Option, type Command } from 'commander'
+import { InvalidArgumentError, type Command } from 'commander'
 import { sh } from '../../base/codec/shell-word.ts'
 import { plural } from '../../base/display/words.ts'
 import { durationText } from '../../base/time/duration.ts'
 import { DEFAULT_TOPIC_CONFIG, hasKeyIndex, type TopicConfig } from '../../base/topic-settings.ts'
-import { checkedSegment, getTopic, listTopicNames } from '../client/calls.ts'
+import { getTopic, listTopicNames } from '../client/calls.ts'
 import { dataOf, given } from '../client/cluster-client.ts'
 import { withSelectionOptions } from '../client/selection.ts'
 import { collectValues, parseWhole, retrySecondsOption, setting } from '../process/arguments.ts'
@@ -12,8 +12,6 @@ import type { Output } from '../process/output.ts'
 import { bytesText, settingsText, table } from '../process/text.ts'
 import { exportTopic, type ExportOptions } from '../transfer/export.ts'
 import { importTopic, type ImportOptions } from '../transfer/import.ts'
-import { retentionOption, takeBackup } from './backup/backup.ts'
-import { importBackup, type RestoreOptions } from './backup/restore.ts'
 import {
   checkTopicChange,
   checkTrim,
@@ -247,18 +245,8 @@ function addExport(topic: Command, output: Output): void {
     .option('-o, --output <file>', 'file to create (default: standard output)')
     .option('--resume', 'resume an interrupted export into a file')
     .option('--local', 'export what one broker has; works without a majority')
-    .addOption(
-      new Option(
-        '--to <target>',
-        'write a backup of the topic instead, to a folder or s3://bucket/prefix',
-      ).conflicts(['from', 'until', 'partition', 'output', 'resume', 'local', 'key', 'keyPrefix', 'filter']),
-    )
     .addOption(retrySecondsOption())
-    .action((name: string, options: ExportOptions & { to?: string }) =>
-      options.to === undefined
-        ? exportTopic(name, options, output)
-        : takeBackup(options.to, { ...options, topics: [checkedSegment(name)] }, output),
-    )
+    .action((name: string, options: ExportOptions) => exportTopic(name, options, output))
 }
 
 function addImport(topic: Command, output: Output): void {
@@ -271,25 +259,8 @@ function addImport(topic: Command, output: Output): void {
   )
     .option('--id <id>', 'identifies the import when it is repeated (default: a hash of the file)')
     .option('--repartition', 'choose partitions by key and ignore those in the file')
-    .addOption(
-      new Option(
-        '--from <target>',
-        'create the topic from a backup instead, with the same offsets',
-      ).conflicts(['id', 'repartition']),
-    )
-    .addOption(retentionOption())
     .addOption(retrySecondsOption())
-    .action(
-      (
-        name: string,
-        file: string | undefined,
-        options: ImportOptions & RestoreOptions & { from?: string },
-      ) => {
-        if (options.from === undefined ? options.retention !== undefined : file !== undefined)
-          throw new CommandError(EXIT.usage, 'Give either a file, or --from with its option --retention.')
-        return options.from === undefined
-          ? importTopic(name, file, options, output)
-          : importBackup(name, options.from, options, output)
-      },
+    .action((name: string, file: string | undefined, options: ImportOptions) =>
+      importTopic(name, file, options, output),
     )
 }

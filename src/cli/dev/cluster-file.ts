@@ -1,20 +1,13 @@
 import { createHash, randomBytes } from 'node:crypto'
 import { once } from 'node:events'
-import {
-  accessSync,
-  chmodSync,
-  constants,
-  mkdirSync,
-  readFileSync,
-  realpathSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs'
+import { accessSync, chmodSync, constants, mkdirSync, readFileSync, realpathSync, rmSync } from 'node:fs'
 import { connect, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { codeOf, CommandError, EXIT, messageOf } from '../process/errors.ts'
+import { replaceFileSync } from '../../base/files.ts'
+import { codeOf, messageOf } from '../../base/errors.ts'
+import { jsonFieldsOf } from '../../base/json.ts'
+import { CommandError, EXIT } from '../process/errors.ts'
 
 /** One broker of the cluster that `dev` runs. */
 export interface DevBroker {
@@ -66,22 +59,11 @@ export function readClusterFile(folder: string): DevClusterFile | undefined {
 /** Writes the file atomically, readable only by its owner. */
 export function writeClusterFile(folder: string, content: DevClusterFile): void {
   mkdirSync(folder, { recursive: true, mode: 0o700 })
-  const path = clusterFilePath(folder)
-  const draft = `${path}.new`
-  writeFileSync(draft, `${JSON.stringify(content, undefined, 2)}\n`, { mode: 0o600 })
-  chmodSync(draft, 0o600)
-  renameSync(draft, path)
+  replaceFileSync(clusterFilePath(folder), `${JSON.stringify(content, undefined, 2)}\n`, 0o600)
 }
 
 function parse(text: string): DevClusterFile | undefined {
-  let content: unknown
-  try {
-    content = JSON.parse(text)
-  } catch {
-    return undefined
-  }
-  if (typeof content !== 'object' || content === null) return undefined
-  const { version, clusterSecret, host, brokers } = content as Partial<Record<keyof DevClusterFile, unknown>>
+  const { version, clusterSecret, host, brokers } = jsonFieldsOf(text)
   if (version !== 1 || typeof clusterSecret !== 'string' || !/^[0-9a-f]{64,}$/.test(clusterSecret))
     return undefined
   if (!Array.isArray(brokers) || brokers.length === 0 || !brokers.every(isBroker)) return undefined

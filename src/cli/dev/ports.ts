@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import { createServer, type Server } from 'node:net'
-import { codeOf } from '../process/errors.ts'
+import { codeOf } from '../../base/errors.ts'
 
 /**
  * The lowest port to pick. The range stays below the ephemeral ports, where an outgoing connection could take the port of a broker that is

@@ -1,3 +1,4 @@
+import { messageOf } from '../../base/errors.ts'
 import { sh } from '../../base/codec/shell-word.ts'
 import type { Schemas } from 'synod-client/api'
 import { EXPIRY_WARNING_MS, loadCertificates, type TlsFiles } from '../../base/listener/certificates.ts'
@@ -5,7 +6,6 @@ import { durationText } from '../../base/time/duration.ts'
 import { may } from '../../services/access/grants.ts'
 import { KEY_PREFIX, KEY_TEXT } from '../../services/access/keys.ts'
 import { ANONYMOUS, CLUSTER_SECRET } from '../../services/access/principal.ts'
-import { messageOf } from '../process/errors.ts'
 import { ok, problem, warning, type Finding } from './finding.ts'
 
 /** The secrets and certificates that one broker has loaded. */

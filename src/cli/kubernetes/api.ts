@@ -3,7 +3,8 @@ import { readFileSync } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
 import { request } from 'node:https'
 import { text } from 'node:stream/consumers'
-import { CommandError, EXIT, messageOf } from '../process/errors.ts'
+import { messageOf } from '../../base/errors.ts'
+import { CommandError, EXIT } from '../process/errors.ts'
 
 const ACCOUNT_FOLDER = '/var/run/secrets/kubernetes.io/serviceaccount'
 const TIMEOUT_MS = 10_000

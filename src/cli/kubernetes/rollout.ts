@@ -1,7 +1,8 @@
 import { setTimeout as delay } from 'node:timers/promises'
+import { messageOf } from '../../base/errors.ts'
 import { checkStop, readCluster, stopCheckText } from '../client/calls.ts'
 import type { ClusterClient } from '../client/cluster-client.ts'
-import { CommandError, EXIT, messageOf } from '../process/errors.ts'
+import { CommandError, EXIT } from '../process/errors.ts'
 import type { Output } from '../process/output.ts'
 import { accountFile, callKubernetes, KubernetesError } from './api.ts'
 

@@ -1,3 +1,4 @@
+import { codeOf } from '../../base/errors.ts'
 import { IncompatibleVersionError } from '../../base/feature-level.ts'
 
 /** Exit codes follow sysexits(3) where possible. `EXIT_CODES_TEXT` explains them. */
@@ -34,15 +35,6 @@ export class CommandError extends Error {
     this.exitCode = exitCode
     this.hint = more.hint
   }
-}
-
-export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error)
-}
-
-/** A code such as 'ENOENT', or '' if the error has none. */
-export function codeOf(error: unknown): string {
-  return error instanceof Error && 'code' in error ? String(error.code) : ''
 }
 
 /** The system calls that can fail when a broker opens a port. */

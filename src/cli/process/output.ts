@@ -1,5 +1,5 @@
 import pc from 'picocolors'
-import { escapeLineSeparators } from '../../base/json-line.ts'
+import { escapeLineSeparators } from '../../base/json.ts'
 import { EXIT } from './errors.ts'
 
 /** Only terminals get colours. Pipes, logs and CI jobs get plain text. */

@@ -1,6 +1,7 @@
 import { spawn, type ChildProcess } from 'node:child_process'
 import { closeSync, openSync, renameSync, statSync } from 'node:fs'
 import { createInterface } from 'node:readline'
+import { jsonFieldsOf } from '../../base/json.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 
 /** How one broker's process is started. */
@@ -194,20 +195,16 @@ type ChildLine =
   | { readonly kill: string }
   | { readonly error: string; readonly hint: string | undefined; readonly exitCode: number }
 
+/** Returns undefined for other output, for example from a library. */
 function parseReadyLine(text: string): ChildLine | undefined {
-  try {
-    const line = JSON.parse(text) as Readonly<Record<string, unknown>>
-    if (line['removed'] === true) return { removed: true }
-    if (typeof line['kill'] === 'string') return { kill: line['kill'] }
-    if (line['ready'] === true)
-      return { url: String(line['url']), ...(typeof line['kafka'] === 'string' && { kafka: line['kafka'] }) }
-    if (line['ready'] !== false) return undefined
-    const hint = typeof line['hint'] === 'string' ? line['hint'] : undefined
-    return { error: String(line['error']), hint, exitCode: Number(line['exitCode']) || EXIT.internal }
-  } catch {
-    // Ignore other output, for example from a library.
-    return undefined
-  }
+  const line = jsonFieldsOf(text)
+  if (line['removed'] === true) return { removed: true }
+  if (typeof line['kill'] === 'string') return { kill: line['kill'] }
+  if (line['ready'] === true)
+    return { url: String(line['url']), ...(typeof line['kafka'] === 'string' && { kafka: line['kafka'] }) }
+  if (line['ready'] !== false) return undefined
+  const hint = typeof line['hint'] === 'string' ? line['hint'] : undefined
+  return { error: String(line['error']), hint, exitCode: Number(line['exitCode']) || EXIT.internal }
 }
 
 /** Opens the log for appending. A large log is first rotated to `.old`. */

@@ -1,8 +1,10 @@
 import { X509Certificate } from 'node:crypto'
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync } from 'node:fs'
 import { isIP } from 'node:net'
 import { join } from 'node:path'
-import { CommandError, EXIT, messageOf } from '../process/errors.ts'
+import { replaceFileSync } from '../../base/files.ts'
+import { messageOf } from '../../base/errors.ts'
+import { CommandError, EXIT } from '../process/errors.ts'
 import { Authority, type KeyPair } from './authority.ts'
 
 /** File names are relative to `folder`. */
@@ -75,16 +77,9 @@ function writePair(folder: string, name: string, { cert, key }: KeyPair): void {
   const { certFile, keyFile } = filesOf(name)
   try {
     mkdirSync(folder, { recursive: true })
-    replaceFile(join(folder, keyFile), key, 0o600)
-    replaceFile(join(folder, certFile), cert, 0o644)
+    replaceFileSync(join(folder, keyFile), key, 0o600)
+    replaceFileSync(join(folder, certFile), cert, 0o644)
   } catch (error) {
     throw new CommandError(EXIT.dataFolder, `Cannot write to ${folder}: ${messageOf(error)}.`)
   }
-}
-
-/** Replaces a file by renaming a new one over it, because overwriting it would keep its old permissions. */
-function replaceFile(path: string, text: string, mode: number): void {
-  rmSync(`${path}.new`, { force: true })
-  writeFileSync(`${path}.new`, text, { mode, flag: 'wx' })
-  renameSync(`${path}.new`, path)
 }

@@ -1,4 +1,5 @@
 import type { Schemas } from 'synod-client/api'
+import { parseJsonIfValid, isJsonObject } from '../../base/json.ts'
 import { memberSources } from '../../base/codec/json-syntax.ts'
 import { hasKeyIndex, isCompacted, type TopicConfig } from '../../base/topic-settings.ts'
 import { hashPartition } from '../../services/log/port/partitioner.ts'
@@ -75,14 +76,10 @@ export function batchRecordJson(
 }
 
 function objectOf(line: string, lineNumber: number): Line {
-  let parsed: unknown
-  try {
-    parsed = JSON.parse(line)
-  } catch {
+  const fields = parseJsonIfValid(line)
+  if (fields === undefined)
     throw refused(lineNumber, 'is not JSON', 'Each line is one record, as synod topic export writes it.')
-  }
-  if (typeof parsed === 'object' && parsed !== null && !Array.isArray(parsed)) {
-    const fields = parsed as Readonly<Record<string, unknown>>
+  if (isJsonObject(fields)) {
     if (!Object.hasOwn(fields, 'problem'))
       return Object.fromEntries(Object.entries(fields).filter(([name]) => isFieldGiven(fields, name)))
     throw refused(lineNumber, 'is a problem, not a record', 'The export is incomplete. Export again.')

@@ -9,8 +9,9 @@ import {
   statSync,
 } from 'node:fs'
 import { delimiter, join } from 'node:path'
+import { codeOf, messageOf } from '../../base/errors.ts'
 import { sh } from '../../base/codec/shell-word.ts'
-import { codeOf, CommandError, EXIT, messageOf } from '../process/errors.ts'
+import { CommandError, EXIT } from '../process/errors.ts'
 import type { CommandExit } from './command-process.ts'
 
 const SHELL_COMPLAINT = /: ([^\s:]+): (?:(?:command )?not found|Permission denied|No such file or directory)$/

@@ -1,6 +1,6 @@
 import { keyBytesOf, type GroupBatch, type GroupRecord, type SynodRecord } from 'synod-client'
 import { traceIn } from 'synod-client/internal/trace'
-import { escapeLineSeparators, onOneLine } from '../../base/json-line.ts'
+import { escapeLineSeparators, onOneLine } from '../../base/json.ts'
 
 /** A larger key and headers (possible only through Kafka) are left out of the environment, as Linux limits a variable to 128 KiB. */
 const FIELDS_BYTES_MAX = 80 * 1024

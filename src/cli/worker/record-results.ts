@@ -1,6 +1,6 @@
 import { stripVTControlCharacters } from 'node:util'
 import type { GroupBatch, GroupRecord, LeaseLost } from 'synod-client'
-import { jsonLine } from '../../base/json-line.ts'
+import { jsonLine } from '../../base/json.ts'
 import { durationText, parseDuration } from '../../base/time/duration.ts'
 import { EXIT } from '../process/errors.ts'
 import { printable } from '../process/text.ts'

@@ -1,7 +1,8 @@
 import { fstatSync, writeFileSync } from 'node:fs'
+import { codeOf, messageOf } from '../../base/errors.ts'
 import { durationText } from '../../base/time/duration.ts'
 import type { GroupConfig } from '../../services/groups/port/settings.ts'
-import { codeOf, CommandError, EXIT, messageOf } from '../process/errors.ts'
+import { CommandError, EXIT } from '../process/errors.ts'
 import { STOP_SIGNALS, stopRequest } from '../process/signals.ts'
 
 /** Stops a worker: on a signal, or after an error of the worker itself, which must not count against any record. */

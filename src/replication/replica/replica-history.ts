@@ -53,11 +53,6 @@ export class ReplicaHistory {
     this.#recovered = paxos.acceptedBallot
   }
 
-  /** The voters that are in sync with this leader, including itself. */
-  get inSync(): BrokerId[] {
-    return this.#voters(this.#inSyncBits)
-  }
-
   /** The voters that fell behind this leader by more than MaxLag, and are alive but not in sync again. */
   get lagging(): BrokerId[] {
     return this.#voters(this.#laggingBits)

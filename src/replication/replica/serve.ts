@@ -1,4 +1,5 @@
 import { crc32 } from 'node:zlib'
+import { codeOf } from '../../base/errors.ts'
 import { slot, type GroupId } from '../../base/ids.ts'
 import { sameBallot } from '../../consensus/paxos/ballot.ts'
 import type { Effect } from '../../consensus/paxos/effects.ts'
@@ -32,7 +33,7 @@ export async function serveFromStore(
     if (response !== undefined) send(response)
   } catch (error) {
     if (error instanceof TrimmedSlotError) return
-    if (error instanceof Error && 'code' in error && error.code === 'not-found') return
+    if (codeOf(error) === 'not-found') return
     if (!isDamagedHere(error)) host.fatal(error)
   }
 }

@@ -1,4 +1,5 @@
 // An entry is: shard time u64, the leader's wall time u64, then one line of JSON for each command.
+import { jsonFieldsOf } from '../../base/json.ts'
 import { asBuffer, readU64, writeU64 } from '../../base/codec/bytes.ts'
 import { unknownFeature } from '../../base/feature-level.ts'
 
@@ -42,20 +43,12 @@ export function readCommands<Command>(
   const lines = bytes.toString('utf8', HEADER_BYTES).split('\n')
   if (bytes.length < HEADER_BYTES || lines.pop() !== '') throw unknownFormat(subject)
   const commands = lines.map((line) => {
-    const command = parseLine(line)
-    if (typeof command?.kind !== 'string') throw unknownFormat(subject)
+    const command = jsonFieldsOf(line)
+    if (typeof command.kind !== 'string') throw unknownFormat(subject)
     if (!isKnown(command.kind)) throw unknownFeature(`the ${subject} command '${command.kind}'`)
     return command as Command
   })
   return { at: readU64(bytes, 0), wallMs: readU64(bytes, 8), commands }
-}
-
-function parseLine(line: string): { kind?: unknown } | null {
-  try {
-    return JSON.parse(line) as { kind?: unknown } | null
-  } catch {
-    return null
-  }
 }
 
 function unknownFormat(subject: string): Error {

@@ -1,20 +1,12 @@
-import { chmod, mkdir, open, readdir, readFile, rename, stat, statfs } from 'node:fs/promises'
+import { chmod, mkdir, readdir, readFile, stat, statfs } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
+import { replacePrivateFile, syncFolder } from '../../base/files.ts'
+import { codeOf, messageOf } from '../../base/errors.ts'
 import { DataFolderError } from './storage-errors.ts'
 
 /** The permissions of the group and of all other users. */
 const OTHERS = 0o077
 const STICKY = 0o1000
-
-/** Makes the creation, renaming and removal of files in the folder durable. */
-export async function syncFolder(path: string): Promise<void> {
-  const folder = await open(path, 'r')
-  try {
-    await folder.sync()
-  } finally {
-    await folder.close()
-  }
-}
 
 /** Creates the folder if it does not exist, and closes it to other users. Throws DataFolderError on failure. */
 export async function makeFolder(path: string): Promise<void> {
@@ -22,8 +14,9 @@ export async function makeFolder(path: string): Promise<void> {
     await mkdir(path, { recursive: true })
     await makePrivate(path)
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error)
-    throw new DataFolderError(`The data folder ${path} cannot be created (${reason}).`, { cause: error })
+    throw new DataFolderError(`The data folder ${path} cannot be created (${messageOf(error)}).`, {
+      cause: error,
+    })
   }
 }
 
@@ -63,28 +56,20 @@ export async function readText(path: string): Promise<string | undefined> {
 }
 
 export function isGone(error: unknown): boolean {
-  return error instanceof Error && 'code' in error && error.code === 'ENOENT'
+  return codeOf(error) === 'ENOENT'
 }
 
 /** The error for a file that cannot be read. An I/O error may be transient, so the file counts as neither missing nor damaged. */
 export function unreadable(path: string, cause: unknown): DataFolderError {
-  const reason = cause instanceof Error ? cause.message : String(cause)
   return new DataFolderError(
-    `${path} cannot be read (${reason}); nothing was changed, so start the broker again when its disk can be read.`,
+    `${path} cannot be read (${messageOf(cause)}); nothing was changed, so start the broker again when its disk can be read.`,
     { cause },
   )
 }
 
 /** Replaces a file atomically and durably. */
 export async function replaceFile(path: string, text: string): Promise<void> {
-  const file = await open(`${path}.new`, 'w', 0o600)
-  try {
-    await file.writeFile(text)
-    await file.sync()
-  } finally {
-    await file.close()
-  }
-  await rename(`${path}.new`, path)
+  await replacePrivateFile(path, text)
   await syncFolder(dirname(path))
 }
 

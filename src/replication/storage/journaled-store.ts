@@ -1,3 +1,4 @@
+import { asError } from '../../base/errors.ts'
 import type { GroupId } from '../../base/ids.ts'
 import { invariant } from '../../base/invariant.ts'
 import { GarbageCollector } from './gc/collector.ts'
@@ -349,7 +350,7 @@ export class JournaledStore extends StoreReader implements LogStore {
 
   #fail(reason: unknown): void {
     if (this.#failure !== undefined) return
-    const error = reason instanceof Error ? reason : new Error(String(reason))
+    const error = asError(reason)
     this.#failure = error
     this.#writer.stop(error)
     this.#flusher.abandon()

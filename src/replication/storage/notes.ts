@@ -1,7 +1,9 @@
 import { mkdir, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { crc32 } from 'node:zlib'
-import { exists, readText, syncFolder, replaceFile } from './folder.ts'
+import { syncFolder } from '../../base/files.ts'
+import { jsonFieldsOf } from '../../base/json.ts'
+import { exists, readText, replaceFile } from './folder.ts'
 
 /**
  * Small files next to the journal (docs/protocol-disks.md#lost-writes):
@@ -63,12 +65,8 @@ function encodeNote(content: unknown): string {
 
 function decodeNote(text: string | undefined): unknown {
   if (text === undefined) return undefined
-  try {
-    const { crc32: sum, content } = JSON.parse(text) as Record<string, unknown>
-    return crc32(JSON.stringify(content)) === sum ? content : undefined
-  } catch {
-    return undefined
-  }
+  const { crc32: sum, content } = jsonFieldsOf(text)
+  return content !== undefined && crc32(JSON.stringify(content)) === sum ? content : undefined
 }
 
 /** Records the last LSN at a clean shutdown. The field is called `walSeq` because existing data folders use that name. */

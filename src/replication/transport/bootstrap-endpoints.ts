@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { SynodError } from '../../base/errors.ts'
+import { messageOf, SynodError } from '../../base/errors.ts'
 import type { ClusterSecrets } from '../../base/cluster-secrets.ts'
 import { brokerId, type BrokerId } from '../../base/ids.ts'
 import { InvariantError } from '../../base/invariant.ts'
@@ -172,8 +172,7 @@ export class BootstrapEndpoints {
       return { status: 200, text: '{}' }
     } catch (error) {
       if (error instanceof InvariantError) throw error
-      const detail = error instanceof Error ? error.message : String(error)
-      const rejection = error instanceof SynodError ? error : new SynodError('internal', detail)
+      const rejection = error instanceof SynodError ? error : new SynodError('internal', messageOf(error))
       return { status: 409, text: JSON.stringify(errorToJson(rejection)) }
     }
   }

@@ -1,5 +1,5 @@
 import type { ClusterSecrets } from '../../base/cluster-secrets.ts'
-import { SynodError } from '../../base/errors.ts'
+import { messageOf, SynodError } from '../../base/errors.ts'
 import { InvariantError } from '../../base/invariant.ts'
 import { BootstrapEndpoints, FORM_PATH, HELLO_PATH } from './bootstrap-endpoints.ts'
 import { readFiniteBody, RequestProblem, respondWithJson, respondWithProblem } from './http-messages.ts'
@@ -66,7 +66,7 @@ export class InternalEndpoints {
       if (error.status === 401) this.#onUnauthenticated(connection)
       return error
     }
-    const reason = error instanceof Error ? error.message : String(error)
+    const reason = messageOf(error)
     this.#options.context.log.warnOnce(`internal ${reason}`, 'A request on the internal listener failed.', {
       reason,
     })

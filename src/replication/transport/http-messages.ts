@@ -1,3 +1,4 @@
+import { jsonFieldsOf } from '../../base/json.ts'
 import type { BrokerId } from '../../base/ids.ts'
 import type { Timers } from '../../base/time/clock.ts'
 import { withoutPrototype } from './codec/request-codec.ts'
@@ -163,10 +164,6 @@ export function brokerHeader(headers: HttpHeaders, name: string): BrokerId {
 
 /** The `detail` of a problem document, if the body is one. */
 export function problemDetail(body: string): string | undefined {
-  try {
-    const { detail } = JSON.parse(body) as { readonly detail?: unknown }
-    return typeof detail === 'string' ? detail : undefined
-  } catch {
-    return undefined
-  }
+  const { detail } = jsonFieldsOf(body)
+  return typeof detail === 'string' ? detail : undefined
 }

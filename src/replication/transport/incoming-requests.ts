@@ -1,5 +1,5 @@
 import { MalformedBytesError } from '../../base/codec/bytes.ts'
-import { overloaded, SynodError } from '../../base/errors.ts'
+import { messageOf, overloaded, SynodError } from '../../base/errors.ts'
 import type { BrokerId } from '../../base/ids.ts'
 import { InvariantError } from '../../base/invariant.ts'
 import type { Clock, Timer } from '../../base/time/clock.ts'
@@ -116,7 +116,7 @@ export class IncomingRequests {
   #expected(kind: string, error: unknown): SynodError {
     if (error instanceof SynodError) return error
     const { from, context } = this.#options
-    const reason = error instanceof Error ? error.message : String(error)
+    const reason = messageOf(error)
     context.log.warnOnce(`request ${kind} failed: ${reason}`, 'A request from a peer failed.', {
       from,
       kind,

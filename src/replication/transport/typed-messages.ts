@@ -1,5 +1,6 @@
 import { createHash, timingSafeEqual } from 'node:crypto'
 import { z } from 'zod'
+import { isJsonObject } from '../../base/json.ts'
 import type { MessageKind } from '../../consensus/paxos/messages.ts'
 import { brokerId, groupId } from '../../base/ids.ts'
 import { isLoopback } from '../../base/loopback.ts'
@@ -10,7 +11,6 @@ import {
   messageToJson,
   parseFields,
 } from './codec/message-json.ts'
-import { isJsonObject } from './codec/request-codec.ts'
 import { headerText, parseJsonBody, RequestProblem } from './http-messages.ts'
 import type { IncomingConnection } from './sockets.ts'
 import type { TransportHandlers } from './transport.ts'

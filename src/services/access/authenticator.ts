@@ -1,11 +1,11 @@
 import { sh } from '../../base/codec/shell-word.ts'
-import { SynodError } from '../../base/errors.ts'
+import { invalidField, SynodError } from '../../base/errors.ts'
 import { loginClaims, tokenClaims, type TokenSpec } from './derived-claims.ts'
 import { intersect, type Grant } from './grants.ts'
 import type { Issuer, Jwts } from './issuers.ts'
 import { hashKey, isWellFormedKey, KEY_PREFIX, type Key } from './keys.ts'
 import type { Owner, OwnerRights } from './owner.ts'
-import { ANONYMOUS, CLUSTER_SECRET, type Identity, type Principal } from './principal.ts'
+import { ANONYMOUS, CLUSTER_SECRET, UnknownCredentials, type Identity, type Principal } from './principal.ts'
 import { principalOf, rightsUnder } from './rules.ts'
 import { isScramProven, type ScramProof } from './scram.ts'
 import type { CertificateIdentity, JwtIdentity, Statement } from './statement.ts'
@@ -165,12 +165,9 @@ export class Authenticator {
   createToken(principal: Principal, spec: TokenSpec): SignedToken {
     const signed = this.#sign(tokenClaims(principal, spec, this.#options.wallMs()))
     if (signed.token.length <= TOKEN_LENGTH_MAX) return signed
-    throw new SynodError(
-      'invalid-field',
+    throw invalidField(
       `These grants make a token longer than ${TOKEN_LENGTH_MAX} bytes.`,
-      {
-        hint: 'Use fewer grants, for example one with a prefix: read:orders-*.',
-      },
+      'Use fewer grants, for example one with a prefix: read:orders-*.',
     )
   }
 
@@ -202,12 +199,9 @@ export class Authenticator {
     if (scram === undefined) return undefined
     const key = this.#options.credentials().key(scram.keyId)
     if (isScramProven(key?.scram, scram)) return this.#ofKey(key!)
-    throw new SynodError(
-      'unauthenticated',
+    throw new UnknownCredentials(
       'The user name and the password do not belong to a key of this cluster.',
-      {
-        hint: 'The password is the key, and the user name is its id: the 12 characters after synod_key_.',
-      },
+      'The password is the key, and the user name is its id: the 12 characters after synod_key_.',
     )
   }
 
@@ -258,9 +252,10 @@ export class Authenticator {
       .issuers()
       .find(({ name }) => name === issuerName)
     if (issuer?.kind !== kind)
-      throw new SynodError('unauthenticated', `The issuer '${issuerName}' was removed.`, {
-        hint: 'Ask an administrator for other credentials.',
-      })
+      throw new UnknownCredentials(
+        `The issuer '${issuerName}' was removed.`,
+        'Ask an administrator for other credentials.',
+      )
     if (identity.kind === 'jwt' && issuer.kind === 'jwt' && !jwts.isTrusted(identity, issuer))
       throw new SynodError(
         'unauthenticated',
@@ -288,9 +283,7 @@ export class Authenticator {
     const key = this.#options.credentials().keyByHash(hashKey(text))
     if (key !== undefined) return key
     if (isWellFormedKey(text))
-      throw new SynodError('unauthenticated', 'The key was revoked, or belongs to another cluster.', {
-        hint: 'Ask an administrator for a new key.',
-      })
+      throw new UnknownCredentials('The key was revoked, or belongs to another cluster.')
     throw new SynodError('unauthenticated', 'The key is incomplete or mistyped.', {
       hint: 'Copy it again. A key has 72 characters.',
     })
@@ -299,9 +292,7 @@ export class Authenticator {
   #existingKey(id: string): Key {
     const key = this.#options.credentials().key(id)
     if (key !== undefined) return key
-    throw new SynodError('unauthenticated', `The key ${id} was revoked.`, {
-      hint: 'Ask an administrator for a new key.',
-    })
+    throw new UnknownCredentials(`The key ${id} was revoked.`)
   }
 
   #ofKey(key: Key): Principal {

@@ -1,3 +1,4 @@
+import { isJsonObject } from '../../base/json.ts'
 import type { Claims, Scalar, Statement } from './statement.ts'
 
 /** The claims that are split at spaces: only OAuth scopes. Splitting others would put the group `not admins` into `admins`. */
@@ -9,7 +10,7 @@ export function valuesOf({ claims, matched }: Statement, claim: string): readonl
   const found = claimAt(claims, claim)
   if (typeof found === 'string' && isWordList(claim)) return found.split(' ')
   // For an object, use its property names, because the identity provider Zitadel lists roles that way.
-  if (isObject(found)) return Object.keys(found).filter((name) => isSet(found[name]))
+  if (isJsonObject(found)) return Object.keys(found).filter((name) => isSet(found[name]))
   return [found].flat().filter((item) => isScalar(item))
 }
 
@@ -36,10 +37,6 @@ export function claimNameOf(path: readonly string[]): string {
 
 export function isWordList(claim: string): boolean {
   return WORD_LIST.test(claim)
-}
-
-export function isObject(value: unknown): value is Claims {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
 function isScalar(value: unknown): value is Scalar {

@@ -2,7 +2,7 @@ import { SynodError } from '../../base/errors.ts'
 import type { Timer, Timers } from '../../base/time/clock.ts'
 import type { PresentedCredentials } from './authenticator.ts'
 import { KEY_PREFIX } from './keys.ts'
-import type { Principal } from './principal.ts'
+import { UnknownCredentials, type Principal } from './principal.ts'
 import { TOKEN_PREFIX } from './tokens.ts'
 
 /** The precision of `lastUsedAtMs`. */
@@ -37,7 +37,8 @@ export class CredentialUse {
   rejected(caller: PresentedCredentials, error: unknown): void {
     if (!(error instanceof SynodError)) return
     if (error.code === 'token-expired') this.#countsOf(kindOf(caller)).expired++
-    else if (error.code === 'unauthenticated') this.#countsOf(kindOf(caller)).rejected++
+    else if (error.code === 'unauthenticated' || error.cause instanceof UnknownCredentials)
+      this.#countsOf(kindOf(caller)).rejected++
   }
 
   used(keyId: string): void {

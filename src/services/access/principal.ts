@@ -1,3 +1,4 @@
+import { SynodError } from '../../base/errors.ts'
 import { ANONYMOUS_GROUP, networkOf, anonymousHolder, type Holder } from '../../base/pools/holder.ts'
 import type { Grant } from './grants.ts'
 import type { CertificateIdentity, JwtIdentity } from './statement.ts'
@@ -5,6 +6,13 @@ import type { CertificateIdentity, JwtIdentity } from './statement.ts'
 /** The id of the principal without credentials, and of the key entry that holds its grants. */
 export const ANONYMOUS = 'anonymous'
 export const CLUSTER_SECRET = 'cluster-secret'
+
+/** The credentials are well formed, but their key or issuer is not in this broker's metadata. */
+export class UnknownCredentials extends SynodError {
+  constructor(detail: string, hint = 'Ask an administrator for a new key.') {
+    super('unauthenticated', detail, { hint })
+  }
+}
 
 /** Quotas of one principal. An omitted one is unlimited. Rates and streams count at each broker. */
 export interface Limits {

@@ -1,5 +1,6 @@
+import { isJsonObject } from '../../base/json.ts'
 import { suggestName } from '../../base/did-you-mean.ts'
-import { claimAt, claimNameOf, isObject, pathOf, valuesOf } from './claim-values.ts'
+import { claimAt, claimNameOf, pathOf, valuesOf } from './claim-values.ts'
 import type { Issuer, Rule } from './issuers.ts'
 import type { Principal } from './principal.ts'
 import { grantsOf, isMatch, matchingValues, subjectProblem } from './rules.ts'
@@ -76,7 +77,9 @@ function whyUnmatched(rule: Rule, statement: Statement, paths: readonly string[]
   if (values.length === 0 && Array.isArray(found) && found.length > 0)
     return ['wrong-type', 'Your claim is a list, but rules compare only texts, numbers and booleans in it.']
   if (values.length === 0) return ['value-differs', 'Your claim is empty.']
-  const inner = isObject(found) ? Object.keys(found).find((name) => Array.isArray(found[name])) : undefined
+  const inner = isJsonObject(found)
+    ? Object.keys(found).find((name) => Array.isArray(found[name]))
+    : undefined
   if (inner !== undefined)
     return [
       'wrong-type',
@@ -118,7 +121,7 @@ function missingHint(claim: string, { claims }: Statement, paths: readonly strin
 function pathsIn(claims: Claims): string[][] {
   const found: [path: string[], value: unknown][] = [[[], claims]]
   for (const [path, value] of found) {
-    if (!isObject(value) || path.length === SEARCHED.depth) continue
+    if (!isJsonObject(value) || path.length === SEARCHED.depth) continue
     for (const name of Object.keys(value))
       if (found.length <= SEARCHED.claims && name.length <= SHOWN.characters)
         found.push([[...path, name], value[name]])

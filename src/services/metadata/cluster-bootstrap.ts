@@ -1,3 +1,4 @@
+import { messageOf } from '../../base/errors.ts'
 import type { BrokerId } from '../../base/ids.ts'
 import { majority } from '../../base/majority.ts'
 
@@ -181,9 +182,7 @@ export class ClusterFormation {
       if (status.brokerId === seed) return status
       this.#warn(`The address of broker ${seed} answers as broker ${status.brokerId}: check the seeds.`)
     } catch (error) {
-      this.#warn(
-        `Broker ${seed} does not answer yet (${error instanceof Error ? error.message : String(error)}).`,
-      )
+      this.#warn(`Broker ${seed} does not answer yet (${messageOf(error)}).`)
     }
     return undefined
   }

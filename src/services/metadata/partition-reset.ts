@@ -1,4 +1,4 @@
-import { SynodError } from '../../base/errors.ts'
+import { invalidParameter, SynodError } from '../../base/errors.ts'
 import { sh } from '../../base/codec/shell-word.ts'
 import { AUDIT_TOPIC, isInternalTopic } from '../../base/topic.ts'
 import type { Node } from '../../replication/node.ts'
@@ -23,12 +23,9 @@ export function partitionReset(
         hint: '`synod doctor` names the partitions that have stopped.',
       })
     if (!registry.isStopped(placement.group, placement.replicas))
-      throw new SynodError(
-        'invalid-parameter',
+      throw invalidParameter(
         `Partition ${name}/${partition} has not stopped, so it is not reset.`,
-        {
-          hint: 'A reset is only for a partition that has stopped on most of its brokers. `synod doctor` names those.',
-        },
+        'A reset is only for a partition that has stopped on most of its brokers. `synod doctor` names those.',
       )
     // Delete the audit topic instead, so that its readers notice that offsets start over. The next audit event creates a new one.
     if (name === AUDIT_TOPIC) await controller.change({ kind: 'deleteTopic', name, ifRevision: null, by })

@@ -1,5 +1,5 @@
 import { Cron } from 'croner'
-import { SynodError } from '../../base/errors.ts'
+import { invalidField, SynodError } from '../../base/errors.ts'
 import type { AgreedTime } from '../../consensus/detector/cluster-time.ts'
 import { SCHEDULE_YEARS_MAX, type Recurrence, type ScheduleTiming } from './port/schedules.ts'
 
@@ -11,7 +11,7 @@ const CRON_HINT =
 export function nextTurn({ cron, timeZone }: Recurrence, afterMs: number): number | undefined {
   const isName = /^@[a-z]+$/.test(cron)
   if (!isName && !/^[\w*,/#+?-]+(?: +[\w*,/#+?-]+){4}$/.test(cron))
-    throw invalid(`The cron expression '${cron}' does not have five fields.`, CRON_HINT)
+    throw invalidField(`The cron expression '${cron}' does not have five fields.`, CRON_HINT)
   // Add a range of years to the pattern. Without it, searching for a date that never occurs takes up to 200 ms.
   const year = new Date(afterMs).getUTCFullYear()
   const pattern = isName ? cron : `0 ${cron} ${year - 1}-${year + SCHEDULE_YEARS_MAX - 1}`
@@ -22,12 +22,15 @@ export function nextTurn({ cron, timeZone }: Recurrence, afterMs: number): numbe
     turns = new Cron(pattern, { timezone: timeZone.toLowerCase(), fixedTimeRule: 'no-wildcard' })
   } catch (error) {
     const reason = (error as Error).message.replace(/^CronPattern: /, '').replace(/\.$/, '')
-    throw invalid(`The cron expression '${cron}' is not valid: ${reason}.`, CRON_HINT)
+    throw invalidField(`The cron expression '${cron}' is not valid: ${reason}.`, CRON_HINT)
   }
   try {
     return turns.nextRun(new Date(afterMs))?.getTime()
   } catch {
-    throw invalid(`There is no time zone '${timeZone}'.`, 'Give an IANA name, such as Europe/Berlin or UTC.')
+    throw invalidField(
+      `There is no time zone '${timeZone}'.`,
+      'Give an IANA name, such as Europe/Berlin or UTC.',
+    )
   }
 }
 
@@ -36,13 +39,13 @@ export function firstDueMs({ atMs, delayMs, recurrence }: ScheduleTiming, time: 
   const nowMs = agreedNowMs(time)
   const turnMs = recurrence && nextTurn(recurrence, nowMs)
   if (recurrence !== undefined && turnMs === undefined)
-    throw invalid(
+    throw invalidField(
       `The cron expression '${recurrence.cron}' matches no day in the coming years.`,
       'Check that the month has that day.',
     )
   const dueMs = atMs ?? (delayMs === undefined ? turnMs! : nowMs + delayMs)
   if (dueMs <= nowMs + REACH_MS) return dueMs
-  throw invalid(
+  throw invalidField(
     `The record would be due in more than ${SCHEDULE_YEARS_MAX} years.`,
     `Check the year and the unit. The cluster's time is ${new Date(nowMs).toISOString()}.`,
   )
@@ -58,8 +61,4 @@ export function clocksDisagree(): SynodError {
   return new SynodError('clocks-disagree', 'No majority of the brokers agrees on the time.', {
     retryAfterMs: 500,
   })
-}
-
-function invalid(detail: string, hint: string): SynodError {
-  return new SynodError('invalid-field', detail, { hint })
 }

@@ -1,4 +1,4 @@
-import { overloaded, SynodError } from '../../base/errors.ts'
+import { invalidField, overloaded, SynodError } from '../../base/errors.ts'
 import type { Node } from '../../replication/node.ts'
 import type { Owner } from '../access/owner.ts'
 import type { Author } from '../access/principal.ts'
@@ -50,9 +50,10 @@ export class WebhookDirectory implements Webhooks {
     await destinations.addressesOf(new URL(spec.url), spec.owner.group).catch((error: unknown) => {
       // A name that does not resolve yet is no error, because each connection is checked again.
       if (!(error instanceof ForbiddenDestination)) return
-      throw new SynodError('invalid-field', `The webhook cannot use this URL: ${error.message}`, {
-        hint: 'Use a public HTTPS URL. A receiver in your own network needs its address in webhooks.allow at every broker, and a port that no broker uses there.',
-      })
+      throw invalidField(
+        `The webhook cannot use this URL: ${error.message}`,
+        'Use a public HTTPS URL. A receiver in your own network needs its address in webhooks.allow at every broker, and a port that no broker uses there.',
+      )
     })
     await controller.commit({ kind: 'dryRun', request: this.#putRequest(ref, spec, by) })
   }

@@ -46,13 +46,6 @@ describe('createLogger', () => {
     )
   })
 
-  test('adds the facts of a child to each of its lines', () => {
-    const { log, lines } = collect('info')
-    log.child({ lane: 'data' }).info({ peer: 2 }, 'The lane is open.')
-    assert.equal(lines()[0]?.['lane'], 'data')
-    assert.equal(lines()[0]?.['peer'], 2)
-  })
-
   test('never writes secrets, neither at the top nor in nested facts', () => {
     const { log, lines } = collect('debug')
     log.info(
@@ -63,7 +56,7 @@ describe('createLogger', () => {
       },
       'x',
     )
-    log.child({ token: 'hush-4' }).info({}, 'y')
+    log.info({ token: 'hush-4' }, 'y')
     assert.equal(lines().length, 2)
     assert.ok(!JSON.stringify(lines()).includes('hush'))
   })

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
 import { chmodSync, chownSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
@@ -300,6 +301,12 @@ describe('the cluster secret', () => {
     assert.match(problems({ env })[0] ?? '', /4 cluster secrets, but at most 3/)
     writeFileSync(file, '')
     assert.match(problems({ env })[0] ?? '', /at least 64 hex digits/)
+  })
+
+  test('rejects a pipe without waiting for its writer', (t) => {
+    const pipe = join(tempDir(t), 'pipe')
+    execFileSync('mkfifo', [pipe])
+    assert.match(String(problems({ env: { SYNOD_CLUSTER_SECRET_FILE: pipe } })), /is a pipe/)
   })
 
   test('rejects a folder without suggesting chmod', (t) => {

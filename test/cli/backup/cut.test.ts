@@ -193,12 +193,11 @@ test('a backup has the outputs of the jobs that are trimmed before it can read t
 })
 
 test('a backup of some topics says that it lacks the outputs in the others @long', async (t) => {
-  const { source, folder, backUp } = await startBackupScene(t)
+  const { source, backUp } = await startBackupScene(t)
   for (const name of ['jobs', 'plain', 'dead']) await source.topic(name, 1)
   await createQueue(source, 'jobs', { deadLetterTopic: 'dead' })
   const warning = /the groups and transactions of jobs, but not the outputs .* to dead and plain\./
   assert.match(String((await backUp('--topics jobs')).warnings), warning)
-  assert.match(await source.direct(`topic export jobs --to ${folder}`), warning)
   for (const options of ['--topics plain', '--topics *', ''])
     assert.deepEqual((await backUp(options)).warnings, [])
 })

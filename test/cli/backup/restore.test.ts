@@ -239,12 +239,14 @@ test('replicas fit a cluster of another size @long', async (t) => {
   assert.match(await restore(), /too few brokers .* of strict.*minInSync of strict is adjusted/s)
   await restore('--rename strict=same', three)
   await restore('--rename strict=chosen --replication-factor 1', three)
-  await one.direct(`topic export strict --to ${folder}-export`)
-  assert.match(await three.direct(`topic import grown --from ${folder}-export`), /grown \(was strict\)/)
+  await one.direct(`backup create ${folder}-export --topics strict`)
+  assert.match(
+    await three.direct(`backup restore ${folder}-export --topics strict --rename strict=grown`),
+    /grown \(was strict\)/,
+  )
   assert.deepEqual(
     [await replicasOf('same'), await replicasOf('chosen'), await replicasOf('grown')],
     [2, 1, 3],
   )
   assert.equal(await three.exported('grown'), await three.exported('strict'))
-  await assert.rejects(one.direct(`topic export strict --to ${folder} --key ada`), /cannot be used with/)
 })

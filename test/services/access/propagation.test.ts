@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, type TestContext } from 'node:test'
+import { callerOf, contextOf } from '../../api/http/support/context.ts'
+import { auditError } from '../../../src/api/service/audit.ts'
 import { ANONYMOUS, type Principal } from '../../../src/services/access/principal.ts'
 import { sleep } from '../../../src/base/time/clock.ts'
 import { BY_OPERATOR } from '../../support/operator.ts'
@@ -137,7 +139,13 @@ test('a broker that restarts without a majority does not call a new key revoked 
   cluster.isolate(follower)
   const { text } = await createKey()
   await restartAlone(follower)
-  await cluster.refused(identify(follower, text), 'no-leader')
+  const error = await cluster.refused(identify(follower, text), 'no-leader')
+  await cluster.refused(identify(follower, text.slice(0, -1)), 'unauthenticated')
+
+  const ports = cluster.ports(follower)
+  const recordRefusal = t.mock.method(ports.audit, 'recordRefusal', () => {})
+  auditError(callerOf(contextOf(ports)), error)
+  assert.equal(recordRefusal.mock.callCount(), 1)
 })
 
 test('a broker confirms a revocation only after it has ended the key’s open connections', async (t) => {

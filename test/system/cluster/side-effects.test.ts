@@ -65,7 +65,6 @@ const REQUESTS: Readonly<Record<string, (scene: Scene) => Request>> = {
   deleteGroup: () => ['DELETE', 'groups/g'],
   seekGroup: () => ['POST', 'groups/idle/seek', { to: 'latest' }],
   changeGroupRecords: () => ['POST', 'groups/g/records', { action: 'dismiss', state: 'parked' }],
-  unparkRecords: () => ['POST', 'groups/g/parked', { all: 'dismiss' }],
   putWebhook: () => ['PUT', 'webhooks/new', WEBHOOK],
   'putWebhook again': () => ['PUT', 'webhooks/w', { ...WEBHOOK, config: { attemptsMax: 9 } }],
   rotateWebhookSecret: () => ['POST', 'webhooks/w/rotate', {}],

@@ -837,11 +837,7 @@ export interface paths {
          */
         get: operations["listParkedRecords"];
         put?: never;
-        /**
-         * Replay or dismiss parked records
-         * @description Short for the actions `replay` and `dismiss` of `POST …/records`, in this order. Needs `manage:{topic}`.
-         */
-        post: operations["unparkRecords"];
+        post?: never;
         delete?: never;
         options?: never;
         head?: never;
@@ -5248,29 +5244,6 @@ export interface components {
             /** @description Only records whose last failure had this reason, or one that differs only in ids and numbers. */
             error?: string;
         };
-        Unparked: {
-            /**
-             * Format: int64
-             * @description The number of replayed records.
-             */
-            replayed: number;
-            /**
-             * Format: int64
-             * @description The number of dismissed records.
-             */
-            dismissed: number;
-        };
-        Unpark: {
-            /** @description Deliver these records again, starting at attempt 1. */
-            replay?: string[];
-            /** @description Treat these records as done. */
-            dismiss?: string[];
-            /**
-             * @description Instead of the lists: what to do with all parked records.
-             * @enum {string}
-             */
-            all?: "replay" | "dismiss";
-        };
         GroupCopyList: {
             items: components["schemas"]["GroupCopy"][];
             /** @description The `pageToken` for the next page. Omitted on the last page. */
@@ -8982,43 +8955,6 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["UnfinishedRecordList"];
-                };
-            };
-            default: components["responses"]["Problem"];
-        };
-    };
-    unparkRecords: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path: {
-                /** @description The name of a topic. */
-                topic: components["parameters"]["topic-path"];
-                /** @description The name of a consumer group, with at most 255 bytes. */
-                group: components["parameters"]["group-path"];
-            };
-            cookie?: never;
-        };
-        requestBody: {
-            content: {
-                /**
-                 * @example {
-                 *       "replay": [
-                 *         "0@17"
-                 *       ]
-                 *     }
-                 */
-                "application/json": components["schemas"]["Unpark"];
-            };
-        };
-        responses: {
-            /** @description Done. */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["Unparked"];
                 };
             };
             default: components["responses"]["Problem"];

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { z } from '@hono/zod-openapi'
 
-import { SynodError } from '../../../base/errors.ts'
+import { invalidParameter } from '../../../base/errors.ts'
 import type { Idempotency } from '../../../services/log/port/record.ts'
 import type { AppendOptions } from '../../service/produce/plan.ts'
 import type { ApiRequest } from '../server/context.ts'
@@ -54,7 +54,7 @@ export function plainOptionsOf(
   const sent = request.incoming.headers
   if (sent['if-match'] === undefined && sent['if-none-match'] === undefined)
     return appendOptionsOf(request, headers, acks)
-  throw invalid(
+  throw invalidParameter(
     'A produce takes neither If-Match nor If-None-Match.',
     'Send the condition with PUT /v1/topics/{topic}/keys/{key}, or as `expectedKeyOffset` of a record in a batch.',
   )
@@ -66,16 +66,16 @@ function idempotencyOf(request: ApiRequest, headers: IdempotencyHeaders): Idempo
   if ((id ?? epoch ?? seq) === undefined) {
     if (!gaps)
       return key === undefined ? undefined : { kind: 'key', key, fingerprint: requestFingerprint(request) }
-    throw invalid(
+    throw invalidParameter(
       'The request has Producer-Gaps, but no producer.',
       'Add Producer-Id, Producer-Epoch and Producer-Seq.',
     )
   }
   if (key !== undefined)
-    throw invalid('The request has an Idempotency-Key and a Producer-Id.', 'Use one of the two.')
+    throw invalidParameter('The request has an Idempotency-Key and a Producer-Id.', 'Use one of the two.')
   if (id !== undefined && epoch !== undefined && seq !== undefined)
     return { kind: 'producer', id, epoch, seq, ...(gaps && { gaps }) }
-  throw invalid(
+  throw invalidParameter(
     `The request has only ${PRODUCER_HEADERS.filter((name) => headers[name] !== undefined).join(', ')}.`,
     'Send Producer-Id, Producer-Epoch and Producer-Seq together.',
   )
@@ -96,8 +96,4 @@ export function requestFingerprint({ incoming: { url = '', rawHeaders }, search,
   headers.sort(([one], [other]) => (one < other ? -1 : one > other ? 1 : 0))
   for (const [name, value] of headers) hash.update(`${name}:${value}\n`)
   return hash.update('\n').update(body).digest()
-}
-
-function invalid(detail: string, hint: string): SynodError {
-  return new SynodError('invalid-parameter', detail, { hint })
 }

@@ -2,7 +2,7 @@ import type { IncomingHttpHeaders } from 'node:http'
 import { z, type RouteConfig } from '@hono/zod-openapi'
 
 import { unknownNameHint, unknownWordHint } from '../../../base/did-you-mean.ts'
-import { SynodError } from '../../../base/errors.ts'
+import { invalidParameter, SynodError } from '../../../base/errors.ts'
 import { invariant } from '../../../base/invariant.ts'
 import { beforeValidation } from '../records/before-validation.ts'
 import { parseJson, withoutBom } from '../records/json-slices.ts'
@@ -123,7 +123,7 @@ function validateParameter(name: string, schema: z.ZodType, text: string | undef
     text === undefined
       ? `The parameter '${name}' is missing.`
       : `'${text.slice(0, 260)}' is not a valid ${NAMES.includes(name) ? `${name} name` : `value for '${name}'`}.`
-  throw new SynodError('invalid-parameter', detail, { hint })
+  throw invalidParameter(detail, hint)
 }
 
 /** Parses and validates a JSON body. A thrown error has the code of the most important failure, and lists the failures in `errors`. */

@@ -1,6 +1,7 @@
 import { OpenAPIHono, type RouteConfig } from '@hono/zod-openapi'
 import { stringify } from 'yaml'
 
+import { groupBy } from '../../../base/collections.ts'
 import { isNamedRight, type Right } from '../../../services/access/grants.ts'
 import { acceptsKeyGrants, nameFor, REQUIREMENTS } from '../../../services/access/requirements.ts'
 import { ERROR_CODES } from '../../../base/error-codes.ts'
@@ -127,11 +128,7 @@ function withSharedParts(document: Document): Document {
 
 /** For each parameter or header name, replaces its most common definition with a `$ref` if it repeats. Returns the shared definitions. */
 function share(section: string, uses: readonly Use[]): Record<string, unknown> {
-  const alike = new Map<string, Use[]>()
-  for (const use of uses) {
-    const text = JSON.stringify([use.name, use.parent[use.key]])
-    alike.set(text, [...(alike.get(text) ?? []), use])
-  }
+  const alike = groupBy(uses, (use) => JSON.stringify([use.name, use.parent[use.key]]))
   const shared: Record<string, unknown> = {}
   for (const group of [...alike.values()].sort((a, b) => b.length - a.length)) {
     const { name, parent, key } = group[0]!

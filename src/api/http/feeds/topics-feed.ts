@@ -1,6 +1,6 @@
 import { z } from '@hono/zod-openapi'
 
-import { SynodError } from '../../../base/errors.ts'
+import { invalidField } from '../../../base/errors.ts'
 import { followPattern, PATTERN_TOPICS_MAX } from '../../service/read/topic-pattern.ts'
 import { time } from '../api/schemas.ts'
 import { timeText } from '../records/timestamp.ts'
@@ -28,9 +28,7 @@ export const TOPICS_FEED: FeedDefinition = {
   schemas: { TopicsEvent: topicsEvent },
   async *open(caller, { pattern }, signal) {
     if (pattern === undefined)
-      throw new SynodError('invalid-field', 'The feed `topics` needs a `pattern`.', {
-        hint: 'Add one, such as "pattern":"orders-*".',
-      })
+      throw invalidField('The feed `topics` needs a `pattern`.', 'Add one, such as "pattern":"orders-*".')
     for await (const topics of followPattern(caller, pattern, signal)) {
       const event = { type: 'topics', time: timeText(Date.now()), topics }
       yield { events: [event] }

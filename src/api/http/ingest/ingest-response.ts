@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 
 import { SynodError } from '../../../base/errors.ts'
-import { jsonLine } from '../../../base/json-line.ts'
+import { jsonLine } from '../../../base/json.ts'
 import type { Claim, Pool } from '../../../base/pools/pool.ts'
 import type { Timer, Timers } from '../../../base/time/clock.ts'
 import type { Pools } from '../../service/resources/pools.ts'

@@ -1,3 +1,4 @@
+import { isJsonObject } from '../../../base/json.ts'
 import { asBuffer } from '../../../base/codec/bytes.ts'
 import { OPEN_BRACKET, skipBlank } from '../../../base/codec/json-syntax.ts'
 import { suggestName, unknownNameHint } from '../../../base/did-you-mean.ts'
@@ -71,7 +72,8 @@ const LINE: Envelope = {
  */
 export function parseBatch(bytes: Buffer): PlacedDraft[] {
   const { envelope: body, sourceOf } = parseEnvelope(withoutBom(bytes), BATCH)
-  if (!isObject(body)) throw invalid('', 'The body is not an object.', 'Send {"records":[{"text":"hello"}]}.')
+  if (!isJsonObject(body))
+    throw invalid('', 'The body is not an object.', 'Send {"records":[{"text":"hello"}]}.')
   checkFields(body, ['records'], '')
   return placedDrafts(checkedList(body['records']), sourceOf)
 }
@@ -80,13 +82,13 @@ export function parseBatch(bytes: Buffer): PlacedDraft[] {
 export function parseTransaction(bytes: Buffer): { records: TopicDraft[]; settle: unknown } {
   const { envelope: body, sourceOf } = parseEnvelope(withoutBom(bytes), BATCH)
   const hint = 'Send {"records":[{"topic":"greetings","text":"hello"}]}.'
-  if (!isObject(body)) throw invalid('', 'The body is not an object.', hint)
+  if (!isJsonObject(body)) throw invalid('', 'The body is not an object.', hint)
   checkFields(body, ['records', 'settle'], '')
   const given = body['records'] ?? []
   const list = Array.isArray(given) && given.length === 0 ? [] : checkedList(given)
   const records = list.map((record, index) => {
     const pointer = `/records/${index}`
-    const { topic, ...fields } = isObject(record) ? record : {}
+    const { topic, ...fields } = isJsonObject(record) ? record : {}
     if (typeof topic !== 'string') throw invalid(`${pointer}/topic`, 'The record names no topic.', hint)
     const placed = placedDraft(fields, pointer, sourceOf)
     if (placed.expected === undefined) return { ...placed, topic }
@@ -153,7 +155,7 @@ export function parseRecordWith(bytes: Buffer, names: readonly string[]) {
     depth: 1,
     itemsMax: LINE.itemsMax,
   })
-  if (!isObject(body))
+  if (!isJsonObject(body))
     throw invalid('', 'The body is not an object.', 'Put your own data inside {"value":…}.')
   checkFields(body, [...names, ...PLAIN_FIELDS], '')
   const fields = Object.entries(body).filter(([name]) => isFieldGiven(body, name))
@@ -170,7 +172,8 @@ function lineIsArray(): SynodError {
 }
 
 function placedDraft(record: unknown, pointer: string, sourceOf: Sliced['sourceOf']): PlacedDraft {
-  if (!isObject(record)) throw invalid(pointer, 'A record is not an object.', 'Write it as {"text":"hello"}.')
+  if (!isJsonObject(record))
+    throw invalid(pointer, 'A record is not an object.', 'Write it as {"text":"hello"}.')
   checkFields(record, RECORD_FIELDS, pointer)
   const keyBase64 = optionalText(record, 'keyBase64', pointer)
   const key = parseKey(
@@ -301,7 +304,7 @@ function addHeaders(
   if (given === undefined) return
   const makeError = invalidAt(pointer, field)
   const hint = 'Write headers as {"trace":"abc"}, and headersBase64 as {"id":"AP8="}.'
-  if (!isObject(given)) throw makeError(`\`${field}\` is not an object.`, hint)
+  if (!isJsonObject(given)) throw makeError(`\`${field}\` is not an object.`, hint)
   const earlierNames = headers.map(([name]) => name)
   for (const name of Object.keys(given)) {
     if (headers.length > RECORD_HEADERS_MAX) break
@@ -326,10 +329,6 @@ function optionalText(record: JsonObject, field: string, pointer: string): strin
 }
 
 type JsonObject = Readonly<Record<string, unknown>>
-
-function isObject(value: unknown): value is JsonObject {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
-}
 
 /** Rejects every unknown name, including `__proto__`. */
 function checkFields(value: JsonObject, known: readonly string[], pointer: string): void {

@@ -1,4 +1,4 @@
-import { SynodError } from '../../../base/errors.ts'
+import { invalidParameter, type SynodError } from '../../../base/errors.ts'
 import { isContextHeader } from '../../../services/log/port/context-headers.ts'
 import type { RecordDraft } from '../../../services/log/port/record.ts'
 import type { PlacedDraft } from '../../service/produce/plan.ts'
@@ -79,7 +79,8 @@ export function contextBytes(context: ContextHeaders): number {
 }
 
 function invalid(detail: string, hint: string): SynodError {
-  return new SynodError('invalid-parameter', detail, {
-    hint: `${hint} This includes the request’s traceparent, tracestate and ce-* headers.`,
-  })
+  return invalidParameter(
+    detail,
+    `${hint} This includes the request’s traceparent, tracestate and ce-* headers.`,
+  )
 }

@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer'
 
-import { SynodError } from '../../../base/errors.ts'
+import { invalidParameter } from '../../../base/errors.ts'
 import type { RecordDraft, RecordHeader, TextOrBytes } from '../../../services/log/port/record.ts'
 import {
   checkHeaders,
@@ -60,9 +60,12 @@ export function draftFromRequest(
   const { headers } = incoming
   const contentType = namedContentType(headers['content-type'])
   if ((headers['record-key'] ?? headers['record-key-base64']) !== undefined)
-    throw invalid('The key belongs in the query, not in a Record-Key header.', 'Use …/records?key=ada.')
+    throw invalidParameter(
+      'The key belongs in the query, not in a Record-Key header.',
+      'Use …/records?key=ada.',
+    )
   // Restore '+' in a base64 key: one that was not percent-encoded arrives as a space.
-  const key = parseKey(query.key, query.keyBase64?.replaceAll(' ', '+'), invalid)
+  const key = parseKey(query.key, query.keyBase64?.replaceAll(' ', '+'), invalidParameter)
   const { form, value } = valueOfBody(body, contentType)
   return {
     form,
@@ -89,7 +92,7 @@ function recordHeaders({ headers, rawHeaders }: RequestHead): readonly RecordHea
   if ((headers['idempotency-key'] ?? headers['producer-id']) !== undefined)
     fields.sort((one, other) => (one.name < other.name ? -1 : one.name > other.name ? 1 : 0))
   const pairs = fields.flatMap((field) => field.pairs)
-  checkHeaders(pairs, invalid)
+  checkHeaders(pairs, invalidParameter)
   return pairs
 }
 
@@ -99,11 +102,11 @@ function parseHeaderList(list: string): RecordHeader[] {
   return (list.match(/[^,\s]+/g) ?? []).slice(0, RECORD_HEADERS_MAX + 1).map((item) => {
     const at = item.indexOf('=')
     if (at === -1)
-      throw invalid(
+      throw invalidParameter(
         `Record-Headers-Base64 has no value for '${item.slice(0, 80)}'.`,
         'Write it as Trace=AP8=, id=AQ==.',
       )
-    return [item.slice(0, at), parseBase64(item.slice(at + 1), invalid)]
+    return [item.slice(0, at), parseBase64(item.slice(at + 1), invalidParameter)]
   })
 }
 
@@ -136,8 +139,4 @@ export function parseKey(
   const key = base64 === undefined ? text : parseBase64(base64, makeError)
   if (key !== undefined) checkKey(key, makeError)
   return key
-}
-
-function invalid(detail: string, hint: string): SynodError {
-  return new SynodError('invalid-parameter', detail, { hint })
 }

@@ -1,5 +1,5 @@
 import { asBuffer } from '../../../base/codec/bytes.ts'
-import { escapeLineSeparators, onOneLine } from '../../../base/json-line.ts'
+import { escapeLineSeparators, onOneLine } from '../../../base/json.ts'
 import type {
   CommittedBatch,
   RecordDraft,

@@ -1,6 +1,6 @@
 import { z } from '@hono/zod-openapi'
 
-import { jsonLine } from '../../../base/json-line.ts'
+import { jsonLine } from '../../../base/json.ts'
 import { Ticker } from '../../../base/time/ticker.ts'
 import { ALREADY_SENT, endpoint, type Endpoint, type Route } from '../api/endpoint.ts'
 import { ticket } from '../api/parameters.ts'

@@ -1,6 +1,6 @@
 import { z } from '@hono/zod-openapi'
 
-import { hasCode, SynodError } from '../../../base/errors.ts'
+import { invalidParameter, hasCode, SynodError } from '../../../base/errors.ts'
 import { NO_VALUE } from '../../../services/log/port/keys.ts'
 import type { RecordDraft, TextOrBytes } from '../../../services/log/port/record.ts'
 import { planValue, readLatestValue } from '../../service/keys/latest-values.ts'
@@ -285,8 +285,11 @@ function keyOf(
 ): TextOrBytes {
   const key = query.keyEncoding === 'base64url' ? Buffer.from(text, 'base64url') : text
   if (typeof key !== 'string' && key.toString('base64url') !== text.replace(/={1,2}$/, ''))
-    throw invalid(`'${text.slice(0, 40)}' is not base64url.`, 'Encode the key, or leave out keyEncoding.')
-  checkKey(key, invalid)
+    throw invalidParameter(
+      `'${text.slice(0, 40)}' is not base64url.`,
+      'Encode the key, or leave out keyEncoding.',
+    )
+  checkKey(key, invalidParameter)
   return key
 }
 
@@ -296,10 +299,10 @@ function expectedOf({
 }: WriteInput['headers']): PlacedDraft['expected'] {
   if (match === undefined) return noneMatch === undefined ? undefined : { expected: NO_VALUE }
   if (noneMatch !== undefined)
-    throw invalid('The request has If-Match and If-None-Match.', 'Send one of the two.')
+    throw invalidParameter('The request has If-Match and If-None-Match.', 'Send one of the two.')
   const condition = keyConditionOf(match)
   if (condition !== undefined) return condition
-  throw invalid(
+  throw invalidParameter(
     `If-Match ${match.slice(0, 80)} is not one strong ETag.`,
     'Send the ETag as you got it, with its quotes.',
   )
@@ -309,8 +312,4 @@ function withEtag(error: unknown, etagAt: (offset: number) => string): unknown {
   if (!hasCode(error, 'key-changed') || error.facts['keyOffset'] === NO_VALUE) return error
   const etag = etagAt(error.facts['keyOffset'] as number)
   return new SynodError(error.code, error.message, { facts: { ...error.facts, etag } })
-}
-
-function invalid(detail: string, hint: string): SynodError {
-  return new SynodError('invalid-parameter', detail, { hint })
 }

@@ -1,7 +1,7 @@
 import { z } from '@hono/zod-openapi'
 
 import { withCommas } from '../../../base/display/words.ts'
-import { SynodError } from '../../../base/errors.ts'
+import { invalidParameter } from '../../../base/errors.ts'
 import { idempotencyHeaders, plainOptionsOf } from '../api/append-options.ts'
 import { directEndpoint, type Endpoint } from '../api/endpoint.ts'
 import { idempotencyKey, topicParams } from '../api/parameters.ts'
@@ -87,9 +87,10 @@ export const LINES_ENDPOINT: Endpoint = directEndpoint({
   async handle(exchange, { params, query, headers }) {
     const unsupported = UNSUPPORTED_HEADERS.find((name) => name in exchange.incoming.headers)
     if (unsupported !== undefined)
-      throw new SynodError('invalid-parameter', `Lines cannot have the header ${unsupported}.`, {
-        hint: 'Use an Idempotency-Key, or send the records to …/batches.',
-      })
+      throw invalidParameter(
+        `Lines cannot have the header ${unsupported}.`,
+        'Use an Idempotency-Key, or send the records to …/batches.',
+      )
     const { stored, splitLines, newCount } = await storeLines(exchange, {
       topic: params.topic,
       partition: query.partition,

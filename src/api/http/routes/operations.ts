@@ -1,6 +1,6 @@
 import { z } from '@hono/zod-openapi'
 
-import { SynodError, type ErrorCode } from '../../../base/errors.ts'
+import { invalidField, SynodError, type ErrorCode } from '../../../base/errors.ts'
 import { brokerId, BROKERS_PER_CLUSTER_MAX, type BrokerId } from '../../../base/ids.ts'
 import { authorOf } from '../../../services/access/principal.ts'
 import { ERASED_KEYS_MAX, recoveryJson, type Operation } from '../../../services/metadata/port/operation.ts'
@@ -338,9 +338,7 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
     handle: async (c) => {
       const { dryRun: isDryRun, lost: named } = c.req.valid('json')
       if (!isDryRun && named === undefined)
-        throw new SynodError('invalid-field', "A recovery needs 'lost', the ids of the lost brokers.", {
-          hint: 'A dry run lists them.',
-        })
+        throw invalidField("A recovery needs 'lost', the ids of the lost brokers.", 'A dry run lists them.')
       const lost = named?.map((id) => namedBroker(id, 'invalid-field'))
       const recovery = await c.env.direct.operations.recover({ isDryRun, lost, by: c.env.principal.name })
       return c.json(recoveryJson(recovery), 200)
@@ -352,14 +350,12 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
 function keysOf({ keys = [], keysBase64 = [] }: z.infer<typeof erasureSchema>): (string | Buffer)[] {
   const count = keys.length + keysBase64.length
   if (count > ERASED_KEYS_MAX)
-    throw new SynodError('invalid-field', `An erasure takes up to ${ERASED_KEYS_MAX} keys, not ${count}.`, {
-      hint: 'Start several erasures.',
-    })
-  const decode = (text: string, index: number) =>
-    parseBase64(
-      text,
-      (_, hint) => new SynodError('invalid-field', `keysBase64[${index}] is not base64.`, { hint }),
+    throw invalidField(
+      `An erasure takes up to ${ERASED_KEYS_MAX} keys, not ${count}.`,
+      'Start several erasures.',
     )
+  const decode = (text: string, index: number) =>
+    parseBase64(text, (_, hint) => invalidField(`keysBase64[${index}] is not base64.`, hint))
   return [...keys, ...keysBase64.map(decode)]
 }
 

@@ -1,7 +1,7 @@
 import type { OutgoingHttpHeaders } from 'node:http'
 import { z } from '@hono/zod-openapi'
 
-import { SynodError } from '../../../base/errors.ts'
+import { invalidParameter } from '../../../base/errors.ts'
 import type { Topic } from '../../../base/topic.ts'
 import { termAt } from '../../../base/terms.ts'
 import { ANONYMOUS } from '../../../services/access/principal.ts'
@@ -195,9 +195,10 @@ export const RECORD_PAGE_ENDPOINTS: readonly Endpoint[] = [
     bypasses: 'app',
     async handle(exchange, { params: { topic: topicName }, query, headers }) {
       if (query.from !== undefined && query.cursor !== undefined)
-        throw new SynodError('invalid-parameter', "'from' and 'cursor' cannot be combined.", {
-          hint: 'Send only the cursor of the previous page.',
-        })
+        throw invalidParameter(
+          "'from' and 'cursor' cannot be combined.",
+          'Send only the cursor of the previous page.',
+        )
       const from = query.cursor === undefined ? query.from : fromCursor(query.cursor)
       const isNewest = query.order === 'newest'
       const wanted = targetRequest(topicName, { ...query, from }, isNewest ? 'latest' : 'earliest')

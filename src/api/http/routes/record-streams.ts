@@ -1,6 +1,6 @@
 import { z } from '@hono/zod-openapi'
 
-import { jsonLine } from '../../../base/json-line.ts'
+import { jsonLine } from '../../../base/json.ts'
 import { Ticker } from '../../../base/time/ticker.ts'
 import { recordsOf, type Chunk } from '../../service/read/chunk.ts'
 import { readNeed } from '../../service/read/key-readers.ts'

@@ -1,4 +1,4 @@
-import { SynodError } from '../../../base/errors.ts'
+import { invalidParameter } from '../../../base/errors.ts'
 import { isLocalConnection } from '../../../base/listener/raw-socket.ts'
 import { isLoopback } from '../../../base/loopback.ts'
 import type { PresentedCredentials } from '../../../services/access/authenticator.ts'
@@ -78,9 +78,10 @@ export function admitRequest(caller: Caller, request: RequestHead, terms: Policy
 /** Throws 'invalid-parameter' if the URL contains an API key or token. URLs get logged, and `?key=` would store the secret in a record. */
 export function rejectCredentialsInUrl({ url = '' }: RequestHead): void {
   if (!url.includes('synod_') || !(KEY_TEXT.test(url) || TOKEN_TEXT.test(url))) return
-  throw new SynodError('invalid-parameter', 'The URL contains a key or a token.', {
-    hint: 'Send it as `Authorization: Bearer …`, or exchange it for a ticket. Proxies log URLs, so consider revoking this one.',
-  })
+  throw invalidParameter(
+    'The URL contains a key or a token.',
+    'Send it as `Authorization: Bearer …`, or exchange it for a ticket. Proxies log URLs, so consider revoking this one.',
+  )
 }
 
 /** The path of the protected resource metadata (RFC 9728), from which OAuth clients learn where to get a token. */

@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 
 import type { ErrorCode } from '../../../base/errors.ts'
-import { jsonLine } from '../../../base/json-line.ts'
+import { jsonLine } from '../../../base/json.ts'
 import type { Problem } from '../problem.ts'
 import { streamHeaders } from './response.ts'
 

@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http'
 
 import { unknownNameHint } from '../../../base/did-you-mean.ts'
-import { SynodError } from '../../../base/errors.ts'
+import { invalidParameter, SynodError } from '../../../base/errors.ts'
 
 /** The parts of a request that the gateway reads, apart from its body. Node's server and the fast path both provide it. */
 export type RequestHead = Pick<
@@ -66,10 +66,7 @@ export function parseQuery(search: string, known: readonly string[], lists: read
     const earlier = query.get(name)
     if (earlier === undefined) query.set(name, lists.includes(name) ? [value] : value)
     else if (typeof earlier !== 'string') earlier.push(value)
-    else
-      throw new SynodError('invalid-parameter', `The parameter '${name}' appears twice.`, {
-        hint: `Send '${name}' once.`,
-      })
+    else throw invalidParameter(`The parameter '${name}' appears twice.`, `Send '${name}' once.`)
   }
   return query
 }
@@ -79,9 +76,10 @@ function decode(text: string): string {
   try {
     return decodeURIComponent(text.replaceAll('+', ' '))
   } catch {
-    throw new SynodError('invalid-parameter', `'${text}' is not percent-encoded UTF-8.`, {
-      hint: 'Write a literal percent sign as %25, or use curl -G --data-urlencode.',
-    })
+    throw invalidParameter(
+      `'${text}' is not percent-encoded UTF-8.`,
+      'Write a literal percent sign as %25, or use curl -G --data-urlencode.',
+    )
   }
 }
 

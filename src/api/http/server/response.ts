@@ -1,6 +1,6 @@
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http'
 
-import { escapeLineSeparators, jsonLine } from '../../../base/json-line.ts'
+import { escapeLineSeparators, jsonLine } from '../../../base/json.ts'
 import { isChunked, resetSocket } from '../../../base/listener/node-internals.ts'
 import { socketOf } from '../../../base/listener/paced-socket.ts'
 import type { Topic } from '../../../base/topic.ts'

@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders } from 'node:http'
 
-import { SynodError } from '../../../base/errors.ts'
+import { invalidParameter } from '../../../base/errors.ts'
 import { isDenial } from '../../service/audit.ts'
 import type { Caller } from '../../service/caller.ts'
 import { findGroupTarget, type GroupTarget } from '../../service/groups/lookup.ts'
@@ -93,20 +93,21 @@ function checkGroupParameters(query: SubscribeQuery): void {
   )
   if (misplaced === undefined) return
   throw hasGroup
-    ? new SynodError('invalid-parameter', `'group' and '${misplaced}' cannot be combined.`, {
-        hint: `Leave out '${misplaced}'. A group assigns the partitions and stores the positions itself.`,
-      })
-    : new SynodError('invalid-parameter', `'${misplaced}' applies only to a consumer group.`, {
-        hint: 'Name the group, for example with &group=billing.',
-      })
+    ? invalidParameter(
+        `'group' and '${misplaced}' cannot be combined.`,
+        `Leave out '${misplaced}'. A group assigns the partitions and stores the positions itself.`,
+      )
+    : invalidParameter(
+        `'${misplaced}' applies only to a consumer group.`,
+        'Name the group, for example with &group=billing.',
+      )
 }
 
 function styleOf({ batch: batchMax, maxBytes: bytesMax, values }: SubscribeQuery): FrameStyle {
   if ((batchMax ?? bytesMax) !== undefined && values !== undefined) {
-    throw new SynodError(
-      'invalid-parameter',
+    throw invalidParameter(
       `${batchMax === undefined ? 'maxBytes' : 'batch'} and values=only cannot be combined: a value may be any bytes.`,
-      { hint: 'Leave one of the two out.' },
+      'Leave one of the two out.',
     )
   }
   if (batchMax !== undefined) return { kind: 'arrays', batchMax, bytesMax }

@@ -1,3 +1,4 @@
+import { groupBy } from '../../../base/collections.ts'
 import { compileNameRegex, RegexSyntaxError } from '../../../base/filter/name-regex.ts'
 import { FilterSteps, TooManySteps } from '../../../base/filter/steps.ts'
 import type {
@@ -45,18 +46,14 @@ export const describeTransactions = kafkaApi('DescribeTransactions', {
 
 function statusFields(status: TransactionStatus | undefined) {
   if (status === undefined) return { errorCode: KAFKA_ERROR.TRANSACTIONAL_ID_NOT_FOUND }
-  const topics = new Map<string, number[]>()
-  for (const { topic, partition } of status.partitions) {
-    if (!topics.has(topic)) topics.set(topic, [])
-    topics.get(topic)!.push(partition)
-  }
+  const topics = groupBy(status.partitions, ({ topic }) => topic)
   return {
     transactionState: STATE_NAMES[status.state],
     transactionTimeoutMs: status.timeoutMs,
     transactionStartTimeMs: status.startedAtMs ?? -1,
     producerId: status.producerId,
     producerEpoch: status.epoch,
-    topics: Array.from(topics, ([topic, partitions]) => ({ topic, partitions })),
+    topics: Array.from(topics, ([topic, own]) => ({ topic, partitions: own.map((each) => each.partition) })),
   }
 }
 

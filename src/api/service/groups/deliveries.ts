@@ -1,4 +1,4 @@
-import { hasCode, SynodError, withSideEffects } from '../../../base/errors.ts'
+import { invalidField, hasCode, withSideEffects } from '../../../base/errors.ts'
 import type { LightAbortController } from '../../../base/time/light-abort.ts'
 import type { Topic } from '../../../base/topic.ts'
 import type {
@@ -140,9 +140,7 @@ export function checkDistinct(records: readonly RecordId[]): void {
   const seen = new Set<string>()
   for (const text of records.map(recordIdText)) {
     if (seen.has(text))
-      throw new SynodError('invalid-field', `The record ${text} is named twice.`, {
-        hint: 'Put each record into one list.',
-      })
+      throw invalidField(`The record ${text} is named twice.`, 'Put each record into one list.')
     seen.add(text)
   }
 }

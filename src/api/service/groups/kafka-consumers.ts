@@ -1,5 +1,5 @@
 // The members of KIP-848 and of share groups. They need `join` on the group's name, and `read` on each of their topics.
-import { SynodError } from '../../../base/errors.ts'
+import { invalidField, SynodError } from '../../../base/errors.ts'
 import type { Topic } from '../../../base/topic.ts'
 import {
   CONSUMER_LIMITS,
@@ -145,11 +145,8 @@ async function subscribedTopics(
 function checkTopicCount(count: number): void {
   const { topicsPerMember } = CONSUMER_LIMITS
   if (count > topicsPerMember)
-    throw new SynodError(
-      'invalid-field',
+    throw invalidField(
       `The member subscribes to ${count} topics, and the limit is ${topicsPerMember}.`,
-      {
-        hint: 'Divide the topics among several consumers.',
-      },
+      'Divide the topics among several consumers.',
     )
 }

@@ -1,3 +1,4 @@
+import { groupBy } from '../../../base/collections.ts'
 import type { Timers } from '../../../base/time/clock.ts'
 import type { Fetched, GroupRef, Settlement } from '../../../services/groups/port/groups.ts'
 import { GROUP_LIMITS } from '../../../services/groups/port/settings.ts'
@@ -216,16 +217,4 @@ async function combined(pending: readonly Promise<Acked>[]): Promise<Acked> {
     leaseMs: leases.length === 0 ? undefined : Math.min(...leases),
     paused: results.some(({ paused }) => paused) || undefined,
   }
-}
-
-/** Node 20 lacks `Map.groupBy`. */
-function groupBy<Item, Key>(items: readonly Item[], keyOf: (item: Item) => Key): Map<Key, Item[]> {
-  const groups = new Map<Key, Item[]>()
-  for (const item of items) {
-    const key = keyOf(item)
-    const group = groups.get(key)
-    if (group === undefined) groups.set(key, [item])
-    else group.push(item)
-  }
-  return groups
 }

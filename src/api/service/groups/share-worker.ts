@@ -1,3 +1,4 @@
+import { groupBy } from '../../../base/collections.ts'
 import { hasCode, SynodError } from '../../../base/errors.ts'
 import type { Claim } from '../../../base/pools/pool.ts'
 import { LightAbortController, type WaitSignal } from '../../../base/time/light-abort.ts'
@@ -108,12 +109,7 @@ export class ShareWorker {
   /** Applies the client's acks to records that it holds, and returns those lost to another worker. `renew` renews a whole delivery. */
   async settle(topic: Topic, verdicts: readonly ShareVerdict[]): Promise<RecordId[]> {
     const { deliveries } = this.#held.get(topic.id)!
-    const byDelivery = new Map<string, ShareVerdict[]>()
-    for (const verdict of verdicts) {
-      const delivery = deliveries.deliveryOf(verdict)!
-      if (!byDelivery.has(delivery)) byDelivery.set(delivery, [])
-      byDelivery.get(delivery)!.push(verdict)
-    }
+    const byDelivery = groupBy(verdicts, (verdict) => deliveries.deliveryOf(verdict)!)
     const settling = Array.from(byDelivery, async ([delivery, own]) => {
       const settlement = settlementOf(delivery, own)
       const { lost, leaseMs } = await settleDelivery(this.#caller, this.#addressIn(topic), settlement)

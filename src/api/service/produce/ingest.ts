@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 
-import { SynodError } from '../../../base/errors.ts'
+import { invalidParameter, type SynodError } from '../../../base/errors.ts'
 import type { Topic } from '../../../base/topic.ts'
 import type { Idempotency } from '../../../services/log/port/record.ts'
 import type { Caller, Interrupt } from '../caller.ts'
@@ -30,15 +30,15 @@ export async function findIngestTopic(
 ): Promise<Topic> {
   caller.authorize({ rule: 'produce-keys', topic: topicName })
   if (allowsGaps(options))
-    throw new SynodError(
-      'invalid-parameter',
+    throw invalidParameter(
       'An ingest numbers each line, so it cannot use Producer-Gaps.',
-      { hint: 'Send the records to …/batches.' },
+      'Send the records to …/batches.',
     )
   if (options.idempotency?.kind === 'key' && options.expectedOffset !== undefined)
-    throw new SynodError('invalid-parameter', 'The ingest has an Idempotency-Key and an Expected-Offset.', {
-      hint: 'Expected-Offset applies to one partition: send it with Producer-Id, or without either.',
-    })
+    throw invalidParameter(
+      'The ingest has an Idempotency-Key and an Expected-Offset.',
+      'Expected-Offset applies to one partition: send it with Producer-Id, or without either.',
+    )
   return findOrCreateTopic(caller, topicName)
 }
 
@@ -178,10 +178,9 @@ export class Ingest implements LaneOwner {
     const [first] = this.#lanes.keys()
     const option = onePartitionOption(options)
     if (first !== undefined && option !== undefined)
-      throw new SynodError(
-        'invalid-parameter',
+      throw invalidParameter(
         `${option} applies to one partition, but earlier lines go to ${first}, this one to ${partition}.`,
-        { hint: 'Send one request per partition, and set `partition` in each line.' },
+        'Send one request per partition, and set `partition` in each line.',
       )
     const { idempotency } = options
     const numbered = idempotency?.kind === 'key' ? producerOfKey(idempotency.key) : idempotency

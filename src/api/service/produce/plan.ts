@@ -1,4 +1,10 @@
-import { isChangeableRefusal, SynodError, type ErrorFacts } from '../../../base/errors.ts'
+import {
+  invalidField,
+  invalidParameter,
+  isChangeableRefusal,
+  SynodError,
+  type ErrorFacts,
+} from '../../../base/errors.ts'
 import { DEFAULT_TOPIC_CONFIG, hasKeyIndex, isCompacted } from '../../../base/topic-settings.ts'
 import type { Topic } from '../../../base/topic.ts'
 import { KEY_TEXT } from '../../../services/access/keys.ts'
@@ -120,18 +126,16 @@ function planParts(
   }
   const conditions = isConditional ? conditionsOf(topic, records) : undefined
   if (conditions !== undefined && parts.size > 1)
-    throw new SynodError(
-      'invalid-parameter',
+    throw invalidParameter(
       `A batch with conditions is stored atomically in one partition, but the records go to ${parts.size}.`,
-      { hint: 'Send one request per key.' },
+      'Send one request per key.',
     )
   if (conditions !== undefined) for (const part of parts.values()) part.conditions = conditions
   const option = onePartitionOption(options)
   if (parts.size > 1 && option !== undefined)
-    throw new SynodError(
-      'invalid-parameter',
+    throw invalidParameter(
       `${option} applies to one partition, but the records go to ${parts.size}.`,
-      { hint: 'Send one request per partition, and set `partition` in each record.' },
+      'Send one request per partition, and set `partition` in each record.',
     )
   return { topic, options, parts: [...parts.values()], isPinned: free === undefined }
 }
@@ -168,10 +172,9 @@ export function pinnedPartition(
   const key = draft.key ?? (idempotency?.kind === 'key' ? idempotency.key : idempotency?.id)
   if (key !== undefined) return partitionOfKey(topic, key)
   if (expectedOffset === undefined || topic.partitions.length === 1) return undefined
-  throw new SynodError(
-    'invalid-parameter',
+  throw invalidParameter(
     'Expected-Offset applies to one partition, but the request names none.',
-    { hint: 'Name the partition, or give the record a key.' },
+    'Name the partition, or give the record a key.',
   )
 }
 
@@ -216,12 +219,9 @@ export function checkRecord(caller: Caller, topic: Topic, draft: RecordDraft, in
   const { key } = draft
   if (key === undefined && isCompacted(topic.config)) throw keyRequired(topic, index)
   if (typeof key === 'string' && key.startsWith('synod_') && (KEY_TEXT.test(key) || TOKEN_TEXT.test(key)))
-    throw new SynodError(
-      'invalid-field',
+    throw invalidField(
       'The key of a record is a credential, which every reader would get.',
-      {
-        hint: 'Send credentials as `Authorization: Bearer …`. The key of a record names what it is about, such as a customer.',
-      },
+      'Send credentials as `Authorization: Bearer …`. The key of a record names what it is about, such as a customer.',
     )
 }
 

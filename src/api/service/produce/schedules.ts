@@ -1,6 +1,6 @@
 import { hash, randomUUID } from 'node:crypto'
 
-import { hasCode, isChangeableRefusal, SynodError } from '../../../base/errors.ts'
+import { invalidParameter, hasCode, isChangeableRefusal } from '../../../base/errors.ts'
 import type { Topic } from '../../../base/topic.ts'
 import { grantedKeys, may } from '../../../services/access/grants.ts'
 import { keyOwner } from '../../../services/access/owner.ts'
@@ -52,12 +52,9 @@ export async function scheduleRecord(
   caller.authorize({ rule: given === undefined ? 'produce-keys' : 'produce', topic: topic.name })
   const { idempotency, expectedOffset, acks } = options
   if (idempotency?.kind === 'producer' || expectedOffset !== undefined || acks === 'all')
-    throw new SynodError(
-      'invalid-parameter',
+    throw invalidParameter(
       'A scheduled record takes no Producer-Id, Expected-Offset or acks=all.',
-      {
-        hint: 'To make retries safe, send an Idempotency-Key.',
-      },
+      'To make retries safe, send an Idempotency-Key.',
     )
   const isCopy = isRestored === true && topic.config.origin !== null
   if (isCopy) caller.authorize({ rule: 'manage', topic: topic.name })

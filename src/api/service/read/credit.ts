@@ -13,8 +13,6 @@ export interface Credit {
 /** The highest flow-control credit: practically unlimited, but still an exact integer. */
 export const CREDIT_MAX = Number.MAX_SAFE_INTEGER
 
-export const NO_CREDIT: Credit = { records: 0, bytes: 0 }
-
 /** Adds the credit that a subscriber has just granted to its remaining credit, up to CREDIT_MAX. */
 export function granted(credit: Credit, grant: Credit): Credit {
   invariant(isCount(grant.records) && isCount(grant.bytes), 'A grant consists of non-negative integers.')

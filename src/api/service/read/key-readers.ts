@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer'
 
-import { SynodError } from '../../../base/errors.ts'
+import { invalidParameter } from '../../../base/errors.ts'
 import { grantedKeys, may } from '../../../services/access/grants.ts'
 import { bytesOfPattern, patternOfKey, type KeyPattern } from '../../../services/access/key-patterns.ts'
 import {
@@ -64,12 +64,9 @@ function selectionOfPatterns(patterns: readonly KeyPattern[]): Selection {
   const isPrefix = (pattern: KeyPattern) => pattern.endsWith('*')
   const binary = patterns.find((pattern) => isPrefix(pattern) && !isUtf8(bytesOfPattern(pattern)))
   if (binary !== undefined)
-    throw new SynodError(
-      'invalid-parameter',
+    throw invalidParameter(
       `Your grant for the keys ${binary} has a prefix that is not UTF-8, which no read can select.`,
-      {
-        hint: 'Name the keys that you want, with `key` or `keyBase64`.',
-      },
+      'Name the keys that you want, with `key` or `keyBase64`.',
     )
   return {
     ...selectionOfKeys(patterns.filter((pattern) => !isPrefix(pattern)).map(bytesOfPattern)),

@@ -1,4 +1,4 @@
-import { SynodError } from '../../../base/errors.ts'
+import { invalidParameter } from '../../../base/errors.ts'
 import type { Claim } from '../../../base/pools/pool.ts'
 import type { ReadResult } from '../../../services/log/port/log.ts'
 import type { StoredRecord } from '../../../services/log/port/record.ts'
@@ -71,9 +71,10 @@ export async function readNewestPage<Item extends Encoded>(
   const { account } = caller
   const page = new PageReader(caller, target, request)
   if (request.waitMs > 0)
-    throw new SynodError('invalid-parameter', "'wait' and order=newest cannot be combined.", {
-      hint: 'No older record will arrive. To wait for new ones, leave out the order.',
-    })
+    throw invalidParameter(
+      "'wait' and order=newest cannot be combined.",
+      'No older record will arrive. To wait for new ones, leave out the order.',
+    )
   const lanes = await lanesOf(caller, target, request.freshnessOf, until)
   const claims: Claim[] = [account.take('readers', readerCost(lanes.length, selection))]
 

@@ -1,4 +1,4 @@
-import { SynodError } from '../../../base/errors.ts'
+import { invalidField } from '../../../base/errors.ts'
 import { sleep } from '../../../base/time/clock.ts'
 import { AUDIT_TOPIC } from '../../../base/topic.ts'
 import { GRANT, may } from '../../../services/access/grants.ts'
@@ -26,9 +26,10 @@ export async function* followPattern(
   signal: AbortSignal,
 ): AsyncGenerator<readonly string[], void, void> {
   if (!GRANT.test(`manage:${pattern}`))
-    throw new SynodError('invalid-field', `'${pattern}' is not a pattern of topics.`, {
-      hint: 'A pattern is a name, or the beginning of a name and then *, such as orders-*.',
-    })
+    throw invalidField(
+      `'${pattern}' is not a pattern of topics.`,
+      'A pattern is a name, or the beginning of a name and then *, such as orders-*.',
+    )
   const { ports, options, account } = caller
   const claim = account.take('readers', READER_COST)
   try {
@@ -63,9 +64,10 @@ async function readableTopics(caller: Caller, pattern: string): Promise<string[]
     scannedCount += page.length
     names.push(...page.map(({ name }) => name).filter(isWanted))
     if (names.length > PATTERN_TOPICS_MAX)
-      throw new SynodError('invalid-field', `More than ${PATTERN_TOPICS_MAX} topics match '${pattern}'.`, {
-        hint: 'Follow several longer patterns, or put the records into one topic and tell them apart by key.',
-      })
+      throw invalidField(
+        `More than ${PATTERN_TOPICS_MAX} topics match '${pattern}'.`,
+        'Follow several longer patterns, or put the records into one topic and tell them apart by key.',
+      )
     after = page[PAGE_TOPICS - 1]?.name
   }
   meter.payScan(scannedCount)

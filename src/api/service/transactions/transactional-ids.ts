@@ -1,4 +1,4 @@
-import { rejectInternalTopic, SynodError } from '../../../base/errors.ts'
+import { invalidParameter, rejectInternalTopic } from '../../../base/errors.ts'
 import type { GroupId } from '../../../base/ids.ts'
 import type { Topic } from '../../../base/topic.ts'
 import { ownerKey } from '../../../services/access/owner.ts'
@@ -77,7 +77,8 @@ export async function describeTransaction(
 function checkTransactionalId(id: string): void {
   const { idBytes } = TRANSACTION_LIMITS
   if (id !== '' && Buffer.byteLength(id) <= idBytes && !/\p{Cc}/u.test(id)) return
-  throw new SynodError('invalid-parameter', 'The transactional id is not valid.', {
-    hint: `It has 1 to ${idBytes} bytes, and no control characters.`,
-  })
+  throw invalidParameter(
+    'The transactional id is not valid.',
+    `It has 1 to ${idBytes} bytes, and no control characters.`,
+  )
 }

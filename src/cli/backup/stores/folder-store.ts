@@ -1,7 +1,8 @@
-import { mkdir, open, readdir, readFile, rm, rmdir, stat } from 'node:fs/promises'
+import { mkdir, readdir, readFile, rm, rmdir, stat } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
-import { codeOf, CommandError, EXIT, messageOf } from '../../process/errors.ts'
-import { replacePrivateFile } from '../../process/private-file.ts'
+import { syncFolder, replacePrivateFile } from '../../../base/files.ts'
+import { codeOf, messageOf } from '../../../base/errors.ts'
+import { CommandError, EXIT } from '../../process/errors.ts'
 import { FILE_BYTES_MAX, type BackupStore, type StoredFile } from './store.ts'
 
 export class FolderStore implements BackupStore {
@@ -69,13 +70,4 @@ export class FolderStore implements BackupStore {
 
 function unlessMissing(error: unknown): undefined {
   if (codeOf(error) !== 'ENOENT') throw error
-}
-
-async function syncFolder(path: string): Promise<void> {
-  const folder = await open(path, 'r')
-  try {
-    await folder.sync()
-  } finally {
-    await folder.close()
-  }
 }

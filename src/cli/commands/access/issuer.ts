@@ -1,9 +1,11 @@
 import type { Command } from 'commander'
 import { parse, stringify } from 'yaml'
 import type { Schemas } from 'synod-client/api'
+import { messageOf } from '../../../base/errors.ts'
+import { isJsonObject } from '../../../base/json.ts'
 import { dataOf } from '../../client/cluster-client.ts'
 import { readNamedFile } from '../../client/credentials.ts'
-import { CommandError, EXIT, messageOf } from '../../process/errors.ts'
+import { CommandError, EXIT } from '../../process/errors.ts'
 import { outColors, type Output } from '../../process/output.ts'
 import { printable, table } from '../../process/text.ts'
 import { withAdminOptions, type ClientOptions } from '../options.ts'
@@ -112,8 +114,7 @@ function readSettings(file: string): object {
         throw new Error('a `value` is empty. Put it in quotes if it begins with #')
       return value
     })
-    if (typeof settings !== 'object' || settings === null || Array.isArray(settings))
-      throw new Error('it has no fields')
+    if (!isJsonObject(settings)) throw new Error('it has no fields')
     return settingsOf(settings)
   } catch (error) {
     const [reason] = messageOf(error).split(':\n')

@@ -102,7 +102,12 @@ export function addBackup(program: Command, output: Output): void {
         'copies of each partition (default: as many as fit this cluster)',
         countUpTo(REPLICATION_FACTOR_MAX),
       )
-      .addOption(retentionOption())
+      .addOption(
+        new Option('--retention <choice>', 'off removes retentionMs, so that old records stay').choices([
+          'keep',
+          'off',
+        ]),
+      )
       .option('--no-schedules', 'leave out the schedules, so that they append nothing')
       .option('--dry-run', 'show what would be restored, and change nothing'),
   )
@@ -111,14 +116,7 @@ export function addBackup(program: Command, output: Output): void {
     .action((target: string, options: RestoreOptions) => restoreBackup(target, options, output))
 }
 
-export function retentionOption(): Option {
-  return new Option('--retention <choice>', 'off removes retentionMs, so that old records stay').choices([
-    'keep',
-    'off',
-  ])
-}
-
-export async function takeBackup(
+async function takeBackup(
   target: string,
   options: BackupOptions & ClusterRunOptions,
   output: Output,

@@ -1,4 +1,5 @@
 import { pages } from 'synod-client/api'
+import { groupBy } from '../../../base/collections.ts'
 import { sh } from '../../../base/codec/shell-word.ts'
 import { NO_ACCESS, restoreAccess } from '../../backup/access.ts'
 import {
@@ -19,7 +20,6 @@ import {
   type FailedTopic,
   type RestoreOutcome,
 } from '../../backup/restore.ts'
-import { checkedSegment } from '../../client/calls.ts'
 import { dataOf } from '../../client/cluster-client.ts'
 import { isWorthRetrying } from '../../client/errors.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
@@ -114,13 +114,10 @@ async function knowsOwners({ cluster }: BackupJob, backup: Manifest, wanted: Sav
 
 /** Combines the errors of the failed topics. The exit code says "try again" only if all of them are temporary. */
 function failureOf(failed: readonly FailedTopic[], plan: RestorePlan, options: RestoreOptions): CommandError {
-  const namesByReason = new Map<string, string[]>()
-  for (const { name, error } of failed)
-    namesByReason.set(error.message, [...(namesByReason.get(error.message) ?? []), name])
-  const lines = [...namesByReason].map(
-    ([reason, names]) =>
-      `${namesText(names)} ${names.length === 1 ? 'is' : 'are'} NOT restored. ${reason.replaceAll('\n', ' ')}`,
-  )
+  const lines = [...groupBy(failed, ({ error }) => error.message)].map(([reason, topics]) => {
+    const names = namesText(topics.map(({ name }) => name))
+    return `${names} ${topics.length === 1 ? 'is' : 'are'} NOT restored. ${reason.replaceAll('\n', ' ')}`
+  })
   const errors = failed.map(({ error }) => error)
   const hints = new Set(errors.flatMap(({ hint }) => hint ?? []))
   const takenCount = plan.topics.filter(({ state }) => state === 'taken').length
@@ -133,19 +130,6 @@ function failureOf(failed: readonly FailedTopic[], plan: RestorePlan, options: R
     hint: [...hints].join('\n') || undefined,
     cause,
   })
-}
-
-/** Implements `synod topic import --from`. It takes the topic of that name, or else the only one that the target has. */
-export async function importBackup(
-  name: string,
-  target: string,
-  options: RestoreOptions,
-  output: Output,
-): Promise<void> {
-  const { backups } = await readCatalog(new BackupRun(target, options, output).store)
-  const names = [...new Set(backups.flatMap(({ topics }) => topics.map((topic) => topic.name)))]
-  const source = names.length === 1 ? names[0]! : checkedSegment(name)
-  await restoreBackup(target, { ...options, topics: [source], rename: new Map([[source, name]]) }, output)
 }
 
 function accessNames({ keys, issuers }: SavedAccess): (readonly [id: string, name: string])[] {

@@ -3,7 +3,7 @@ import { plural, withCommas } from '../../../base/display/words.ts'
 import { durationText } from '../../../base/time/duration.ts'
 import { omissionText, type BackupSummary, type TopicContents } from '../../backup/catalog.ts'
 import type { CreatedBackup } from '../../backup/create.ts'
-import type { SavedAccess } from '../../backup/format.ts'
+import { totalOf, type SavedAccess } from '../../backup/format.ts'
 import type { SkippedItem } from '../../backup/job.ts'
 import type { RestoredTopic } from '../../backup/restore.ts'
 import type { BackupVerdict } from '../../backup/verify.ts'
@@ -19,20 +19,16 @@ const LISTS = { group: 'groupCount', schedule: 'scheduleCount', webhook: 'webhoo
 
 const elapsedText = (ms: number): string => (ms < 10_000 ? `${(ms / 1_000).toFixed(1)} s` : durationText(ms))
 
-function sumOf<Field extends string>(rows: readonly Record<Field, number>[], field: Field): number {
-  return rows.reduce((sum, row) => sum + row[field], 0)
-}
-
 /** Summarizes a backup's contents, such as '2 topics, 1,200 records, 1 group'. */
 function contentsText(topics: readonly Counts[], keyCount: number, issuerCount: number): string {
   const others = [
-    ...Object.entries(LISTS).map(([word, field]) => [sumOf(topics, field), word] as const),
+    ...Object.entries(LISTS).map(([word, field]) => [totalOf(topics, field), word] as const),
     [keyCount, 'key'] as const,
     [issuerCount, 'issuer'] as const,
   ]
   return [
     plural(topics.length, 'topic'),
-    plural(sumOf(topics, 'recordCount'), 'record'),
+    plural(totalOf(topics, 'recordCount'), 'record'),
     ...others.filter(([count]) => count > 0).map(([count, word]) => plural(count, word)),
   ].join(', ')
 }
@@ -43,7 +39,7 @@ function topicsTable<Topic extends Counts>(
   title: string,
   cellOf: (topic: Topic) => string,
 ): string {
-  const lists = Object.entries(LISTS).filter(([, field]) => sumOf(topics, field) > 0)
+  const lists = Object.entries(LISTS).filter(([, field]) => totalOf(topics, field) > 0)
   return table(
     ['topic', 'partitions', title, 'records', ...lists.map(([word]) => `${word}s`)],
     topics.map((topic) => [
@@ -66,7 +62,7 @@ export function backupTitle({
 
 export function createdText(created: CreatedBackup, target: string, elapsedMs: number): string {
   const { id, topics, keys, issuers, writtenBytes, deletedBackups, freedBytes } = created
-  const bytes = sumOf(topics, 'bytes')
+  const bytes = totalOf(topics, 'bytes')
   const isShared = writtenBytes < bytes
   const pruned = `${plural(deletedBackups.length, 'older backup')}, which freed ${bytesText(freedBytes)}`
   return `Created the backup ${outColors.bold(id)} in ${elapsedText(elapsedMs)}.\n${fieldsText([
@@ -87,9 +83,9 @@ export function backupsText(backups: readonly BackupSummary[]): string {
       relativeText(createdAt),
       printable(cluster.name + (areSeveral ? ` (${cluster.id.slice(0, 8)})` : '')),
       withCommas(topics.length) + (selection === undefined ? '' : printable(` (${selection.join()})`)),
-      withCommas(sumOf(topics, 'recordCount')),
+      withCommas(totalOf(topics, 'recordCount')),
       selection === undefined ? withCommas(keys.length) : '-',
-      bytesText(sumOf(topics, 'bytes')),
+      bytesText(totalOf(topics, 'bytes')),
     ]),
   )
 }

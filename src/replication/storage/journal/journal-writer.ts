@@ -1,3 +1,4 @@
+import { asError } from '../../../base/errors.ts'
 import { invariant } from '../../../base/invariant.ts'
 import { operationBytes, type KeyValue, type WriteOperation } from '../key-value.ts'
 import type { StoreOptions, StoreTuning } from '../options.ts'
@@ -150,7 +151,7 @@ export class JournalWriter {
       if (this.#failure !== undefined) return
       this.#finish(batch, sync, this.#options.nowMs() - startedAtMs)
     } catch (error) {
-      this.#options.fail(error instanceof Error ? error : new Error(String(error)))
+      this.#options.fail(asError(error))
     }
   }
 

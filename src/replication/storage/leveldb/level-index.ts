@@ -1,6 +1,7 @@
 import { rename, rm, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { exists, syncFolder } from '../folder.ts'
+import { syncFolder } from '../../../base/files.ts'
+import { exists } from '../folder.ts'
 import { damageOf, LevelKeyValue, type LevelOptions } from './level-key-value.ts'
 import { findDamagedTables } from './level-tables.ts'
 import { INDEX_WRITE_BUFFER_BYTES } from '../options.ts'

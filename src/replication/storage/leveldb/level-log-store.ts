@@ -1,6 +1,8 @@
 import { randomBytes } from 'node:crypto'
 import { dirname, join } from 'node:path'
 import { open, readdir } from 'node:fs/promises'
+import { syncFolder } from '../../../base/files.ts'
+import { codeOf } from '../../../base/errors.ts'
 import { storeId } from '../../../base/ids.ts'
 import {
   exists,
@@ -10,7 +12,6 @@ import {
   readText,
   replaceFile,
   spaceOf,
-  syncFolder,
   unreadable,
 } from '../folder.ts'
 import { formatIdentity, parseIdentity, type IdentityFile } from '../identity.ts'
@@ -159,8 +160,7 @@ async function openDatabase(folder: string, path: string, settings: LevelOptions
 }
 
 function isLocked(error: unknown): boolean {
-  const cause: unknown = error instanceof Error ? error.cause : undefined
-  return cause instanceof Error && 'code' in cause && cause.code === 'LEVEL_LOCKED'
+  return error instanceof Error && codeOf(error.cause) === 'LEVEL_LOCKED'
 }
 
 /** The file store.json. */

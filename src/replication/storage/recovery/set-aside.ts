@@ -1,6 +1,7 @@
 import { appendFile, mkdir, readdir, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { exists, syncFolder } from '../folder.ts'
+import { syncFolder } from '../../../base/files.ts'
+import { exists } from '../folder.ts'
 import { FENCED_FILE } from '../notes.ts'
 import { DataFolderError } from '../storage-errors.ts'
 

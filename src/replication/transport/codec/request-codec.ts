@@ -1,3 +1,4 @@
+import { isJsonObject } from '../../../base/json.ts'
 import { isErrorCode } from '../../../base/error-codes.ts'
 import { asBuffer, MalformedBytesError } from '../../../base/codec/bytes.ts'
 import { mapped, remainingBytes, shortText, struct, u32, u64 } from '../../../base/codec/layout.ts'
@@ -79,10 +80,6 @@ export function errorFromJson(json: unknown): SynodError | undefined {
     facts: isJsonObject(facts) ? facts : {},
     retryAfterMs: typeof retryAfterMs === 'number' ? retryAfterMs : undefined,
   })
-}
-
-export function isJsonObject(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
 /** A reviver for JSON.parse that drops keys that could pollute a prototype. */

@@ -1,5 +1,6 @@
 import { get as getHttp, type IncomingMessage } from 'node:http'
 import { get as getHttps } from 'node:https'
+import { parseJsonIfValid } from '../../../base/json.ts'
 import type { KeySource } from '../issuers.ts'
 import { trustAnchors, type TrustAnchors } from '../../../base/listener/trust-anchors.ts'
 import { isLoopback } from '../../../base/loopback.ts'
@@ -99,11 +100,9 @@ async function readJson(response: IncomingMessage): Promise<unknown> {
     if (bytes > BYTES_MAX) throw new Error(`the response is larger than ${BYTES_MAX / 1024} KiB`)
     chunks.push(chunk)
   }
-  try {
-    return JSON.parse(Buffer.concat(chunks).toString())
-  } catch {
-    throw new Error('the response is not JSON')
-  }
+  const json = parseJsonIfValid(Buffer.concat(chunks).toString())
+  if (json === undefined) throw new Error('the response is not JSON')
+  return json
 }
 
 function isLocal({ hostname }: URL): boolean {

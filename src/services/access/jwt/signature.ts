@@ -1,4 +1,5 @@
 import { compactVerify } from 'jose/jws/compact/verify'
+import { isJsonObject } from '../../../base/json.ts'
 import { ALGORITHMS, JWT_LENGTH_MAX, type Algorithm, type PublicJwk } from '../issuers.ts'
 import type { Claims } from '../statement.ts'
 import { SynodError } from '../../../base/errors.ts'
@@ -48,7 +49,7 @@ export function readSigned(text: string): Signed {
 export function readObject(bytes: Buffer): Claims {
   try {
     const value: unknown = JSON.parse(UTF8.decode(bytes))
-    if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Claims
+    if (isJsonObject(value)) return value
   } catch {
     // Discard the parser's error, because its message would quote the credential.
   }

@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto'
 import type { Issuer, JwtIssuer, Jwts, KeyStatus, PublicJwk } from '../issuers.ts'
+import { UnknownCredentials } from '../principal.ts'
 import type { Claims, JwtIdentity } from '../statement.ts'
 import { SynodError } from '../../../base/errors.ts'
 import { WorkQueue } from '../../../base/pools/work-queue.ts'
@@ -108,8 +109,8 @@ export class JwtVerifier implements Jwts {
     this.followIssuers()
     const known = [...this.#known.values()].find(({ issuer }) => issuer.issuer === iss)
     if (known === undefined)
-      throw rejected(
-        `is from an issuer that this cluster does not know: ${quoted(iss)}`,
+      throw new UnknownCredentials(
+        `The JWT is from an issuer that this cluster does not know: ${quoted(iss)}.`,
         'Its `iss` must equal the `issuer` of an entry, including any slash at the end. See: synod issuer list',
       )
     if (known.issuer.algorithms.includes(algorithm)) return known

@@ -1,3 +1,4 @@
+import { groupBy } from '../../../base/collections.ts'
 import { Waiters } from '../../../base/time/waiters.ts'
 import type { Clock } from '../../../base/time/clock.ts'
 import type { BrokerId } from '../../../base/ids.ts'
@@ -146,13 +147,7 @@ export class TopicRanges {
   }
 
   #bySource(placements: Placements, choice: 'nearest' | 'freshest') {
-    const bySource = new Map<BrokerId | undefined, PartitionPlacement[]>()
-    for (const placement of placements) {
-      const source = this.#sourceOf(placement, choice)
-      if (!bySource.has(source)) bySource.set(source, [])
-      bySource.get(source)!.push(placement)
-    }
-    return bySource
+    return groupBy(placements, (placement) => this.#sourceOf(placement, choice))
   }
 
   async #askAll(placements: Placements, choice: 'nearest' | 'freshest') {

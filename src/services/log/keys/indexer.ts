@@ -1,4 +1,4 @@
-import { SynodError } from '../../../base/errors.ts'
+import { messageOf, SynodError } from '../../../base/errors.ts'
 import { invariant } from '../../../base/invariant.ts'
 import type { WorkQueue } from '../../../base/pools/work-queue.ts'
 import type { BackgroundTask } from '../../../base/time/background-task.ts'
@@ -124,7 +124,7 @@ export class Indexer implements IndexHost {
 
   discard(database: KeyDatabase | undefined, reason: unknown): void {
     if (this.#isStopped || database !== this.database) return
-    const cause = reason instanceof Error ? reason.message : String(reason)
+    const cause = messageOf(reason)
     this.#node.logger.warn({ cause }, 'The key index cannot be trusted. It is built again from the records.')
     this.database = undefined
     this.#mustDestroy = true

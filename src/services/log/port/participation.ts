@@ -48,10 +48,6 @@ export class Participation<Held> {
     this.#finish = finish
   }
 
-  get openCount(): number {
-    return this.#open.size
-  }
-
   /** How many transactions a marker has ended here. */
   get markedCount(): number {
     return this.#order

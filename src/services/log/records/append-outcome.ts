@@ -1,4 +1,4 @@
-import { SynodError } from '../../../base/errors.ts'
+import { invalidParameter, SynodError } from '../../../base/errors.ts'
 import type { BrokerId } from '../../../base/ids.ts'
 import type { AppendReceipt } from '../port/log.ts'
 import { participationError } from '../port/participation.ts'
@@ -47,10 +47,9 @@ export function outcomeOf(result: AppliedBatch, leader: BrokerId): AppendReceipt
         },
       )
     case 'gaps-differ':
-      throw new SynodError(
-        'invalid-parameter',
+      throw invalidParameter(
         `This Producer-Id was first used ${result.hadGaps ? 'with' : 'without'} Producer-Gaps, and cannot change that.`,
-        { hint: 'Use another Producer-Id.' },
+        'Use another Producer-Id.',
       )
     case 'key-reused':
       throw new SynodError(

@@ -1,6 +1,6 @@
 import { Buffer, isUtf8 } from 'node:buffer'
 import { asBuffer, readU16, readU32, writeU16, writeU32 } from '../../../base/codec/bytes.ts'
-import { SynodError } from '../../../base/errors.ts'
+import { invalidField, SynodError } from '../../../base/errors.ts'
 import { invariant } from '../../../base/invariant.ts'
 import {
   BATCH_BYTES_MAX,
@@ -146,29 +146,21 @@ function idempotencyLength({ idempotency }: BatchFields, recordCount: number): n
   // Check for overflow by subtracting. Near 2^53, a sum could be rounded back into the safe range.
   if (idempotency.seq > Number.MAX_SAFE_INTEGER - (recordCount - 1)) {
     const hint = 'Continue with a higher Producer-Epoch, from Producer-Seq 0.'
-    throw new SynodError(
-      'invalid-field',
-      `The Producer-Seq ${idempotency.seq} leaves no room for its records.`,
-      { hint },
-    )
+    throw invalidField(`The Producer-Seq ${idempotency.seq} leaves no room for its records.`, hint)
   }
   return 1 + boundedName(idempotency.id, 'Producer-Id', PRODUCER_ID_BYTES_MAX) + 16
 }
 
 function boundedName(name: string, what: string, bytesMax: number): number {
   const length = Buffer.byteLength(name)
-  if (length === 0 || length > bytesMax) {
-    const hint = `Use 1 to ${bytesMax} bytes of UTF-8.`
-    throw new SynodError('invalid-field', `The ${what} has ${length} bytes.`, { hint })
-  }
+  if (length === 0 || length > bytesMax)
+    throw invalidField(`The ${what} has ${length} bytes.`, `Use 1 to ${bytesMax} bytes of UTF-8.`)
   return length
 }
 
 function requireCounter(value: number, what: string): void {
-  if (!Number.isSafeInteger(value) || value < 0) {
-    const hint = 'Use an integer from 0 to 2^53-1.'
-    throw new SynodError('invalid-field', `The ${what} is ${value}.`, { hint })
-  }
+  if (!Number.isSafeInteger(value) || value < 0)
+    throw invalidField(`The ${what} is ${value}.`, 'Use an integer from 0 to 2^53-1.')
 }
 
 function writeHeader(

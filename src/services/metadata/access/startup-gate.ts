@@ -1,7 +1,8 @@
-import { hasCode, SynodError } from '../../../base/errors.ts'
+import { SynodError } from '../../../base/errors.ts'
 import type { CallTable } from '../../../replication/routing/call-table.ts'
 import type { Timers } from '../../../base/time/clock.ts'
 import { Waiters } from '../../../base/time/waiters.ts'
+import { UnknownCredentials } from '../../access/principal.ts'
 import type { ControllerCalls } from '../controller-calls.ts'
 import type { MetadataGroup } from '../machine/metadata-group.ts'
 
@@ -46,15 +47,16 @@ export class StartupGate {
     return undefined
   }
 
-  /** Makes the rejection of credentials retryable until the broker has caught up, because they may have been created while it was down. */
+  /** Makes the rejection of unknown credentials retryable until the broker has caught up: they may have been created while it was down. */
   rethrow(error: unknown): never {
-    if (this.#isCurrent || !hasCode(error, 'unauthenticated')) throw error
+    if (this.#isCurrent || !(error instanceof UnknownCredentials)) throw error
     throw new SynodError(
       'no-leader',
       'This broker does not know these credentials, but it has not reached the controller since its start.',
       {
         hint: 'If they are new, use another broker. Otherwise they are not valid.',
         retryAfterMs: 1_000,
+        cause: error,
       },
     )
   }

@@ -1,3 +1,4 @@
+import { messageOf } from '../../../base/errors.ts'
 import type { BrokerId, GroupId } from '../../../base/ids.ts'
 import type { Node } from '../../../replication/node.ts'
 import type { Call } from '../../../replication/routing/call.ts'
@@ -81,7 +82,7 @@ export class DiskChecks {
       await store.purge()
       purge.state = { kind: 'purged' }
     } catch (error) {
-      purge.state = { kind: 'failed', reason: error instanceof Error ? error.message : String(error) }
+      purge.state = { kind: 'failed', reason: messageOf(error) }
       purge.dueMs = clock.nowMs() + RETRY_MS
     }
   }

@@ -1,3 +1,4 @@
+import { jsonFieldsOf } from '../../../base/json.ts'
 import { ANONYMOUS, CLUSTER_SECRET, type Author } from '../../access/principal.ts'
 import { permits, type Requirement } from '../../access/requirements.ts'
 import { asBuffer } from '../../../base/codec/bytes.ts'
@@ -109,7 +110,7 @@ export function commandProblem(
 
 /** Whether a stored command may change keys or issuers. It is not validated. */
 export function changesAccess(body: Uint8Array): boolean {
-  const kind = parseJson(body)?.kind
+  const { kind } = jsonFieldsOf(asBuffer(body).toString())
   return ACCESS_COMMANDS.some((definition) => definition.kind === kind)
 }
 
@@ -156,9 +157,9 @@ function isAllowed(
 
 /** Parses a stored command. A string result names the part that this version cannot read. */
 function readCommand(body: Uint8Array): MetadataCommand | string | undefined {
-  const parsed = parseJson(body)
-  if (typeof parsed?.kind !== 'string') return undefined
+  const parsed = jsonFieldsOf(asBuffer(body).toString())
   const { kind } = parsed
+  if (typeof kind !== 'string') return undefined
   const checked = definitionOf(kind)?.schema.safeParse(parsed)
   if (checked === undefined || body.length > COMMAND_BYTES_MAX) return `the command '${kind}'`
   if (checked.success) {
@@ -176,12 +177,4 @@ function invalidSetting(command: MetadataCommand) {
 
 function notAccepted(what: string): SynodError {
   return new SynodError('malformed-request', `The controller does not accept ${what}.`)
-}
-
-function parseJson(body: Uint8Array): { readonly kind?: unknown } | null {
-  try {
-    return JSON.parse(asBuffer(body).toString()) as object | null
-  } catch {
-    return null
-  }
 }

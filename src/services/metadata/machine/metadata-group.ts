@@ -1,7 +1,7 @@
 import { EventEmitter } from 'node:events'
 import type { GroupStart } from '../../../replication/hosting/group-kind.ts'
 import { MachineGroup } from '../../../replication/hosting/machine-group.ts'
-import { SynodError } from '../../../base/errors.ts'
+import { overloaded, SynodError } from '../../../base/errors.ts'
 import type { Clock, Timers } from '../../../base/time/clock.ts'
 import { Waiters } from '../../../base/time/waiters.ts'
 import { NO_SLOT, type BrokerId, type ReplicaId } from '../../../base/ids.ts'
@@ -91,7 +91,9 @@ export class MetadataGroup extends MachineGroup<Metadata, MetadataApplied> {
 
 /** Requests that wait until this broker has applied the metadata log up to a slot. */
 export class AppliedWaiters {
-  readonly #waiters = new Waiters<number>({ total: { max: WAITING_MAX, error: overloaded } })
+  readonly #waiters = new Waiters<number>({
+    total: { max: WAITING_MAX, error: () => overloaded('Too many requests are waiting for metadata.') },
+  })
   #applied = 0
 
   applied(slot: number): void {
@@ -104,10 +106,6 @@ export class AppliedWaiters {
     if (slot <= this.#applied) return Promise.resolve()
     return this.#waiters.wait(slot, { clock, ms: timeoutMs, error: behind })
   }
-}
-
-function overloaded(): SynodError {
-  return new SynodError('overloaded', 'Too many requests are waiting for metadata.', { retryAfterMs: 1_000 })
 }
 
 function behind(): SynodError {

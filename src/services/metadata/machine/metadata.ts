@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
+import { isJsonObject } from '../../../base/json.ts'
 import { SUPPORTED_LEVELS, unsupportedLevel, type LevelRange } from '../../../base/feature-level.ts'
 import { NO_SLOT, storeId, type BrokerId, type GroupId, type Slot, type StoreId } from '../../../base/ids.ts'
 import { invariant } from '../../../base/invariant.ts'
@@ -245,6 +246,6 @@ function* resetEvents(before: Tables, after: Tables): Generator<MetadataEvent> {
 }
 
 function withSortedFields(_name: string, value: unknown): unknown {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) return value
+  if (!isJsonObject(value)) return value
   return Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))
 }

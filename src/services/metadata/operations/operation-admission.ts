@@ -1,6 +1,6 @@
 import { sh } from '../../../base/codec/shell-word.ts'
 import type { BrokerId } from '../../../base/ids.ts'
-import { SynodError } from '../../../base/errors.ts'
+import { invalidParameter, SynodError } from '../../../base/errors.ts'
 import { missingBroker, missingMajority, missingSpareBroker, type LiveView } from './operation-blockers.ts'
 import type { OperationSpec } from '../machine/commands/definition.ts'
 
@@ -35,10 +35,9 @@ export function checkAdmission(spec: OperationSpec, view: LiveView): void {
 /** Removing a dead broker gives up its copies, so it requires force. Removing a live one never does. */
 function checkForce(broker: BrokerId, isForced: boolean, isBrokerAlive: boolean): void {
   if (isForced && isBrokerAlive) {
-    throw new SynodError(
-      'invalid-parameter',
+    throw invalidParameter(
       `Broker ${broker} is alive, so it cannot be removed by force.`,
-      { hint: 'Remove it without force: its replicas then move to others first.' },
+      'Remove it without force: its replicas then move to others first.',
     )
   }
   if (!isForced && !isBrokerAlive) {

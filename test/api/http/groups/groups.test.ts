@@ -155,11 +155,12 @@ test('administering groups @long', async (t) => {
     const { text, attempts, reason } = second.items[0]
     assert.deepEqual([text, attempts, reason], ['job 1', 1, 'r'.repeat(200)])
 
-    const unpark = (body: object) => api.post(`${group}/parked`).send(body)
-    for (const body of [{}, { all: 'dismiss', replay: ['0@0'] }, { replay: ['0@0'], dismiss: ['0@0'] }])
-      await unpark(body).expect(problem('invalid-field'))
-    await unpark({ replay: ['0@1', '0@99', '9@0'], dismiss: ['0@0'] }).expect({ replayed: 1, dismissed: 1 })
-    await unpark({ all: 'dismiss' }).expect({ replayed: 0, dismissed: 2 })
+    const act = (action: string, body: object) => api.post(`${group}/records`).send({ action, ...body })
+    for (const body of [{}, { state: 'parked', records: ['0@0'] }])
+      await act('dismiss', body).expect(problem('invalid-field'))
+    await act('replay', { records: ['0@1', '0@99', '9@0'] }).expect({ changed: 1 })
+    await act('dismiss', { records: ['0@0'] }).expect({ changed: 1 })
+    await act('dismiss', { state: 'parked' }).expect({ changed: 2 })
     assert.deepEqual((await fetch()).ids, ['0@1'])
   })
 
@@ -178,13 +179,13 @@ test('administering groups @long', async (t) => {
     const { group, fetch } = await scene([1], { config: { attemptsMax: 1 } })
     await fetch(`wait=0&failed=${(await fetch()).delivery}`)
     await api
-      .post(`${group}/parked`)
-      .send({ all: 'replay' })
+      .post(`${group}/records`)
+      .send({ action: 'replay', state: 'parked' })
       .expect(problem('invalid-field', { hint: /Dismiss/ }))
     await api
-      .post(`${group}/parked`)
-      .send({ dismiss: ['0@0'] })
-      .expect({ replayed: 0, dismissed: 1 })
+      .post(`${group}/records`)
+      .send({ action: 'dismiss', records: ['0@0'] })
+      .expect({ changed: 1 })
     await api.delete(`${group}/members/unknown`).expect(problem('not-found'))
   })
 })

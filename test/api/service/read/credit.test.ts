@@ -1,13 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import {
-  CREDIT_MAX,
-  granted,
-  NO_CREDIT,
-  recordsAllowed,
-  spent,
-} from '../../../../src/api/service/read/credit.ts'
+import { CREDIT_MAX, granted, recordsAllowed, spent } from '../../../../src/api/service/read/credit.ts'
 
 const sizes = fc.array(fc.nat(20), { maxLength: 40 })
 const events = fc.array(
@@ -21,7 +15,7 @@ const events = fc.array(
 test('No state that can be reached has records waiting, credit, an idle socket and nothing to send', () => {
   fc.assert(
     fc.property(sizes, events, (waiting, steps) => {
-      let credit = NO_CREDIT
+      let credit = { records: 0, bytes: 0 }
       let next = 0
       let isIdle = true
       for (const step of steps) {
@@ -43,19 +37,19 @@ test('No state that can be reached has records waiting, credit, an idle socket a
 })
 
 test('Bytes that a large record took beyond the credit are paid by the next grants', () => {
-  const credit = spent(granted(NO_CREDIT, { records: 3, bytes: 10 }), [25])
+  const credit = spent(granted({ records: 0, bytes: 0 }, { records: 3, bytes: 10 }), [25])
   assert.deepEqual(credit, { records: 2, bytes: -15 })
   assert.equal(recordsAllowed(granted(credit, { records: 0, bytes: 15 }), [1], true), 0)
   assert.equal(recordsAllowed(granted(credit, { records: 0, bytes: 16 }), [1], true), 1)
 })
 
 test('A record larger than the credit waits while another is in flight', () => {
-  const credit = granted(NO_CREDIT, { records: 2, bytes: 10 })
+  const credit = granted({ records: 0, bytes: 0 }, { records: 2, bytes: 10 })
   assert.equal(recordsAllowed(credit, [11], false), 0)
   assert.equal(recordsAllowed(credit, [11, 1], true), 1)
 })
 
 test('Grants saturate at the maximum credit', () => {
-  const most = granted(NO_CREDIT, { records: CREDIT_MAX, bytes: CREDIT_MAX })
+  const most = granted({ records: 0, bytes: 0 }, { records: CREDIT_MAX, bytes: CREDIT_MAX })
   assert.deepEqual(granted(most, { records: 1, bytes: 1 }), most)
 })

@@ -324,7 +324,6 @@ export class SimulatedBroker {
         // A broker survives a bug in its background work or in a state machine, but a simulation must not.
         if (isBugInTask(facts) || 'stoppedGroup' in facts) this.#ended(incarnation, facts['error'])
       },
-      child: () => logger,
     }
     return logger
   }

@@ -1,6 +1,6 @@
 import { z } from '@hono/zod-openapi'
 
-import { SynodError } from '../../../../base/errors.ts'
+import { invalidField, SynodError } from '../../../../base/errors.ts'
 import { GRANTS_MAX } from '../../../../services/access/grants.ts'
 import {
   ALGORITHMS,
@@ -302,7 +302,7 @@ function specOf(given: IssuerJson): IssuerSpec {
   const spec = uncheckedSpecOf(given)
   for (const [index, rule] of spec.rules.entries()) {
     const [what, hint] = ruleProblem(rule, spec) ?? []
-    if (hint !== undefined) throw invalid(`'rules.${index}' ${what}.`, hint)
+    if (hint !== undefined) throw invalidField(`'rules.${index}' ${what}.`, hint)
   }
   if (spec.kind === 'jwt') checkLogin(spec)
   return spec
@@ -317,7 +317,10 @@ function uncheckedSpecOf({ kind, rules, blocked = [], issuedAfter, ...trust }: I
   if (kind === 'certificate') {
     const [stray] = Object.keys(trust)
     if (stray === undefined) return { kind, ...policy }
-    throw invalid(`'${stray}' is only for JWTs.`, 'The setting public.tls.clientCaFile names the client CAs.')
+    throw invalidField(
+      `'${stray}' is only for JWTs.`,
+      'The setting public.tls.clientCaFile names the client CAs.',
+    )
   }
   const {
     issuer,
@@ -330,11 +333,18 @@ function uncheckedSpecOf({ kind, rules, blocked = [], issuedAfter, ...trust }: I
     subjectClaim,
     login,
   } = trust
-  if (issuer === undefined) throw invalid("'issuer' is missing.", 'Set it to the `iss` claim of the JWTs.')
+  if (issuer === undefined)
+    throw invalidField("'issuer' is missing.", 'Set it to the `iss` claim of the JWTs.')
   if (audience === undefined || audience === null)
-    throw invalid("'audience' is missing.", 'Without it, JWTs for any other service would be accepted here.')
+    throw invalidField(
+      "'audience' is missing.",
+      'Without it, JWTs for any other service would be accepted here.',
+    )
   if (jwks !== undefined && (jwksUrl ?? ca) !== undefined)
-    throw invalid("'jwks' excludes 'jwksUrl' and 'ca'.", 'Give either the keys, or the way to fetch them.')
+    throw invalidField(
+      "'jwks' excludes 'jwksUrl' and 'ca'.",
+      'Give either the keys, or the way to fetch them.',
+    )
   // The cast is safe, because the access service validates the keys before it stores them.
   const given = jwks && { keys: jwks.keys as PublicJwk[] }
   const reading = { audience: audienceOf(audience), audienceClaim, subjectClaim }
@@ -345,7 +355,7 @@ function audienceOf(given: unknown): string | string[] {
   if (isText(given)) return given
   if (Array.isArray(given) && given.length > 0 && given.length <= AUDIENCES_MAX && given.every(isText))
     return given
-  throw invalid(
+  throw invalidField(
     `'audience' is not a text, or a list of 1 to ${AUDIENCES_MAX} texts.`,
     `Each has 1 to ${TEXT_LENGTH_MAX} characters. Put a numeric id in quotes.`,
   )
@@ -354,7 +364,7 @@ function audienceOf(given: unknown): string | string[] {
 function valueOf(given: unknown, index: number): string | undefined {
   if (given === undefined || given === null) return undefined
   if (isText(given) || typeof given === 'boolean' || Number.isSafeInteger(given)) return `${given as string}`
-  throw invalid(
+  throw invalidField(
     `'rules.${index}.value' is not a text of 1 to ${TEXT_LENGTH_MAX} characters, a boolean or a small integer.`,
     'Put a long numeric id in quotes, because it would be rounded. For several values, write several rules.',
   )
@@ -369,14 +379,17 @@ function checkLogin({ login, audience, audienceClaim }: JwtIssuerSpec): void {
   const { clientId, useIdToken, parameters = {} } = login
   const own = Object.keys(parameters).find((name) => OWN_PARAMETER.test(name))
   if (own !== undefined)
-    throw invalid(
+    throw invalidField(
       `'login.parameters' cannot set '${own}'.`,
       'Use `login.clientId` and `login.scope`. The console is a public client without a secret.',
     )
   if (JSON.stringify(parameters).length > PARAMETERS_LENGTH_MAX)
-    throw invalid(`'login.parameters' has more than ${PARAMETERS_LENGTH_MAX} characters.`, 'Remove some.')
+    throw invalidField(
+      `'login.parameters' has more than ${PARAMETERS_LENGTH_MAX} characters.`,
+      'Remove some.',
+    )
   if (useIdToken === true && audienceClaim === undefined && ![audience].flat().includes(clientId))
-    throw invalid(
+    throw invalidField(
       "'login.useIdToken' cannot work: an ID token is meant for its client.",
       `Add '${clientId}' to \`audience\`.`,
     )
@@ -385,8 +398,4 @@ function checkLogin({ login, audience, audienceClaim }: JwtIssuerSpec): void {
 function issuerJson({ name, version: _version, rules, blocked, issuedAfterMs, ...trust }: Issuer) {
   const issuedAfter = issuedAfterMs === undefined ? undefined : timeText(issuedAfterMs)
   return { name, ...trust, rules, blocked, issuedAfter } as IssuerJson & { name: string }
-}
-
-function invalid(detail: string, hint: string): SynodError {
-  return new SynodError('invalid-field', detail, { hint })
 }

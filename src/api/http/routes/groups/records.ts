@@ -1,6 +1,6 @@
 import { z } from '@hono/zod-openapi'
 
-import { SynodError } from '../../../../base/errors.ts'
+import { invalidField } from '../../../../base/errors.ts'
 import type { RecordSelection } from '../../../../services/groups/port/groups.ts'
 import {
   RECORD_ACTIONS,
@@ -12,7 +12,7 @@ import {
 } from '../../../../services/groups/port/status.ts'
 import type { StoredRecord } from '../../../../services/log/port/record.ts'
 import { actOnRecords } from '../../../service/groups/changes.ts'
-import { checkDistinct, recordIdText } from '../../../service/groups/deliveries.ts'
+import { recordIdText } from '../../../service/groups/deliveries.ts'
 import { findGroupRef, type GroupAddress } from '../../../service/groups/lookup.ts'
 import { groupErrors, unfinishedRecords } from '../../../service/groups/reports.ts'
 import { PAGE_BYTES, PageItems } from '../../../service/read/page.ts'
@@ -109,24 +109,6 @@ const actionSchema = z
   })
   .openapi('RecordAction')
 
-const unparkSchema = z
-  .strictObject({
-    replay: recordIdsSchema('Deliver these records again, starting at attempt 1.').optional(),
-    dismiss: recordIdsSchema('Treat these records as done.').optional(),
-    all: z
-      .enum(['replay', 'dismiss'])
-      .optional()
-      .describe('Instead of the lists: what to do with all parked records.'),
-  })
-  .openapi('Unpark')
-
-const unparkedSchema = z
-  .object({
-    replayed: count('The number of replayed records.'),
-    dismissed: count('The number of dismissed records.'),
-  })
-  .openapi('Unparked')
-
 const actedSchema = z
   .object({ changed: count('The records that the action applied to.') })
   .openapi('RecordsChanged')
@@ -216,33 +198,6 @@ export const GROUP_RECORD_ENDPOINTS: readonly Endpoint[] = [
       return c.json({ changed: await actOnRecords(c.env, ref, body.action, selection) }, 200)
     },
   }),
-  endpoint({
-    route: {
-      method: 'post',
-      path: `${GROUP_PATH}/parked`,
-      operationId: 'unparkRecords',
-      tags: ['groups'],
-      access: 'manage',
-      summary: 'Replay or dismiss parked records',
-      description: 'Short for the actions `replay` and `dismiss` of `POST …/records`, in this order.',
-      request: {
-        params: groupParams,
-        body: { content: json(unparkSchema, { replay: ['0@17'] }), required: true },
-      },
-      responses: { 200: jsonResponse('Done.', unparkedSchema) },
-      problems: [...GROUP_CODES, ...INVALID_BODY],
-    },
-    handle: async (c) => {
-      const body = c.req.valid('json')
-      const lists = listsOf(body)
-      const ref = await findGroupRef(c.env, c.req.valid('param'))
-      const act = async (action: 'replay' | 'dismiss') => {
-        if (body.all === action) return actOnRecords(c.env, ref, action, { state: 'parked' })
-        return lists[action].length === 0 ? 0 : actOnRecords(c.env, ref, action, lists[action])
-      }
-      return c.json({ replayed: await act('replay'), dismissed: await act('dismiss') }, 200)
-    },
-  }),
 ]
 
 async function list(context: Exchange, name: GroupAddress, query: z.infer<typeof recordListQuery>) {
@@ -304,17 +259,8 @@ function selectionOf({
     records.length === 0 && state !== undefined
       ? `'${action}' applies only to records that are ${states.join(' or ')}.`
       : "The body needs either 'records' or 'state'."
-  throw new SynodError('invalid-field', detail, {
-    hint: `Send {"action":"${action}","records":["0@17"]} or {"action":"${action}","state":"${states[0]}"}.`,
-  })
-}
-
-function listsOf({ replay, dismiss, all }: z.infer<typeof unparkSchema>) {
-  const lists = { replay: replay?.map(parseRecordId) ?? [], dismiss: dismiss?.map(parseRecordId) ?? [] }
-  const named = [...lists.replay, ...lists.dismiss]
-  checkDistinct(named)
-  if (all === undefined ? (replay ?? dismiss) !== undefined : named.length === 0) return lists
-  throw new SynodError('invalid-field', "The body needs either lists of records or 'all'.", {
-    hint: 'Send {"replay":["0@17"]}, {"dismiss":["0@17"]}, {"all":"replay"} or {"all":"dismiss"}.',
-  })
+  throw invalidField(
+    detail,
+    `Send {"action":"${action}","records":["0@17"]} or {"action":"${action}","state":"${states[0]}"}.`,
+  )
 }

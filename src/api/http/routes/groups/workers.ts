@@ -1,7 +1,7 @@
 import type { OutgoingHttpHeaders } from 'node:http'
 import { z } from '@hono/zod-openapi'
 
-import { SynodError } from '../../../../base/errors.ts'
+import { invalidField, invalidParameter } from '../../../../base/errors.ts'
 import { LightAbortController } from '../../../../base/time/light-abort.ts'
 import type { Fetched, Settlement } from '../../../../services/groups/port/groups.ts'
 import { GROUP_LIMITS, GROUP_MODES } from '../../../../services/groups/port/settings.ts'
@@ -284,9 +284,10 @@ function fetchAndSend(
   const { incoming, outgoing } = exchange
   // Reject a body, whose options would be silently ignored. Allow `{}` and `null`, because some clients cannot POST without one.
   if (Number(incoming.headers['content-length']) > 'null'.length)
-    throw new SynodError('invalid-parameter', 'This request takes no body.', {
-      hint: 'Put the options into the query, such as ?mode=queue&wait=20s.',
-    })
+    throw invalidParameter(
+      'This request takes no body.',
+      'Put the options into the query, such as ?mode=queue&wait=20s.',
+    )
   const request: DeliveryRequest = {
     worker: query.member,
     mode: query.mode,
@@ -321,9 +322,10 @@ function settlementsOf(query: FetchInput['query']): Settlement[] | undefined {
   if (released)
     settlements.push({ delivery: released, rest: { as: 'released', delayMs: delayMs ?? RELEASE_DELAY_MS } })
   if (new Set(settlements.map(({ delivery }) => delivery)).size < settlements.length)
-    throw new SynodError('invalid-parameter', 'The query gives one delivery two outcomes.', {
-      hint: 'Use POST …/settle to give its records different outcomes.',
-    })
+    throw invalidParameter(
+      'The query gives one delivery two outcomes.',
+      'Use POST …/settle to give its records different outcomes.',
+    )
   return settlements.length === 0 ? undefined : settlements
 }
 
@@ -334,9 +336,10 @@ function settlementOf({
 }: z.output<typeof settlementSchema>): Settlement {
   // Reject a body with no outcome. A 200 would let the worker believe that it has acknowledged the delivery.
   if (Object.keys(given).length === 0)
-    throw new SynodError('invalid-field', 'The body does not say what happened to the delivery.', {
-      hint: 'Add "rest":"done" to acknowledge all its records, or "extend":true to keep working on them.',
-    })
+    throw invalidField(
+      'The body does not say what happened to the delivery.',
+      'Add "rest":"done" to acknowledge all its records, or "extend":true to keep working on them.',
+    )
   const done = given.done?.map(parseRecordId) ?? []
   const failed = given.failed?.map(parseFailure) ?? []
   const released = given.released?.map(parseRecordId) ?? []

@@ -1,5 +1,6 @@
 import { isUtf8 } from 'node:buffer'
 
+import { isJsonObject } from '../../../../base/json.ts'
 import { asBuffer } from '../../../../base/codec/bytes.ts'
 import { unknownNameHint } from '../../../../base/did-you-mean.ts'
 import { SynodError } from '../../../../base/errors.ts'
@@ -262,7 +263,7 @@ interface Shape {
 }
 
 function shapeOf(record: unknown, index: number): Shape {
-  if (typeof record !== 'object' || record === null || Array.isArray(record)) return { rest: record }
+  if (!isJsonObject(record)) return { rest: record }
   const { form, size, value, text, base64, ...rest } = record as Readonly<Record<string, unknown>>
   if ((value ?? text ?? base64 ?? undefined) !== undefined)
     throw invalid(`/records/${index}`, 'In a binary frame, values must follow the header.')

@@ -1,4 +1,4 @@
-import { SynodError } from '../../../../base/errors.ts'
+import { invalidField, SynodError } from '../../../../base/errors.ts'
 import type { Need } from '../../../service/caller.ts'
 import type { WorkerEnding } from '../../../service/groups/worker.ts'
 import { CLOSE_CODE, closeCodeOf } from '../socket/close-code.ts'
@@ -63,7 +63,7 @@ export class SubscriptionTable {
     const { id, sid } = frame
     if (this.has(sid)) {
       const detail = `The subscription '${sid}' already exists.`
-      return this.#link.sendError(new SynodError('invalid-field', detail, { hint: 'Choose another sid.' }), {
+      return this.#link.sendError(invalidField(detail, 'Choose another sid.'), {
         id,
       })
     }
@@ -104,7 +104,7 @@ export class SubscriptionTable {
     if (entry.subscription.toGroup !== undefined)
       return void entry.subscription.toGroup(frame, frameBytes).catch(reject)
     const hint = 'Subscribe with `group`, or resume from the cursor instead.'
-    reject(new SynodError('invalid-field', `The subscription '${sid}' belongs to no group.`, { hint }))
+    reject(invalidField(`The subscription '${sid}' belongs to no group.`, hint))
   }
 
   /** Moves a subscription to another position. A failed seek leaves it unchanged. */

@@ -1,4 +1,4 @@
-import { hasCode, SynodError } from '../../../../base/errors.ts'
+import { invalidField, hasCode, SynodError } from '../../../../base/errors.ts'
 import type { Claim } from '../../../../base/pools/pool.ts'
 import type { GroupMode } from '../../../../services/groups/port/settings.ts'
 import type { Need } from '../../../service/caller.ts'
@@ -108,9 +108,7 @@ export class TopicInSession implements SessionSubscription {
     const { caller } = this.#link
     const { sid, topic: topicName, partitions, selection } = this.#frame
     if (cursor !== undefined && from !== undefined)
-      throw new SynodError('invalid-field', 'The frame has both `from` and `cursor`.', {
-        hint: 'Give one of the two.',
-      })
+      throw invalidField('The frame has both `from` and `cursor`.', 'Give one of the two.')
     const wanted = cursor === undefined ? from : fromCursor(cursor)
     const target = await findTarget(caller, {
       topicName,
@@ -225,9 +223,10 @@ export class GroupInSession extends GroupSubscription implements SessionSubscrip
   }
 
   seeker(): SynodError {
-    return new SynodError('invalid-field', `The subscription '${this.#frame.sid}' belongs to a group.`, {
-      hint: 'Move the whole group with POST /v1/topics/{topic}/groups/{group}/seek.',
-    })
+    return invalidField(
+      `The subscription '${this.#frame.sid}' belongs to a group.`,
+      'Move the whole group with POST /v1/topics/{topic}/groups/{group}/seek.',
+    )
   }
 
   /** Handles `ack`, `release`, `drain` and `pause`. Errors: 'not-found', 'overloaded', 'invalid-field', or a failure to store the ack. */
@@ -357,9 +356,10 @@ export class FeedInSession implements SessionSubscription {
   grant(): void {}
 
   seeker(): SynodError {
-    return new SynodError('invalid-field', `The subscription '${this.#frame.sid}' is a feed.`, {
-      hint: 'Send `unsubscribe`, and then `watch` with `after`.',
-    })
+    return invalidField(
+      `The subscription '${this.#frame.sid}' is a feed.`,
+      'Send `unsubscribe`, and then `watch` with `after`.',
+    )
   }
 
   stop(): void {

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import type { Author } from '../../../access/principal.ts'
-import { configError, SynodError } from '../../../../base/errors.ts'
+import { invalidParameter, configError, SynodError } from '../../../../base/errors.ts'
 import { groupId, topicId } from '../../../../base/ids.ts'
 import { describeDifferences } from '../../../../base/settings.ts'
 import { DEFAULT_TOPIC_CONFIG, topicSettings, type TopicConfig } from '../../../../base/topic-settings.ts'
@@ -77,8 +77,7 @@ const createTopic = defineCommand({
   },
   prepare(request: TopicRequest & { readonly replicationFactor: number | null }, controller) {
     const { name } = request
-    if (!isTopicName(name))
-      throw new SynodError('invalid-parameter', `'${name}' is not a topic name.`, { hint: TOPIC_NAME_HINT })
+    if (!isTopicName(name)) throw invalidParameter(`'${name}' is not a topic name.`, TOPIC_NAME_HINT)
     const existing = controller.metadata.topic(name)
     // An existing topic keeps its placement.
     const partitions =

@@ -19,3 +19,22 @@ export function jsonLine(value: object): string {
 export function onOneLine(json: string): string {
   return json.includes('\n') || json.includes('\r') ? json.replaceAll(/[\r\n]/g, ' ') : json
 }
+
+export function isJsonObject(value: unknown): value is Record<string, unknown> {
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
+}
+
+/** Returns undefined if the text is not JSON. */
+export function parseJsonIfValid(text: string): unknown {
+  try {
+    return JSON.parse(text)
+  } catch {
+    return undefined
+  }
+}
+
+/** The fields of a JSON object. Any other text has none. */
+export function jsonFieldsOf(text: string): Record<string, unknown> {
+  const value = parseJsonIfValid(text)
+  return isJsonObject(value) ? value : {}
+}
