@@ -31,7 +31,7 @@ import { QueueRecords } from './queue-records.ts'
 import { RecordActions } from './record-actions.ts'
 import { recoverGroups } from './copies/recovery.ts'
 import { ShardRows } from './rows.ts'
-import { appendToRuns, type GrowingRun } from './runs.ts'
+import { appendToRuns, recordsInRuns, type GrowingRun } from './runs.ts'
 import { ShardState } from './shard-state.ts'
 import { Staging, type HoldingTransaction } from './transactions/staging.ts'
 import type { Backlog, Delivery, ConsumerGroup } from './state.ts'
@@ -345,7 +345,8 @@ export class ShardMachine extends RowMachine<AppliedEntry> {
     const rules = this.#parts.deliveries[group.mode]
     const runs: GrowingRun[] = []
     const attempts: number[] = []
-    for (const { partition, offset } of rules.held(delivery)) {
+    // A new delivery holds all its records, so they need not be looked up.
+    for (const { partition, offset } of isRepeat ? rules.held(delivery) : recordsInRuns(delivery.runs)) {
       // Stop when the token is full: earlier acks can split a delivery into more offset ranges than a token can list.
       if (!appendToRuns(runs, partition, offset, GROUP_LIMITS.runsPerDelivery)) break
       attempts.push(rules.attempt(group.partitions[partition]!, offset))
