@@ -6,6 +6,8 @@ import { Duplex } from 'node:stream'
 import type { Server as TlsServer } from 'node:tls'
 
 const observers = new WeakMap<Duplex, (chunk: Buffer) => void>()
+/** The sockets whose input waits in the kernel because of `suspendInput`. */
+export const suspendedSockets = new WeakSet<Socket>()
 
 function expectMember(isPresent: boolean, name: string): asserts isPresent {
   if (isPresent) return
@@ -81,10 +83,12 @@ export function suspendInput(socket: Socket): () => void {
   if (handle === null) return () => {}
   expectMember(handle?.readStop !== undefined, 'Socket._handle.readStop')
   const { readStart } = handle
+  suspendedSockets.add(socket)
   handle.readStop()
   // The socket's user may pause and resume it meanwhile. That only sets `reading`.
   handle.readStart = () => 0
   return () => {
+    suspendedSockets.delete(socket)
     handle.readStart = readStart
     if (handle.reading === true && !socket.destroyed) handle.readStart()
   }

@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import type { Claim } from '../pools/pool.ts'
-import { continueInput, divertInput, emitInput } from './node-internals.ts'
+import { continueInput, divertInput, emitInput, suspendedSockets } from './node-internals.ts'
 import { PARSER_WORK, type ReadPace } from './read-pace.ts'
 
 /** This many lines of each request are not charged, so an ordinary request never is. */
@@ -100,7 +100,7 @@ export class PacedSocket extends Duplex {
   afterReading(call: () => void): void {
     setImmediate(() => {
       if (this.destroyed) return
-      if (this.#leaveQueue === undefined) call()
+      if (this.#leaveQueue === undefined && !suspendedSockets.has(this.socket)) call()
       else setTimeout(() => this.afterReading(call), WAITING_CHECK_MS)
     })
   }

@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net'
+import type { Holder } from '../pools/holder.ts'
 import type { Claim } from '../pools/pool.ts'
 import { observeInput, rawSocketOf, suspendInput } from './node-internals.ts'
 import { ReadPace, WORK_PER_ITERATION } from './read-pace.ts'
@@ -16,34 +17,39 @@ const RECORDS_PER_CHARGE = 16
  */
 export class TlsRecordPace {
   readonly #pace = new ReadPace()
-  /** The connections that are not waiting for a turn. */
-  readonly #reading = new Map<Socket, Claim>()
+  /** The connections that are not waiting for a turn, and who pays for their input. */
+  readonly #reading = new Map<Socket, { payer: Holder }>()
 
   watch(socket: Socket, claim: Claim): void {
     const tcp = rawSocketOf(socket)
-    let [tcpBytes, count] = [0, 0]
-    this.#reading.set(socket, claim)
+    const connection = { payer: claim.holder }
+    let [readEnd, smallCount] = [0, 0]
+    this.#reading.set(socket, connection)
     socket.once('close', () => this.#reading.delete(socket))
     observeInput(socket, ({ length }) => {
-      if (length >= SMALL_RECORD_BYTES || claim.holder.isAdmin) return
-      const { bytesRead } = tcp
-      count = bytesRead === tcpBytes ? count + 1 : 1
-      tcpBytes = bytesRead
-      if (count % RECORDS_PER_CHARGE !== 0) return
-      this.#pace.charge(claim.holder, RECORDS_PER_CHARGE * RECORD_WORK)
+      if (tcp.bytesRead !== readEnd) {
+        // A newly named caller pays from the next iteration on. Charging it now would not stop the previous caller's other connections.
+        if (readEnd === 0 || claim.holder !== connection.payer)
+          setImmediate(() => (connection.payer = claim.holder))
+        readEnd = tcp.bytesRead
+        smallCount = 0
+      }
+      if (length >= SMALL_RECORD_BYTES || claim.holder.isAdmin || ++smallCount % RECORDS_PER_CHARGE !== 0)
+        return
+      this.#pace.charge(connection.payer, RECORDS_PER_CHARGE * RECORD_WORK)
       // The caller's other connections stop before their next read, because one read at each of a thousand would take seconds.
-      if (this.#reading.has(socket) && this.#suspendIfInDebt(socket, claim))
+      if (this.#reading.has(socket) && this.#suspendIfInDebt(socket, connection))
         for (const other of this.#reading) this.#suspendIfInDebt(...other)
     })
   }
 
-  #suspendIfInDebt(socket: Socket, claim: Claim): boolean {
-    const { holder } = claim
-    const leaveQueue = this.#pace.wait(holder, () => {
-      this.#reading.set(socket.off('close', leaveQueue!), claim)
+  #suspendIfInDebt(socket: Socket, connection: { payer: Holder }): boolean {
+    const { payer } = connection
+    const leaveQueue = this.#pace.wait(payer, () => {
+      this.#reading.set(socket.off('close', leaveQueue!), connection)
       resume()
       // The socket reads only in the next iteration. This charge keeps the other waiting sockets from resuming before that.
-      this.#pace.charge(holder, WORK_PER_ITERATION)
+      this.#pace.charge(payer, WORK_PER_ITERATION)
     })
     if (leaveQueue === undefined) return false
     const resume = suspendInput(socket.once('close', leaveQueue))

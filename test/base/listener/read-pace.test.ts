@@ -8,6 +8,7 @@ import { connect as connectTls } from 'node:tls'
 import { loadCertificates } from '../../../src/base/listener/certificates.ts'
 import { requestClass } from '../../../src/base/listener/http-server.ts'
 import { Listener } from '../../../src/base/listener/listener.ts'
+import { suspendInput } from '../../../src/base/listener/node-internals.ts'
 import { disconnect } from '../../../src/base/listener/raw-socket.ts'
 import { asPaced, type PacedSocket } from '../../../src/base/listener/paced-socket.ts'
 import { ReadPace } from '../../../src/base/listener/read-pace.ts'
@@ -126,6 +127,17 @@ test('a timeout is judged only after the connection has had its turn @long', asy
   const waiting = served.findLast((socket) => !parsed.sockets.has(socket))!
   await new Promise<void>((resolve) => waiting.afterReading(resolve))
   assert.ok(parsed.sockets.has(waiting))
+})
+
+test('a timeout is not judged while a TLS connection is suspended @long', async (t) => {
+  const { served, parsed, dial } = await open(t, { isEncrypted: true })
+  const client = dial()
+  await eventually(() => assert.equal(served.length, 1))
+  const resume = suspendInput(served[0]!.socket)
+  client.write('GET')
+  const judged = new Promise((resolve) => served[0]!.afterReading(() => resolve(parsed.bytes)))
+  setImmediate(resume)
+  assert.equal(await judged, 3)
 })
 
 test('a request that names another caller does not free the connections that have not been read @long', async (t) => {

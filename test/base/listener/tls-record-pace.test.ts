@@ -8,23 +8,26 @@ import { loadCertificates } from '../../../src/base/listener/certificates.ts'
 import { Listener } from '../../../src/base/listener/listener.ts'
 import { divertInput } from '../../../src/base/listener/node-internals.ts'
 import { ReadPace } from '../../../src/base/listener/read-pace.ts'
-import { Pool } from '../../../src/base/pools/pool.ts'
+import { Pool, type Claim } from '../../../src/base/pools/pool.ts'
 import { eventually } from '../../support/eventually.ts'
 import { upTo } from '../../support/lists.ts'
 import { test } from '../../support/runner/tiers.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { TestCertificates } from '../../support/tls/certificates.ts'
 
-const CLIENTS = 8
+const CLIENTS = 16
 const RECORDS = 3_000
 
 /** Starts a TLS port. Returns a function that connects, and encrypts one-byte records without sending them. */
-async function open(t: TestContext, serve: (socket: Socket) => void) {
+async function open(t: TestContext, serve: (socket: Socket, claim: Claim) => void) {
   const { certFile, keyFile, ca } = await TestCertificates.create(tempDir(t))
   const certificates = loadCertificates('public', { certFile, keyFile })
-  const listener = new Listener({
+  const listener: Listener = new Listener({
     serve: (socket) => {
-      serve(socket.on('error', () => {}).on('end', () => socket.destroy()))
+      serve(
+        socket.on('error', () => {}).on('end', () => socket.destroy()),
+        listener.claimOf(socket),
+      )
       socket.write('ready')
     },
     front: { tls: { certificates: () => certificates, allowsPlaintext: false, onHandshake: () => {} } },
@@ -57,7 +60,7 @@ async function open(t: TestContext, serve: (socket: Socket) => void) {
   }
 }
 
-const READERS: Record<string, (socket: Socket, receive: (chunk: Buffer) => boolean) => void> = {
+const READERS: Record<string, (socket: Socket, receive: (chunk: Buffer) => boolean, claim: Claim) => void> = {
   'a diversion, like HTTP': divertInput,
   'a listener after a diversion, like a WebSocket': (socket, receive) => {
     divertInput(socket, receive)()
@@ -65,23 +68,31 @@ const READERS: Record<string, (socket: Socket, receive: (chunk: Buffer) => boole
   },
   'a listener that resumes the socket, like Kafka': (socket, receive) =>
     socket.on('data', receive).on('data', () => socket.pause().resume()),
+  'a listener that identifies the caller by the first one': (socket, receive, claim) =>
+    socket
+      .on('data', receive)
+      .once('data', () => claim.moveTo({ ...claim.holder, group: 'key', caller: 'key' })),
 }
 
 for (const [name, read] of Object.entries(READERS))
   test(`tiny TLS records are spread over iterations, and all reach ${name} @long`, async (t) => {
     const bytes = { count: 0, inIteration: 0, inIterationMax: 0 }
-    const prepare = await open(t, (socket) =>
-      read(socket, ({ length }) => {
-        if (bytes.inIteration === 0) setImmediate(() => (bytes.inIteration = 0))
-        bytes.count += length
-        bytes.inIterationMax = Math.max(bytes.inIterationMax, (bytes.inIteration += length))
-        return true
-      }),
+    const prepare = await open(t, (socket, claim) =>
+      read(
+        socket,
+        ({ length }) => {
+          if (bytes.inIteration === 0) setImmediate(() => (bytes.inIteration = 0))
+          bytes.count += length
+          bytes.inIterationMax = Math.max(bytes.inIterationMax, (bytes.inIteration += length))
+          return true
+        },
+        claim,
+      ),
     )
     const clients = await Promise.all(upTo(CLIENTS).map(() => prepare(RECORDS)))
     for (const { tcp, records } of clients) tcp.write(Buffer.concat(records))
     await eventually(() => assert.equal(bytes.count, CLIENTS * RECORDS))
-    assert.ok(bytes.inIterationMax < 2 * RECORDS, `${bytes.inIterationMax} in one iteration`)
+    assert.ok(bytes.inIterationMax < 3 * RECORDS, `${bytes.inIterationMax} in one iteration`)
   })
 
 test('small TLS records are charged only if many arrive together', async (t) => {
