@@ -1,5 +1,6 @@
 // Chooses the test files of a tier, and divides them among processes. docs/internals/testing.md describes the tiers.
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { constants, getPriority } from 'node:os'
 import { resolve } from 'node:path'
 import { run } from 'node:test'
 import { pathToFileURL } from 'node:url'
@@ -108,8 +109,9 @@ function entryOf(name: string, files: readonly string[]): string {
 const processes = [...filesByProcess].filter(([, files]) => files.length > 0)
 const report = new Report({ processCount: processes.length, listsEachTest: tier === undefined })
 
-/** Ends a process that hangs. In CI, the simulators get only idle CPU time until all other sections have ended. */
-const timeoutMsOf = (name: string): number => (name.startsWith('sim/') ? 60 : 30) * 60_000
+/** Ends a process that hangs. At a low priority, as the simulators have in CI, a process may wait for the CPU for any length of time. */
+const timeoutMsOf = (name: string): number =>
+  getPriority() === constants.priority.PRIORITY_LOW ? Infinity : (name.startsWith('sim/') ? 60 : 30) * 60_000
 
 // The test processes inherit this. A larger young generation saves them about a tenth of their CPU time.
 if (tier === 'quick') process.execArgv.push('--min-semi-space-size=32', '--max-semi-space-size=32')
