@@ -1,6 +1,6 @@
 // Lists the backups of a target, and picks the one that the user asked for.
+import { matchesPattern } from '../../services/access/key-patterns.ts'
 import { sh } from '../../base/codec/shell-word.ts'
-import { isMatch } from '../../services/access/rules.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import { namesText, printable } from '../process/text.ts'
 import {
@@ -55,7 +55,7 @@ export interface BackupQuery {
 const DAY_MS = 86_400_000
 
 export function isTopicChosen(name: string, patterns: readonly string[] | undefined): boolean {
-  return patterns?.some((pattern) => isMatch(pattern, name)) ?? true
+  return patterns?.some((pattern) => matchesPattern(pattern, name)) ?? true
 }
 
 export function contentsOf(topic: SavedTopic): TopicContents {
@@ -132,7 +132,7 @@ export async function chooseBackup(
   const fitting = named.filter(({ topics, selection }) =>
     patterns === undefined
       ? selection === undefined || named.every((each) => each.selection !== undefined)
-      : patterns.every((pattern) => topics.some(({ name }) => isMatch(pattern, name))),
+      : patterns.every((pattern) => topics.some(({ name }) => matchesPattern(pattern, name))),
   )
   const chosen = fitting.find(({ createdAt }) => until !== undefined && createdAt >= until) ?? fitting.at(-1)
   const listHint = sh`See them with: synod backup list ${store.target}`

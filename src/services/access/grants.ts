@@ -1,7 +1,7 @@
 import { RESERVED_TOPIC_PREFIX } from '../../base/topic.ts'
 import {
   ENCODED_BYTE,
-  includesKeys,
+  matchesPattern,
   KEY_PATTERN_BYTES_MAX,
   patternOfKey,
   type KeyPattern,
@@ -90,7 +90,7 @@ export function covers(grants: readonly Grant[], grant: Grant): boolean {
   // Test the grant's pattern as if it were a name. That works because only a pattern that is at least as wide matches its asterisk.
   const { right, name = '', keys } = partsOfGrant(grant)
   if (may(grants, right, name)) return true
-  return keys !== undefined && grantedKeys(grants, right, name).some((own) => includesKeys(own, keys))
+  return keys !== undefined && grantedKeys(grants, right, name).some((own) => matchesPattern(own, keys))
 }
 
 /** The grants that allow exactly what both lists allow. */
@@ -117,7 +117,8 @@ function overlaps(withFewerKeys: readonly Grant[], withFewerTopics: readonly Gra
     return withFewerTopics
       .map(partsOfGrant)
       .filter(
-        (each) => each.right === right && matches(name!, each.name!) && includesKeys(each.keys ?? '*', keys!),
+        (each) =>
+          each.right === right && matches(name!, each.name!) && matchesPattern(each.keys ?? '*', keys!),
       )
       .map((each) => `${right}:${each.name}/${keys}`)
   })

@@ -31,7 +31,7 @@ export function bytesOfPattern(pattern: KeyPattern): Uint8Array {
   )
 }
 
-/** Whether `outer` matches every key that `inner` matches. */
-export function includesKeys(outer: KeyPattern, inner: KeyPattern): boolean {
-  return outer.endsWith('*') ? inner.startsWith(outer.slice(0, -1)) : outer === inner
+/** A final `*` matches any rest. If `text` is itself a pattern, this says whether `pattern` matches all that it matches. */
+export function matchesPattern(pattern: string, text: string): boolean {
+  return pattern.endsWith('*') ? text.startsWith(pattern.slice(0, -1)) : text === pattern
 }

@@ -1,6 +1,6 @@
 import { SynodError } from '../../base/errors.ts'
 import type { Issuer } from './issuers.ts'
-import { CLUSTER_SECRET, groupOf, type Principal } from './principal.ts'
+import { groupOf, type Principal } from './principal.ts'
 import { missingGrants, type Requirement, type Target } from './requirements.ts'
 import { namesOf, neededValues } from './rules.ts'
 import type { Statement } from './statement.ts'
@@ -25,9 +25,6 @@ export interface Owner {
   readonly names?: readonly string[] | undefined
   readonly issuedAtMs?: number | undefined
 }
-
-/** The holder of the cluster secret, who cannot lose any right. */
-export const CLUSTER_OWNER: Owner = { id: CLUSTER_SECRET, group: CLUSTER_SECRET }
 
 export function keyOwner(keyId: string): Owner {
   return { id: `key:${keyId}`, group: `key:${keyId}` }

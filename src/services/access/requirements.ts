@@ -1,7 +1,7 @@
 import { sh } from '../../base/codec/shell-word.ts'
 import { SynodError } from '../../base/errors.ts'
 import { GRANT, grantedKeys, isNamedRight, may, type Grant, type Right } from './grants.ts'
-import { includesKeys, patternOfKey, type KeyPattern } from './key-patterns.ts'
+import { matchesPattern, patternOfKey, type KeyPattern } from './key-patterns.ts'
 import { ANONYMOUS, type Principal } from './principal.ts'
 
 /**
@@ -71,7 +71,7 @@ export function mayUseTransactionalId(grants: readonly Grant[], id: string): boo
 }
 
 function firstBeyond(own: readonly KeyPattern[], { keys = [] }: Target): KeyPattern | undefined {
-  return keys.find((wanted) => !own.some((pattern) => includesKeys(pattern, wanted)))
+  return keys.find((wanted) => !own.some((pattern) => matchesPattern(pattern, wanted)))
 }
 
 /**

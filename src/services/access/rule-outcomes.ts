@@ -1,9 +1,10 @@
+import { matchesPattern } from './key-patterns.ts'
 import { isJsonObject } from '../../base/json.ts'
 import { suggestName } from '../../base/did-you-mean.ts'
 import { claimAt, claimNameOf, pathOf, valuesOf } from './claim-values.ts'
 import type { Issuer, Rule } from './issuers.ts'
 import type { Principal } from './principal.ts'
-import { grantsOf, isMatch, matchingValues, subjectProblem } from './rules.ts'
+import { grantsOf, matchingValues, subjectProblem } from './rules.ts'
 import type { Claims, Scalar, Statement } from './statement.ts'
 
 export const RULE_OUTCOMES = [
@@ -92,11 +93,11 @@ function differenceOf({ value: pattern }: Rule, values: readonly Scalar[]): stri
   if (pattern === undefined) return 'That counts as not set.'
   const texts = values.map(String)
   const lowerCase = pattern.toLowerCase()
-  if (texts.some((text) => isMatch(lowerCase, text.toLowerCase())))
+  if (texts.some((text) => matchesPattern(lowerCase, text.toLowerCase())))
     return 'The rule differs in upper and lower case.'
-  if (texts.some((text) => text.startsWith('/') && isMatch(pattern, text.slice(1))))
+  if (texts.some((text) => text.startsWith('/') && matchesPattern(pattern, text.slice(1))))
     return 'The rule lacks the slash in front.'
-  if (texts.length === 1 && texts[0]!.split(/[\s,"[\]]+/).some((word) => isMatch(pattern, word)))
+  if (texts.length === 1 && texts[0]!.split(/[\s,"[\]]+/).some((word) => matchesPattern(pattern, word)))
     return 'That is one text. The issuer must send a list.'
   return 'The rule asks for another value.'
 }

@@ -3,7 +3,7 @@ import { SynodError } from '../../base/errors.ts'
 import { valuesOf } from './claim-values.ts'
 import { covers, GRANT, intersect, isKeyGrant, KEY_GRANT_START, type Grant } from './grants.ts'
 import type { Issuer, Rule } from './issuers.ts'
-import { bytesOfPattern, ENCODED_BYTE, patternOfKey } from './key-patterns.ts'
+import { matchesPattern, bytesOfPattern, ENCODED_BYTE, patternOfKey } from './key-patterns.ts'
 import type { CertificateIdentity, JwtIdentity, Scalar, Statement } from './statement.ts'
 import type { Limits, Principal } from './principal.ts'
 
@@ -84,12 +84,8 @@ export function neededValues(statement: Statement, rules: readonly Rule[]): Stat
 export function matchingValues({ claim, value: pattern }: Rule, statement: Statement): Scalar[] {
   // `"admin": false` must not match a rule that only asks for the claim `admin`.
   return valuesOf(statement, claim).filter((value) =>
-    pattern === undefined ? Boolean(value) : isMatch(pattern, String(value)),
+    pattern === undefined ? Boolean(value) : matchesPattern(pattern, String(value)),
   )
-}
-
-export function isMatch(pattern: string, value: string): boolean {
-  return pattern.endsWith('*') ? value.startsWith(pattern.slice(0, -1)) : value === pattern
 }
 
 /** The grants that a rule gives to a caller whose `values` match it. */

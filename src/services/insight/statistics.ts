@@ -171,11 +171,7 @@ class RateReader {
 }
 
 function sumOf(sums: Sums, key: number, length: number): number[] {
-  if (!sums.has(key))
-    sums.set(
-      key,
-      Array.from({ length }, () => 0),
-    )
+  if (!sums.has(key)) sums.set(key, Array<number>(length).fill(0))
   return sums.get(key)!
 }
 

@@ -3,7 +3,7 @@ import { hasCode, ignoreExpected, overloaded, SynodError } from '../../base/erro
 import type { GroupId } from '../../base/ids.ts'
 import type { Holder } from '../../base/pools/holder.ts'
 import { notLeader } from '../../replication/errors.ts'
-import { includesKeys, patternOfKey, type KeyPattern } from '../access/key-patterns.ts'
+import { matchesPattern, patternOfKey, type KeyPattern } from '../access/key-patterns.ts'
 import { GENERATED_NAME_PREFIX } from './port/name.ts'
 import {
   SCHEDULE_LIMITS,
@@ -267,5 +267,5 @@ function belongsTo(stored: StoredSchedule, keys: readonly KeyPattern[]): boolean
   // skip it). Allow access only if the schedule has a generated name, which other callers cannot guess.
   if (stored.state !== 'pending') return stored.name.startsWith(GENERATED_NAME_PREFIX)
   const { key } = recordIn(stored)
-  return key !== undefined && keys.some((pattern) => includesKeys(pattern, patternOfKey(key)))
+  return key !== undefined && keys.some((pattern) => matchesPattern(pattern, patternOfKey(key)))
 }

@@ -1,4 +1,4 @@
-import { CLUSTER_OWNER } from '../../../src/services/access/owner.ts'
+import { CLUSTER_OWNER } from '../../support/operator.ts'
 import assert from 'node:assert/strict'
 
 import { encodeCursor } from '../../../src/api/service/read/cursor.ts'

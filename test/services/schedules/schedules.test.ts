@@ -1,4 +1,3 @@
-import { CLUSTER_OWNER } from '../../../src/services/access/owner.ts'
 import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
 import { SynodError } from '../../../src/base/errors.ts'
@@ -12,7 +11,7 @@ import { ShardLog } from '../../../src/services/schedules/shard-log.ts'
 import { continueAlone } from '../../broker/recovery/continue-alone.ts'
 import { TestCluster, textRecord } from '../../support/cluster.ts'
 import { upTo } from '../../support/lists.ts'
-import { BY_OPERATOR } from '../../support/operator.ts'
+import { CLUSTER_OWNER, BY_OPERATOR } from '../../support/operator.ts'
 import { test } from '../../support/runner/tiers.ts'
 
 const HOLDER = { group: 'test', caller: '', isAdmin: false }

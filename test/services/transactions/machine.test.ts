@@ -1,4 +1,5 @@
-import { CLUSTER_OWNER, ownerKey } from '../../../src/services/access/owner.ts'
+import { CLUSTER_OWNER } from '../../support/operator.ts'
+import { ownerKey } from '../../../src/services/access/owner.ts'
 import assert from 'node:assert/strict'
 import { IncompatibleVersionError } from '../../../src/base/feature-level.ts'
 import { groupId } from '../../../src/base/ids.ts'

@@ -1,4 +1,4 @@
-import { CLUSTER_OWNER } from '../../../src/services/access/owner.ts'
+import { CLUSTER_OWNER } from '../../support/operator.ts'
 import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
 import type { TransactionRef } from '../../../src/services/log/port/transaction.ts'

@@ -1,6 +1,5 @@
 import { setMaxListeners } from 'node:events'
-import { CLUSTER_OWNER } from '../../../src/services/access/owner.ts'
-import { BY_OPERATOR } from '../../support/operator.ts'
+import { CLUSTER_OWNER, BY_OPERATOR } from '../../support/operator.ts'
 import type { GroupStatus } from '../../../src/services/groups/port/status.ts'
 import type { StoredRecord } from '../../../src/services/log/port/record.ts'
 import type { Topic } from '../../../src/base/topic.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
-import { CLUSTER_OWNER } from '../../../../src/services/access/owner.ts'
+import { CLUSTER_OWNER } from '../../../support/operator.ts'
 import type { ShardCommand } from '../../../../src/services/groups/machine/commands.ts'
 import { decodeEntry, encodeCommands } from '../../../../src/services/groups/machine/entry-codec.ts'
 import { joinEntries, stampEntry } from '../../../../src/replication/shards/command-entries.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
-import { CLUSTER_OWNER } from '../../../../src/services/access/owner.ts'
+import { CLUSTER_OWNER } from '../../../support/operator.ts'
 import type { Fetched } from '../../../../src/services/groups/port/groups.ts'
 import { FOREIGN_MS_MAX } from '../../../../src/services/log/batches/page-cache.ts'
 import { keyHash } from '../../../../src/services/log/port/key-hash.ts'

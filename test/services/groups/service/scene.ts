@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
-import { CLUSTER_OWNER } from '../../../../src/services/access/owner.ts'
+import { CLUSTER_OWNER } from '../../../support/operator.ts'
 import type { TopicConfig } from '../../../../src/base/topic-settings.ts'
 import { Shard } from '../../../../src/services/groups/coordinator/shard.ts'
 import { shardIndex } from '../../../../src/services/groups/shard-router.ts'

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
 
-import { CLUSTER_OWNER } from '../../../../src/services/access/owner.ts'
+import { CLUSTER_OWNER } from '../../../support/operator.ts'
 import type { GroupConfig } from '../../../../src/services/groups/port/settings.ts'
 import { all, groupScene, valuesOf } from './scene.ts'
 import { test } from '../../../support/runner/tiers.ts'
