@@ -73,7 +73,7 @@ test('a broker alone is a cluster: it stores, serves, stops, and comes back with
   )
 })
 
-test('a broker that waits for its founders listens, says why it is not ready, and stops at once', async (t) => {
+test('a broker that waits for its founders listens, says why it is not ready, and stops at once @long', async (t) => {
   const { folder, start } = scene(t)
   const [own, other] = await freePorts(2, '127.0.0.1', new Set())
   const seeds = `1=127.0.0.1:${own},2=127.0.0.1:${other}`

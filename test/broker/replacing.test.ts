@@ -69,7 +69,7 @@ async function wiped(cluster: TestCluster, id: number): Promise<void> {
   await cluster.open(id)
 }
 
-test('a broker that lost its disk votes in all its groups again, and then another one may die', async (t) => {
+test('a broker that lost its disk votes in all its groups again, and then another one may die @long', async (t) => {
   const { cluster, topic } = await filledCluster(t)
   const lost = cluster.others(controllerOf(cluster))[0]!
   await wiped(cluster, lost)

@@ -41,7 +41,7 @@ test('the number of replicas that an operator chooses replaces the remembered on
   })
 })
 
-test('a rebalance gives a new broker its share, and needs all brokers', async (t) => {
+test('a rebalance gives a new broker its share, and needs all brokers @long', async (t) => {
   const cluster = await TestCluster.start(t)
   const topic = await cluster.topic('orders', {}, 16)
   await cluster.finish(cluster.append(1, topic, 'before'))

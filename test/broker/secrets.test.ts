@@ -82,7 +82,7 @@ test('new connections get a replaced certificate, open ones stay, and a mismatch
   assert.match(await text(first.socket.end('GET /livez HTTP/1.0\r\n\r\n')), /^HTTP\/1.1 200/)
 })
 
-test('follows a swapped link, and warns once of a certificate that expires within 14 days', async (t) => {
+test('follows a swapped link, and warns once of a certificate that expires within 14 days @long', async (t) => {
   const folder = tempDir(t)
   const link = join(folder, 'current')
   const publish = async (days: number) => {

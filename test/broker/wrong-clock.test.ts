@@ -46,7 +46,7 @@ test('heartbeats that a network failure has delayed do not look like a wrong clo
   assert.doesNotMatch(changes.join(), /clock/)
 })
 
-test('a broker that starts with a wrong clock is corrected, and logs the beginning and the end', async (t) => {
+test('a broker that starts with a wrong clock is corrected, and logs the beginning and the end @long', async (t) => {
   const { cluster } = await withTopic(t)
   await cluster.stop(1)
   cluster.wallOffsetMs.set(1, HOUR_MS)
@@ -83,7 +83,7 @@ function leading(cluster: TestCluster, topic: Topic) {
 for (const offsetMs of [YEAR_MS, -YEAR_MS]) {
   const side = offsetMs > 0 ? 'ahead' : 'behind'
 
-  test(`all clocks a year ${side} for seconds: records and idempotency keys are kept, and the jump is logged`, async (t) => {
+  test(`all clocks a year ${side} for seconds: records and idempotency keys are kept, and the jump is logged @long`, async (t) => {
     const { cluster, topic } = await withTopic(t, {}, { retentionMs: HOUR_MS })
     await cluster.finish(cluster.append(1, topic, 'a', KEYED))
     for (const each of [offsetMs, 0]) {
@@ -130,7 +130,7 @@ test('records that expired while the broker was down are deleted once the clock 
 for (const offsetMs of [0, YEAR_MS]) {
   const clock = offsetMs === 0 ? 'right' : 'a year ahead'
 
-  test(`after repeated restarts with the clock ${clock}, retention waits one period and then catches up`, async (t) => {
+  test(`after repeated restarts with the clock ${clock}, retention waits one period and then catches up @long`, async (t) => {
     const retentionMs = 6_000
     const { cluster, topic } = await withTopic(t, { size: 1 }, { retentionMs })
     for (let round = 0; round < 6; round++) {

@@ -42,7 +42,7 @@ function open(number: number, fragment = '') {
 
 const solved = (number: number) => open(number, LESSONS[number - 1]!.question.solution)
 
-test('no question is answered before the reader has tried, and each solution answers it', () => {
+test('no question is answered before the reader has tried, and each solution answers it @long', () => {
   assert.equal(LESSONS.length, 9)
   for (let number = 1; number <= 9; number++) {
     assert.equal(open(number).feedback, undefined, `lesson ${number}`)

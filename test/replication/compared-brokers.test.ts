@@ -21,7 +21,7 @@ async function withRecord(t: Parameters<typeof TestCluster.start>[0]) {
   return { cluster, topic, group, leader, follower, other, replica }
 }
 
-test('a follower that lost both final Learns of an idle group has caught up within a period, without new traffic', async (t) => {
+test('a follower that lost both final Learns of an idle group has caught up within a period, without new traffic @long', async (t) => {
   const { cluster, topic, group, leader, follower, other, replica } = await withRecord(t)
   let lost = 0
   cluster.network.loses = (_from, to, of, message) => {

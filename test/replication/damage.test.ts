@@ -71,7 +71,7 @@ test("a broker without a replica reads from a follower if the leader's copy is d
   assert.deepEqual(await cluster.finish(cluster.read(outside, topic, { fromOffset: 1 })), ['second'])
 })
 
-test('without peers, a damaged record is an error and earlier records are still served', async (t) => {
+test('without peers, a damaged record is an error and earlier records are still served @long', async (t) => {
   const { cluster, topic, id } = await withDamage(t)
   await cluster.allReady()
   cluster.isolate(id)

@@ -73,7 +73,7 @@ test('a partition moves from broker to broker, leader included, and no request f
   }
 })
 
-test('a replica that votes by its log stays while the metadata that reaches its broker is older', async (t) => {
+test('a replica that votes by its log stays while the metadata that reaches its broker is older @long', async (t) => {
   const { cluster, topic } = await withTopic(t, { size: 4 })
   const { group, replicas } = topic.partitions[0]!
   const added = cluster.ids.find((id) => !replicas.includes(brokerId(id)))!

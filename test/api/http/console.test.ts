@@ -63,7 +63,7 @@ test('the page’s files are immutable, and compressed for clients that accept i
   await refused('method-not-allowed', 'POST', '/console/topics')
 })
 
-test('the page may connect to the members, and an odd URL changes neither its policy nor its markup', async (t) => {
+test('the page may connect to the members, and an odd URL changes neither its policy nor its markup @long', async (t) => {
   const odd = 'https://a;script-src/"><b>$&'
   const { call } = await openGateway(
     t,
@@ -78,7 +78,7 @@ test('the page may connect to the members, and an odd URL changes neither its po
   assert.ok(!text.includes('<b>'))
 })
 
-test('a broker accepts requests from the pages of other members', async (t) => {
+test('a broker accepts requests from the pages of other members @long', async (t) => {
   const { call, refused } = await openGateway(
     t,
     {},
@@ -90,7 +90,7 @@ test('a broker accepts requests from the pages of other members', async (t) => {
     await refused('origin-not-allowed', 'GET', '/v1/topics', { headers: { Origin } })
 })
 
-test('with console: read-only, only the cluster’s own pages cannot make changes', async (t) => {
+test('with console: read-only, only the cluster’s own pages cannot make changes @long', async (t) => {
   const options = { console: 'read-only', allowedOrigins: ['https://app.example'] } as const
   const { call, refused, url } = await openGateway(
     t,
@@ -117,7 +117,7 @@ test('with console: off, the broker says how to turn it on', async (t) => {
     assert.match((await refused('not-found', 'GET', path)).hint, /--console on/)
 })
 
-test('with console: off, no public page or file names the other members', async (t) => {
+test('with console: off, no public page or file names the other members @long', async (t) => {
   const ports = await withMembers(t, 'https://one.example', 'https://two.example')
   const { call } = await openGateway(t, { console: 'off' }, ports)
   for (const path of ['/', '/docs/api', '/docs/search.json']) {

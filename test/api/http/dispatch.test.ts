@@ -41,7 +41,7 @@ test('an error that cannot be reported ends only its connection', async (t) => {
   await api.get('/livez').expect(200)
 })
 
-test('a plain GET on a WebSocket endpoint returns a wscat command', async (t) => {
+test('a plain GET on a WebSocket endpoint returns a wscat command @long', async (t) => {
   const { api, url } = await openGateway(t)
   const hint = `wscat -c '${url.replace('http', 'ws')}/v1/topics/t/subscribe?from=earliest'`
   await api
@@ -105,7 +105,7 @@ test('HEAD works wherever GET does @long', async (t) => {
   }
 })
 
-test('a listed origin gets CORS headers, also on errors', async (t) => {
+test('a listed origin gets CORS headers, also on errors @long', async (t) => {
   const { call } = await openWithTopic(t, { allowedOrigins: ['https://app.example'] })
   const headers = { Origin: 'https://app.example' }
   for (const path of ['/v1/topics/t', '/v1/topics/missing', '/nowhere']) {
@@ -194,7 +194,7 @@ test('a preflight returns the allowed methods and headers', async (t) => {
   assert.deepEqual([evil.status, evil.headers.get('access-control-allow-origin')], [403, null])
 })
 
-test('a request target may be absolute, but not ambiguous', async (t) => {
+test('a request target may be absolute, but not ambiguous @long', async (t) => {
   const { port, ports } = await openGateway(t)
   await ports.topics.add('orders')
   const statusOf = (method: string, path: string) =>

@@ -33,7 +33,7 @@ for (const [kind, status, request] of [
   ['a session without credentials', 101, head('GET /v1/ws', UPGRADE)],
   ['invalid HTTP', 400, 'nonsense\r\n\r\n'],
 ] as const)
-  test(`a flood gets only a few responses per event loop iteration: ${kind}`, async (t) => {
+  test(`a flood gets only a few responses per event loop iteration: ${kind} @long`, async (t) => {
     const { port, api, ports } = await openGateway(t)
     ports.access.identify = identifyUnauthenticated
     const flood = await Promise.all(Array.from({ length: FLOOD_SIZE }, () => rawConnection(t, port)))

@@ -232,7 +232,7 @@ test('an idle connection times out @long', async (t) => {
   assert.match(text, /^HTTP\/1\.1 200 /)
 })
 
-test('above the connection limit, the oldest connection of a stranger gives way, and an identified one stays', async (t) => {
+test('above the connection limit, the oldest connection of a stranger gives way, and an identified one stays @long', async (t) => {
   const { port, ports } = await openGateway(t, { headersTimeoutMs: 600_000, connectionsMax: 16 })
   const { identify } = ports.access
   ports.access.identify = (caller) => ({ ...(identify(caller) as Principal), id: 'key:a' })

@@ -41,7 +41,7 @@ test('an envelope that is larger than any valid one is rejected unparsed @long',
   }
 })
 
-test('values are never parsed, nor are the records of a frame before its rights are known', (t) => {
+test('values are never parsed, nor are the records of a frame before its rights are known @long', (t) => {
   const length = parsedBy(t, () => {
     parseBatch(Buffer.from(`{"records":[{"value":${OBJECTS}}]}`))
     parseRecord(Buffer.from(`{"value":{${FIELDS}}}`))

@@ -62,7 +62,7 @@ test('Metadata creates a topic only if the client allows that', async () => {
   assert.equal(cluster.ports.topics.known('__consumer_offsets'), undefined)
 })
 
-test('DescribeTopicPartitions pages through partitions', async () => {
+test('DescribeTopicPartitions pages through partitions @long', async () => {
   await cluster.topic('paged', 2)
   const seen: string[] = []
   let cursor = null

@@ -34,7 +34,7 @@ test('names the setting and the fault of each unusable file @long', async (t) =>
   refuses(/the file does not exist/)
 })
 
-test('a chain expires with its first certificate to expire, and may share a file with its key', async (t) => {
+test('a chain expires with its first certificate to expire, and may share a file with its key @long', async (t) => {
   const files = await TestCertificates.create(tempDir(t))
   const { cert, key } = await files.authority.issue({ ...LOCALHOST, expiresAtMs: Date.UTC(2090, 0, 1) })
   files.install({ cert: key + cert, key: key + cert })

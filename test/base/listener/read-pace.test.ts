@@ -180,7 +180,7 @@ test('a connection that is upgraded while it waits is read afterwards', async (t
 })
 
 for (const isEncrypted of [false, true])
-  test(`a client that has stopped reading is reset${isEncrypted ? ', with TLS' : ''}`, async (t) => {
+  test(`a client that has stopped reading is reset${isEncrypted ? ', with TLS' : ''} @long`, async (t) => {
     const { served, dial } = await open(t, {
       isEncrypted,
       handle: (_request, response) => void response.end(Buffer.alloc(32 * 2 ** 20)),

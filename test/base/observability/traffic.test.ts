@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { createMetrics } from '../../../src/base/observability/metrics.ts'
 import { COUNTED_TOPICS_MAX, Traffic } from '../../../src/base/observability/traffic.ts'
+import { test } from '../../support/runner/tiers.ts'
 
-test('the number of series is bounded, no record is missed, and a deleted topic makes room', async () => {
+test('the number of series is bounded, no record is missed, and a deleted topic makes room @long', async () => {
   const [metrics, traffic] = [createMetrics({ withProcess: false }), new Traffic()]
   const topics = new Set(Array.from({ length: COUNTED_TOPICS_MAX + 5 }, (_, at) => `t${at}`))
   traffic.describe(metrics, { errorCodes: [], hasTopic: (name) => topics.has(name) })

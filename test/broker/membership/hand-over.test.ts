@@ -95,7 +95,7 @@ for (const { name, size, slow, acks, slowMs } of [
   { name: 'acks=all waits for a follower', size: 3, slow: [1], acks: 'all', slowMs: 500 },
   { name: 'it is alone, and its disk is slow', size: 1, slow: [0], acks: 'majority', slowMs: 500 },
 ] as const)
-  test(`a stopping leader finishes an accepted append if ${name}`, async (t) => {
+  test(`a stopping leader finishes an accepted append if ${name} @long`, async (t) => {
     const cluster = await TestCluster.start(t, { size })
     const { leader, appended, resume } = await appendOnSlowDisks(cluster, slow, acks)
     cluster.clock.later(resume, slowMs)
@@ -103,7 +103,7 @@ for (const { name, size, slow, acks, slowMs } of [
     assert.equal((await cluster.finish(appended)).baseOffset, 0)
   })
 
-test('a stopping leader waits only for a limited time for an append that cannot finish', async (t) => {
+test('a stopping leader waits only for a limited time for an append that cannot finish @long', async (t) => {
   const cluster = await TestCluster.start(t)
   const { leader, appended } = await appendOnSlowDisks(cluster, [1, 2], 'majority')
   const startMs = cluster.clock.nowMs()
@@ -112,7 +112,7 @@ test('a stopping leader waits only for a limited time for an append that cannot 
   await cluster.refused(appended, 'outcome-unknown')
 })
 
-test('a shutdown of the whole cluster does not wait for leader transfers', async (t) => {
+test('a shutdown of the whole cluster does not wait for leader transfers @long', async (t) => {
   const cluster = await TestCluster.start(t)
   await cluster.topic('orders', {}, 6)
   const startMs = cluster.clock.nowMs()

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { DuplicateIdDetector } from '../../../src/broker/membership/registration.ts'
 import { TestCluster } from '../../support/cluster.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const DIAL_MS = 250
 
@@ -13,7 +13,7 @@ test('a duplicate is certain only after more rejections than a restart can expla
   assert.equal(watch.refused(20_000), false)
 })
 
-test('a second broker with the id of another one ends; one that is part of the cluster goes on', async (t) => {
+test('a second broker with the id of another one ends; one that is part of the cluster goes on @long', async (t) => {
   const cluster = await TestCluster.start(t)
   const { clock } = cluster
   const refuse = (id: number): void => {

@@ -66,7 +66,7 @@ test('where all disks are full the leaderships stay, writes are refused, and roo
   await cluster.finish(cluster.append(leader, topic, 'a'))
 })
 
-test('full brokers elect one of them when the leader dies: reading needs one, and so does making room', async (t) => {
+test('full brokers elect one of them when the leader dies: reading needs one, and so does making room @long', async (t) => {
   const { cluster, topic, leader } = await withTopic(t)
   for (const id of cluster.others(leader)) cluster.broker(id).space = FULL
   await cluster.pass(3_000)

@@ -23,7 +23,7 @@ function healthAt(cluster: TestCluster, id: number): number[] {
   return [withoutLeader.length, underReplicated.length, belowMinInSync.length, unknownReplicaCount]
 }
 
-test('a healthy cluster logs no condition, also when a leader moves', async (t) => {
+test('a healthy cluster logs no condition, also when a leader moves @long', async (t) => {
   const { cluster, topic, leader, follower } = await withTopic(t)
   await cluster.finish(cluster.services(leader).admin.moveLeader(topic, 0, brokerId(follower)))
   await cluster.pass(5_000)

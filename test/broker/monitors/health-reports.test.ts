@@ -16,7 +16,7 @@ async function gather(cluster: TestCluster) {
 
 const FINE = ['', '']
 
-test('a broker behind a broken link reports through a third one, and a dead one is unknown', async (t) => {
+test('a broker behind a broken link reports through a third one, and a dead one is unknown @long', async (t) => {
   const cluster = await TestCluster.start(t)
   await cluster.pass(500)
   assert.deepEqual(await gather(cluster), [FINE, FINE, FINE])

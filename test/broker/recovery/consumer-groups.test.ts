@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { GROUP_MODES } from '../../../src/services/groups/port/settings.ts'
 import { all, groupScene, valuesOf } from '../../services/groups/service/scene.ts'
 import { continueAlone } from './continue-alone.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 for (const mode of GROUP_MODES) {
-  test(`${mode}: after an unsafe recovery, a group gets the records that reuse lost offsets`, async (t) => {
+  test(`${mode}: after an unsafe recovery, a group gets the records that reuse lost offsets @long`, async (t) => {
     const scene = await groupScene(t, { mode, group: { attemptsMax: 1 } })
     const { cluster, topic, ref, produce, fetch, settle } = scene
     const survivor = cluster.others(cluster.leaderOf(topic), scene.gateway)[0]!
@@ -27,7 +27,7 @@ for (const mode of GROUP_MODES) {
     assert.equal((await cluster.finish(scene.groups(survivor).describe(ref))).parked, 1)
   })
 
-  test(`${mode}: after an unsafe recovery, the token of a lost delivery matches no new one`, async (t) => {
+  test(`${mode}: after an unsafe recovery, the token of a lost delivery matches no new one @long`, async (t) => {
     const { cluster, third, shard, produce, fetch, settle } = await groupScene(t, { mode })
     await produce('a')
     const shardId = shard().replica.group

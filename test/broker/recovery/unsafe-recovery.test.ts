@@ -76,7 +76,7 @@ test('three of five are lost: each group continues with its best copy, also afte
     assert.deepEqual(await valuesAfter(cluster, 1, topic), ['before', 'newest', 'after'])
 })
 
-test('a recovery is rejected unless exactly the named brokers are lost, and a majority with them', async (t) => {
+test('a recovery is rejected unless exactly the named brokers are lost, and a majority with them @long', async (t) => {
   const cluster = await TestCluster.start(t)
   await cluster.topic()
   const refusal = async (at: number, ...lost: number[]) =>

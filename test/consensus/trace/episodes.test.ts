@@ -124,7 +124,7 @@ test('Shows a follower that gets the entries which it missed as a catch-up @long
   assert.equal(arrowsOf(events).at(-1), `${away}>${leader} accepted`)
 })
 
-test('Keeps quick elections apart, and keeps the last one when the ring and the archive are full', async (t) => {
+test('Keeps quick elections apart, and keeps the last one when the ring and the archive are full @long', async (t) => {
   const cluster = await TestCluster.start(t)
   const topic = await cluster.topic()
   const transfer = async () => {

@@ -45,7 +45,7 @@ test('bug 2: bit flips in a different entry on every broker lose no data @long',
   await assertStored(fixture, values)
 })
 
-test('bug 2: a broker that may have lost promises does not start, keeps its data, and does not affect the others', async (t) => {
+test('bug 2: a broker that may have lost promises does not start, keeps its data, and does not affect the others @long', async (t) => {
   const fixture = await openFixture(t)
   const { cluster, topic, leader } = fixture
   for (const value of ['a', 'b', 'c']) await cluster.finish(cluster.append(leader, topic, value))

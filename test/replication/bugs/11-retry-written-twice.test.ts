@@ -34,7 +34,7 @@ test('bug 11: a retry with the same sequence number is stored once, whenever the
   }
 })
 
-test('bug 11: deduplication state survives a power cut on all brokers', async (t) => {
+test('bug 11: deduplication state survives a power cut on all brokers @long', async (t) => {
   const fixture = await openFixture(t)
   const { cluster, topic, leader } = fixture
   const send = (value: string, seq: number) =>

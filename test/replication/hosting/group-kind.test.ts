@@ -143,7 +143,7 @@ test('an internal topic grows onto another broker if its new broker dies @long',
   await cluster.until(() => assert.deepEqual(placement().replicas.toSorted(), [1, 2]), { withinMs: 30_000 })
 })
 
-test('an internal topic can be created while a broker is drained', async (t) => {
+test('an internal topic can be created while a broker is drained @long', async (t) => {
   const cluster = await TestCluster.start(t)
   const { operations, directory } = cluster.services(1)
   await cluster.finish(operations.drain(brokerId(3)))

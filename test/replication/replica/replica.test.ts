@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { SynodError } from '../../../src/base/errors.ts'
 import { READS_MAX } from '../../../src/replication/replica/leader-requests.ts'
 import { TAPS_MAX } from '../../../src/replication/replica/outbox.ts'
@@ -16,6 +15,7 @@ import { configurationOf, replicaOf } from '../../consensus/paxos/virtual-cluste
 import { ADMITTED } from '../../support/admitted.ts'
 import { turns } from '../../support/virtual-clock.ts'
 import { openReplica } from '../lone-replica.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const TWO = brokerId(2)
 const BALLOT: Ballot = { config: 1, round: 1, broker: TWO }
@@ -107,7 +107,7 @@ test(`at most ${TAPS_MAX} exchanges run at once`, async () => {
   await Promise.all(silences)
 })
 
-test(`of messages that come before a turn no more than ${INBOX_MAX} are kept`, async () => {
+test(`of messages that come before a turn no more than ${INBOX_MAX} are kept @long`, async () => {
   const { replica, sent } = await openReplica({ voterCount: 3 })
   for (let count = 0; count < INBOX_MAX + 10; count++) replica.receive(TWO, PRE_VOTE)
   await turns(3)

@@ -41,7 +41,7 @@ test('a numbered producer that does not wait for answers meets no gap while the 
   assert.deepEqual(stored, sent)
 })
 
-test('appends that hang at a partitioned leader delay later ones only briefly', async (t) => {
+test('appends that hang at a partitioned leader delay later ones only briefly @long', async (t) => {
   const { cluster, topic, leader, followers } = await withTopic(t, { size: 4 })
   const [nonReplica] = cluster.others(leader, ...followers)
   for (const follower of followers) cluster.network.cut(brokerId(leader), brokerId(follower))

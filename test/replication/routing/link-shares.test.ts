@@ -42,7 +42,7 @@ test('readers at a broker without the replica share one wait, and each keeps its
   assert.deepEqual(await cluster.finish(Promise.all([large, small])), [['first', 'second'], ['first']])
 })
 
-test('a wait at the leader is cancelled when its last reader hangs up, and not before', async (t) => {
+test('a wait at the leader is cancelled when its last reader hangs up, and not before @long', async (t) => {
   const { cluster, topic, remote } = await withoutReplica(t)
   const seen = watchRequests(cluster)
   const aborts = [new AbortController(), new AbortController()]

@@ -14,7 +14,7 @@ async function cut(cluster: TestCluster, links: readonly (readonly [number, numb
 }
 
 for (const direction of ['both directions', 'the direction to the leader', 'the direction from the leader'])
-  test(`a follower stores and serves records while its link is down in ${direction}`, async (t) => {
+  test(`a follower stores and serves records while its link is down in ${direction} @long`, async (t) => {
     const { cluster, topic, leader, follower } = await withTopic(t)
     const link = direction.includes('from') ? ([leader, follower] as const) : ([follower, leader] as const)
     await cut(cluster, [link], direction !== 'both directions')
@@ -30,7 +30,7 @@ for (const direction of ['both directions', 'the direction to the leader', 'the 
     assert.deepEqual(await cluster.finish(waiting), ['c'])
   })
 
-test('a follower finds a new leader whose election it could not hear', async (t) => {
+test('a follower finds a new leader whose election it could not hear @long', async (t) => {
   const { cluster, topic, leader, followers } = await withTopic(t)
   const [deaf, next] = followers as [number, number]
   await cut(cluster, [[deaf, next]])
@@ -85,7 +85,7 @@ test('a broker without a link to the coordinator fetches and settles @long', asy
   await describe()
 })
 
-test('a relay tells a request that it has not sent from one whose reply it has lost', async (t) => {
+test('a relay tells a request that it has not sent from one whose reply it has lost @long', async (t) => {
   const { cluster, topic, leader, followers } = await withTopic(t)
   const [entry, relay] = followers as [number, number]
   await cut(cluster, [[entry, leader]])
@@ -103,7 +103,7 @@ test('a relay tells a request that it has not sent from one whose reply it has l
   assert.deepEqual(await cluster.finish(cluster.read(leader, topic)), ['once'])
 })
 
-test('appends keep their order when the direct link returns, and then use it', async (t) => {
+test('appends keep their order when the direct link returns, and then use it @long', async (t) => {
   const { cluster, topic, leader, followers } = await withTopic(t)
   const [entry, relay] = followers as [number, number]
   await cut(cluster, [[entry, leader]])

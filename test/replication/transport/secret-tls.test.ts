@@ -109,7 +109,7 @@ test('a listener cannot replace the key with a certificate, even one of a truste
     await assert.rejects(one.hello(two, options), /The peer requires certificates/)
 })
 
-test('a broker between the secret and certificates works with those on both sides', async (t) => {
+test('a broker between the secret and certificates works with those on both sides @long', async (t) => {
   const before = await encryptingBroker(t, 1, ['secret'])
   const allow = await encryptingBroker(t, 2, ['secret', 'certificates'])
   const prefer = await encryptingBroker(t, 3, ['certificates', 'secret'])

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 import { Authority, type Subject } from '../../../src/cli/tls/authority.ts'
 import { loadCertificates } from '../../../src/base/listener/certificates.ts'
 import { askHello } from '../../../src/replication/transport/bootstrap-endpoints.ts'
@@ -15,6 +15,7 @@ import {
 } from '../../support/http-cluster.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { LOCALHOST, TestCertificates } from '../../support/tls/certificates.ts'
+import { test } from '../../support/runner/tiers.ts'
 
 const CA = await Authority.create()
 
@@ -39,7 +40,7 @@ async function tlsBroker(t: TestContext, id: number, setup: Setup = {}) {
 const warns = ({ warnings }: TestBroker, pattern: RegExp) =>
   eventually(() => assert.match(warnings.join('\n'), pattern))
 
-test('lanes carry large requests over TLS, with client certificates', async (t) => {
+test('lanes carry large requests over TLS, with client certificates @long', async (t) => {
   const setup = { demandsCertificate: true }
   const [one, two] = [await tlsBroker(t, 1, setup), await tlsBroker(t, 2, setup)]
   two.handlers.onRequestDo = async (_from, { body }) => body

@@ -47,14 +47,14 @@ async function start(t: TestContext, options?: ClusterOptions) {
 }
 
 describe('a cluster without keys', () => {
-  test('is closed if a member has an address beyond loopback, and says how to create the first key', async (t) => {
+  test('is closed if a member has an address beyond loopback, and says how to create the first key @long', async (t) => {
     const { identify } = await start(t)
     const { grants, whyClosed } = await identify(1)
     assert.deepEqual(grants, [])
     assert.match(whyClosed ?? '', /synod key create ops --grant admin/)
   })
 
-  test('is open with insecure, until its first key and after its last', async (t) => {
+  test('is open with insecure, until its first key and after its last @long', async (t) => {
     const { cluster, identify, createKey, revoke } = await start(t, { config: { insecure: true } })
     assert.equal((await identify(2)).isOpen, true)
     const { value } = await createKey()
@@ -77,7 +77,7 @@ describe('a cluster without keys', () => {
 })
 
 describe('a revocation', () => {
-  test('names a broker that is cut off, which then cannot change anything with the key', async (t) => {
+  test('names a broker that is cut off, which then cannot change anything with the key @long', async (t) => {
     const { cluster, controller, follower, identify, createKey, revoke } = await start(t)
     const { value, text } = await createKey()
     await createKey()

@@ -95,7 +95,7 @@ test('a replica that lags is reported at any broker, and so is an operation @lon
   )
 })
 
-test('a peer with a malformed report counts as one that does not report', async (t) => {
+test('a peer with a malformed report counts as one that does not report @long', async (t) => {
   const cluster = await TestCluster.start(t)
   const topic = await cluster.topic()
   const leader = cluster.leaderOf(topic)

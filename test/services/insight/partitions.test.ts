@@ -46,7 +46,7 @@ test('a broker without a replica finds the leader after the previous one lost it
   assert.deepEqual([state.role, Number(state.answeredBy)], ['leader', cluster.leaderOf(topic)])
 })
 
-test('a leader reports the progress and reachability of each replica', async (t) => {
+test('a leader reports the progress and reachability of each replica @long', async (t) => {
   const { cluster, topic, leader } = await withTopic(t)
   const [follower, dead] = cluster.others(leader) as [number, number]
   await cluster.finish(cluster.append(leader, topic, 'a', { acks: 'all' }))

@@ -83,7 +83,7 @@ test('the history survives the death of the leader, and its catch-up is no spike
   )
 })
 
-test('figures add up over partitions and brokers, and exclude trimmed records', async (t) => {
+test('figures add up over partitions and brokers, and exclude trimmed records @long', async (t) => {
   const cluster = await TestCluster.start(t)
   const topic = await cluster.topic('orders', {}, 3)
   const { stats, histogram, append } = reader(cluster, topic)

@@ -58,7 +58,7 @@ test('a single replica and minInSync make a stop unsafe, and the check predicts 
   await cluster.refused(cluster.append(owner, strict, ['a']), 'not-enough-in-sync')
 })
 
-test('the last broker with disk space may not stop, but one with a full disk may', async (t) => {
+test('the last broker with disk space may not stop, but one with a full disk may @long', async (t) => {
   const cluster = await TestCluster.start(t)
   await cluster.topic()
   for (const id of [1, 2]) cluster.broker(id).space = { freeBytes: 1, full: true }
@@ -101,7 +101,7 @@ test('a stop check never uses the view that a status has cached', async (t) => {
   assert.equal(asked.mock.callCount(), 2)
 })
 
-test('a check does not wait behind requests for statistics, during which its view would grow old', async (t) => {
+test('a check does not wait behind requests for statistics, during which its view would grow old @long', async (t) => {
   const cluster = await TestCluster.start(t, { size: 1 })
   const topic = await cluster.topic()
   const ports = cluster.ports(1)

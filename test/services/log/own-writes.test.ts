@@ -42,7 +42,7 @@ test('without a leader it serves what it has, and never claims that this is all 
   await cluster.refused(log.resolve(topic, 0, { kind: 'latest' }), 'replica-behind')
 })
 
-test('a trim that it acknowledged holds at once', async (t) => {
+test('a trim that it acknowledged holds at once @long', async (t) => {
   const { cluster, topic, log, read } = await behindItsReceipt(t)
   await cluster.finish(log.trim(topic, 0, 1))
   assert.equal(await cluster.finish(log.resolve(topic, 0, { kind: 'earliest' })), 1)

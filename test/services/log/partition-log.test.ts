@@ -84,7 +84,7 @@ test('a reader that goes away stops waiting at once', async (t) => {
   )
 })
 
-test('a follower that is behind has the leader answer, and only the leader says that an offset is out of range', async (t) => {
+test('a follower that is behind has the leader answer, and only the leader says that an offset is out of range @long', async (t) => {
   const { cluster, topic, leader, followers } = await withTopic(t)
   const [behind] = followers as [number, number]
   await cluster.finish(cluster.append(leader, topic, 'a'))
@@ -128,7 +128,7 @@ test('only a read at a partitioned replica is marked as leaderless @long', async
   assert.equal(await isLeaderless(cutOff), false)
 })
 
-test('a linearizable read of the end includes every acknowledged record, at any broker', async (t) => {
+test('a linearizable read of the end includes every acknowledged record, at any broker @long', async (t) => {
   const { cluster, topic, leader, follower } = await withTopic(t)
   await cluster.finish(cluster.append(leader, topic, 'a'))
   const end = (id: number, linearizable: boolean) =>
@@ -144,7 +144,7 @@ test('a linearizable read of the end includes every acknowledged record, at any 
   assert.deepEqual(await cluster.finish(Promise.all(asked)), [2, 2, 2])
 })
 
-test('start positions are found: ends, the last records, and the first appended at a time', async (t) => {
+test('start positions are found: ends, the last records, and the first appended at a time @long', async (t) => {
   const { cluster, topic, leader, follower } = await withTopic(t)
   await cluster.finish(cluster.append(leader, topic, ['a', 'b', 'c']))
   await cluster.pass(1_000)
@@ -233,7 +233,7 @@ test('acks=all times out with an unknown outcome if a follower does not respond'
   })
 })
 
-test('acks=all fails immediately when the leader steps down', async (t) => {
+test('acks=all fails immediately when the leader steps down @long', async (t) => {
   const { cluster, topic, leader, follower } = await withTopic(t)
   cluster.disk(follower).journal.pause()
   const all = cluster.append(leader, topic, 'a', { acks: 'all' })

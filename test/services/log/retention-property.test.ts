@@ -110,7 +110,7 @@ const keepsItsBounds = (keep: Keep) =>
     }
   })
 
-test('under any writes and manual trims, the log stays within twice its retention limit', () => {
+test('under any writes and manual trims, the log stays within twice its retention limit @long', () => {
   fc.assert(keepsItsBounds(withCheckpoint))
 })
 

@@ -181,7 +181,7 @@ test('every way to read agrees with a list of records, also after trims, rounds 
   }
 })
 
-test('a marker wakes the readers at the high watermark, and a write wakes only those that read uncommitted', async (t) => {
+test('a marker wakes the readers at the high watermark, and a write wakes only those that read uncommitted @long', async (t) => {
   const { cluster, read, write, end, follower, partition } = await open(t)
   const woken: string[] = []
   const waitFor = (name: string, more: Partial<ReadRequest>) =>
@@ -218,7 +218,7 @@ test('a broker that has acknowledged a write shows it after the commit, even if 
   assert.deepEqual([offsetsIn(after), latest], [[0], 1])
 })
 
-test('positions end at the high watermark and count only records, but Expected-Offset uses the end of the log', async (t) => {
+test('positions end at the high watermark and count only records, but Expected-Offset uses the end of the log @long', async (t) => {
   const { cluster, topic, write, end, resolve, append, keyed, read, log } = await open(t)
   await write('ab')
   await write('xx', ONE)

@@ -90,7 +90,7 @@ test('expired records are trimmed under constant writes @long', async (t) => {
   assertSameStart(cluster, topic)
 })
 
-test('an operator trims inside a batch, and no replica shows a record below it', async (t) => {
+test('an operator trims inside a batch, and no replica shows a record below it @long', async (t) => {
   const { cluster, topic } = await withTopic(t)
   for (const values of [
     ['a', 'b'],

@@ -29,7 +29,7 @@ test('a cluster of one has one replica, unless more are asked for', async (t) =>
   await cluster.refused(create(cluster, 'more', { replicationFactor: 2 }), 'not-enough-brokers')
 })
 
-test('dead brokers get no replicas while there are enough others', async (t) => {
+test('dead brokers get no replicas while there are enough others @long', async (t) => {
   const cluster = await TestCluster.start(t, { size: 4 })
   await cluster.kill(4)
   await cluster.pass(2_000)

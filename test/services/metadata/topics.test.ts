@@ -15,7 +15,7 @@ async function withController(t: Parameters<typeof TestCluster.start>[0], size =
   return { cluster, controller, directory: (id: number) => cluster.services(id).directory }
 }
 
-test('a topic that is created on one broker is found on every other at once', async (t) => {
+test('a topic that is created on one broker is found on every other at once @long', async (t) => {
   const { cluster, directory } = await withController(t)
   for (const at of cluster.ids) {
     const { topic, created } = await cluster.finish(directory(at).create(`made-on-${at}`, PLAIN))
@@ -29,7 +29,7 @@ test('a topic that is created on one broker is found on every other at once', as
   }
 })
 
-test('a linearizable lookup does not find a topic that was deleted through another broker', async (t) => {
+test('a linearizable lookup does not find a topic that was deleted through another broker @long', async (t) => {
   const { cluster, controller, directory } = await withController(t)
   await cluster.finish(directory(1).create('orders', PLAIN))
   const [behind, other] = cluster.others(controller()) as [number, number]

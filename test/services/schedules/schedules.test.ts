@@ -195,7 +195,7 @@ test('a topic without a majority delays no other, and its broker reports it @lon
   assert.deepEqual(await values(lonely), ['a'])
 })
 
-test('while most clocks have jumped, nothing fires by their new setting, and no delay is accepted', async (t) => {
+test('while most clocks have jumped, nothing fires by their new setting, and no delay is accepted @long', async (t) => {
   const { cluster, put, values, list } = await scene(t)
   await put('a', { delayMs: MINUTE_MS })
   for (const id of cluster.others(1)) cluster.wallOffsetMs.set(id, 60 * MINUTE_MS)

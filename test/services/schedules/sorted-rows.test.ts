@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { SortedRows } from '../../../src/services/schedules/sorted-rows.ts'
 import { Random } from '../../support/random.ts'
+import { test } from '../../support/runner/tiers.ts'
 
-test('rows stay sorted while their chunks split and empty', () => {
+test('rows stay sorted while their chunks split and empty @long', () => {
   type Row = [number, number, number]
   const [rows, model, random] = [new SortedRows<Row>(3), new Map<number, Row>(), new Random(1)]
   for (const addRate of [0.9, 0.5, 0]) {

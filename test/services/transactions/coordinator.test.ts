@@ -5,7 +5,7 @@ import type { TestBroker } from '../../support/test-broker.ts'
 import { HOLDER, transactionScene } from './scene.ts'
 import { test } from '../../support/runner/tiers.ts'
 
-test('the topic of transactions is created by the first one, and not by a question', async (t) => {
+test('the topic of transactions is created by the first one, and not by a question @long', async (t) => {
   const { cluster, port, init } = await transactionScene(t)
   const collect = async () => {
     const ids: string[] = []

@@ -260,7 +260,7 @@ test('deleting a webhook or its topic cancels its requests, and leaves nothing r
   }
 })
 
-test('a broker without webhooks has no worker, and creates no shards for them', async (t) => {
+test('a broker without webhooks has no worker, and creates no shards for them @long', async (t) => {
   const { broker, api, scene, metric } = await startWebhookBroker(t)
   await scene([5])
   assert.deepEqual((await api.get('/v1/webhooks').expect(200)).body, { items: [] })

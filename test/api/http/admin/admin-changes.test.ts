@@ -91,7 +91,7 @@ test('a rebalance is shown, and then started @long', async (t) => {
     .expect(fields({ kind: 'rebalance' }))
 })
 
-test('a recovery must name the lost brokers, unless it is a dry run', async (t) => {
+test('a recovery must name the lost brokers, unless it is a dry run @long', async (t) => {
   const { api } = await openGateway(t)
   const post = (body: object) => api.post('/v1/cluster/recovery').send(body)
   await post({ dryRun: true })

@@ -22,7 +22,7 @@ test('PUT creates a topic and is idempotent @long', async (t) => {
   await api.put('/v1/topics/orders').expect(200)
 })
 
-test('PUT accepts an empty body, and JSON with curl’s default content type', async (t) => {
+test('PUT accepts an empty body, and JSON with curl’s default content type @long', async (t) => {
   const { api } = await openGateway(t)
   await api.put('/v1/topics/a').expect(201)
   const { body } = await api.put('/v1/topics/b').type('form').send('{"partitions":2}')
@@ -35,7 +35,7 @@ test('the Hono adapter keeps the global Request and Response, and accepts a non-
   assert.ok(globalThis.Request === Request && globalThis.Response === Response)
 })
 
-test('PUT reports how an existing topic differs', async (t) => {
+test('PUT reports how an existing topic differs @long', async (t) => {
   const { api } = await openWithTopic(t, { partitions: 3 })
   const differences = [{ field: 'partitions', actual: 3, asked: 4 }]
   await api
@@ -99,7 +99,7 @@ test('PATCH changes the given fields and honours If-Match @long', async (t) => {
   await api.patch('/v1/topics/u').send({}).expect(problem('topic-not-found'))
 })
 
-test('DELETE removes a topic and honours If-Match', async (t) => {
+test('DELETE removes a topic and honours If-Match @long', async (t) => {
   const { api } = await openWithTopic(t)
   const { id } = (await api.get('/v1/topics/t')).body
   await api.delete('/v1/topics/t').set('If-Match', `"${id}-9"`).expect(problem('etag-mismatch'))
@@ -121,7 +121,7 @@ test('topics are listed in pages, sorted by name @long', async (t) => {
   await api.get('/v1/topics?perfix=a').expect(problem('unknown-parameter'))
 })
 
-test('the offsets endpoint returns both ends and resolves a position', async (t) => {
+test('the offsets endpoint returns both ends and resolves a position @long', async (t) => {
   const { api, ports, topic } = await openWithTopic(t)
   for (let index = 0; index < 5; index++) await ports.log.put(topic, 0, [{ value: 'x' }])
   await ports.log.trim(topic, 0, 2)

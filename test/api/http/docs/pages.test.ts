@@ -37,7 +37,7 @@ describe('documentation pages', () => {
       }
   })
 
-  test('lead a browser from / to the console, but not curl', async (t) => {
+  test('lead a browser from / to the console, but not curl @long', async (t) => {
     const { api } = await openGateway(t)
     await api.get('/').accept('html').expect(302).expect('Location', './console/')
     await api

@@ -45,7 +45,7 @@ async function open(t: TestContext, script: Partial<ConsumerGroups>, options: Pa
   return { ...(await openGateway(t, options, ports)), settlements }
 }
 
-test('records that do not fit the memory budget are released, unless a retry may hold them', async (t) => {
+test('records that do not fit the memory budget are released, unless a retry may hold them @long', async (t) => {
   const { api, settlements } = await open(
     t,
     { fetch: () => Promise.resolve(FETCHED) },
@@ -70,7 +70,7 @@ test('pipelined fetches run one at a time, and records that arrive after a disco
   await eventually(() => assert.deepEqual(settlements, [RELEASE]))
 })
 
-test('an unknown outcome is retryable without idempotency headers', async (t) => {
+test('an unknown outcome is retryable without idempotency headers @long', async (t) => {
   const { api } = await open(t, {
     fetch: () => Promise.reject(new SynodError('outcome-unknown', 'Timed out.', { isSafeToRetry: true })),
   })

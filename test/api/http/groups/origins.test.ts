@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { test } from 'node:test'
 import { WebSocket } from 'ws'
 
 import { QUEUE, startGroupBroker } from './group-broker.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 const origin = 'https://evil.example'
 
-test('anyOriginTopics lets a foreign page read a topic, but not use its groups', async (t) => {
+test('anyOriginTopics lets a foreign page read a topic, but not use its groups @long', async (t) => {
   const { url, api, scene } = await startGroupBroker(t, { anyOriginTopics: 't1' })
   const { topic, group } = await scene([1], QUEUE)
   const subscribe = async (query: string) => {

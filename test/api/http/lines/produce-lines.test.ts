@@ -103,7 +103,7 @@ test('a line that is too long is stored in pieces, which join to the line @long'
   )
 })
 
-test('the pieces of a line do not repeat a key that would fill most of each', async (t) => {
+test('the pieces of a line do not repeat a key that would fill most of each @long', async (t) => {
   const opened = await openWithTopic(t)
   await opened.ports.topics.change('t', { recordBytesMax: 1_000 })
   const long = JSON.stringify({ host: 'h'.repeat(700), message: 'm'.repeat(2_000) })

@@ -32,7 +32,7 @@ async function storedHeaders({ api }: OpenGateway): Promise<unknown[]> {
 }
 
 for (const way of Object.keys(WAYS) as (keyof typeof WAYS)[])
-  test(`${way}: the record inherits the context, and a retry with another or none is a duplicate`, async (t) => {
+  test(`${way}: the record inherits the context, and a retry with another or none is a duplicate @long`, async (t) => {
     const opened = await openWithTopic(t)
     await opened.ports.topics.change('t', { keyIndex: true })
     const key = { 'Idempotency-Key': 'k' }

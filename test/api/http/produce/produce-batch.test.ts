@@ -119,7 +119,7 @@ test('a replayed batch is answered 200 with the first receipts @long', async (t)
   })
 })
 
-test('single-partition options are rejected for several partitions', async (t) => {
+test('single-partition options are rejected for several partitions @long', async (t) => {
   const { refused, call, ports } = await openWithTopic(t, { partitions: 2 })
   const both = body([{ partition: 0 }, { partition: 1 }])
   const producer = { 'Producer-Id': 'p', 'Producer-Epoch': '0', 'Producer-Seq': '0' }
@@ -157,7 +157,7 @@ test('a record too large names its position, and a body too large is rejected wh
   await refused('batch-too-large', 'POST', BATCHES, asJson('x'.repeat(10_001)))
 })
 
-test('a batch is deduplicated by sequence numbers, which count records, and supports acks=all', async (t) => {
+test('a batch is deduplicated by sequence numbers, which count records, and supports acks=all @long', async (t) => {
   const { call, refused, ports } = await openWithTopic(t)
   const send = (seq: number, count: number) =>
     asJson(body(Array.from({ length: count }, () => ({ text: 'a' }))), {

@@ -27,7 +27,7 @@ test('the body is the value, and curl’s default content type counts as none @l
   assert.equal(Buffer.from(draft.value).toString(), 'hello')
 })
 
-test('a body with a JSON content type must be JSON of at most 32 levels', async (t) => {
+test('a body with a JSON content type must be JSON of at most 32 levels @long', async (t) => {
   const { call, refused, ports } = await openWithTopic(t)
   const headers = { 'Content-Type': 'application/vnd.order+json; charset=utf-8' }
   const nested = (depth: number) => `${'['.repeat(depth)}${']'.repeat(depth)}`
@@ -99,7 +99,7 @@ test('a retry is recognized if a proxy has reordered its headers @long', async (
   await produce(headers.toReversed()).expect(200)
 })
 
-test('an idempotency key replays the first receipt and rejects another request', async (t) => {
+test('an idempotency key replays the first receipt and rejects another request @long', async (t) => {
   const { call, refused } = await openWithTopic(t, { partitions: 3 })
   const headers = { 'Idempotency-Key': 'k-1' }
   const first = await call('POST', RECORDS, { body: 'x', headers })
@@ -166,7 +166,7 @@ test('inconsistent idempotency fields are rejected before anything is stored @lo
   assert.equal(ports.log.appends.length, 0)
 })
 
-test('Expected-Offset appends at that position only, and needs one partition', async (t) => {
+test('Expected-Offset appends at that position only, and needs one partition @long', async (t) => {
   const { call, refused, ports } = await openGateway(t)
   await ports.topics.add('one')
   await ports.topics.add('many', 4)

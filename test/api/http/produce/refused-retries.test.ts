@@ -141,7 +141,7 @@ test('the refusal of lines admits that an earlier attempt has stored them in pie
   assert.deepEqual([problem.code, problem.sideEffects], ['record-too-large', 'possible'])
 })
 
-test('a broker that is cut off from the metadata does not deny a partition that may have been added', async (t) => {
+test('a broker that is cut off from the metadata does not deny a partition that may have been added @long', async (t) => {
   const { call, ports } = await openGateway(t)
   await ports.topics.add('t')
   ports.topics.catchUp = ports.topics.find = (): Promise<never> =>

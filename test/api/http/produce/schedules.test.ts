@@ -38,7 +38,7 @@ async function scene(t: TestContext, ports: TestPorts, config: Partial<TopicConf
   }
 }
 
-test('a cluster that never schedules has no topic for it', async (t) => {
+test('a cluster that never schedules has no topic for it @long', async (t) => {
   const ports = await openPorts(t)
   const { api, topic, list } = await scene(t, ports)
   assert.deepEqual(await list(), { items: [], total: 0 })

@@ -88,7 +88,7 @@ test('a comment is sent after every 15 idle seconds', async (t) => {
   await eventually(() => assert.equal(beats(), 2))
 })
 
-test('a failure is an event after the headers, and a status before them', async (t) => {
+test('a failure is an event after the headers, and a status before them @long', async (t) => {
   const { url, refused, ports, topic } = await openWithTopic(t)
   await ports.log.put(topic, 0, [{ value: 'a' }])
   const seen = await listen(t, `${url}${EVENTS}?from=earliest`)

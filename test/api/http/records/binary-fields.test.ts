@@ -62,7 +62,7 @@ test('binary keys and headers survive text and binary sessions @long', async (t)
   }
 })
 
-test('ambiguous, malformed and oversized base64 fields are rejected', async (t) => {
+test('ambiguous, malformed and oversized base64 fields are rejected @long', async (t) => {
   const { refused } = await openWithTopic(t)
   for (const record of [
     { key: 'a', keyBase64: 'YQ==' },

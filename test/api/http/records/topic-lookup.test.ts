@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 
 import type { Topic } from '../../../../src/base/topic.ts'
 import { callerOf, contextOf } from '../support/context.ts'
 import { openPorts } from '../support/test-ports.ts'
 import { findOrCreateTopic } from '../../../../src/api/service/topics.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
-test('pending creations are bounded, and a failed one is not cached', async (t) => {
+test('pending creations are bounded, and a failed one is not cached @long', async (t) => {
   const ports = await openPorts(t)
   const caller = callerOf(contextOf(ports, { autoCreateTopics: true }))
   const failing: ((error: Error) => void)[] = []

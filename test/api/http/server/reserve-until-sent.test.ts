@@ -7,7 +7,7 @@ import { test } from '../../../support/runner/tiers.ts'
 const PAGE = '/v1/topics/t/partitions/0/records'
 const MIB = 1024 * 1024
 
-test('responses above the budget are rejected, and sent responses release it', async (t) => {
+test('responses above the budget are rejected, and sent responses release it @long', async (t) => {
   const { api, call, ports, topic } = await openWithTopic(t, { responseBytesMax: 10_000 })
   await ports.log.put(topic, 0, [{ value: 'x'.repeat(8_000) }])
   await ports.log.put(topic, 0, [{ value: 'x'.repeat(12_000) }])

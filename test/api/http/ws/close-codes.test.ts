@@ -47,7 +47,7 @@ for (const [errorCode, closeCode] of [
   ['overloaded', 1013],
   ['replica-damaged', 4100],
 ] as const) {
-  test(`rule 7: a simple subscription of which nothing can be read for 30 s is closed with ${closeCode} (${errorCode})`, async (t) => {
+  test(`rule 7: a simple subscription of which nothing can be read for 30 s is closed with ${closeCode} (${errorCode}) @long`, async (t) => {
     const timers = new VirtualTimers()
     const { server, log, topic } = await startWithTopic(t, { timers, partitions: 2 })
     const received = await server.subscribe('t/subscribe?from=earliest')

@@ -64,7 +64,7 @@ test('a setting takes effect within Synod’s bounds, and is reported back as it
   }
 })
 
-test('max.compaction.lag.ms counts from the append, whichever lag is set first', async () => {
+test('max.compaction.lag.ms counts from the append, whichever lag is set first @long', async () => {
   await cluster.topic('lags')
   await edit('lags', 'max.compaction.lag.ms', '60000')
   await edit('lags', 'min.compaction.lag.ms', '20000')
@@ -91,7 +91,7 @@ test('Kafka clients see what HTTP clients have set, and leave alone what they ca
   assert.deepEqual(produceRulesOf(configOf('shared')), { batchBytesMax: 1_048_588, usesAppendTime: true })
 })
 
-test('lists grow and shrink, and an invalid edit changes nothing', async () => {
+test('lists grow and shrink, and an invalid edit changes nothing @long', async () => {
   await cluster.topic('lists')
   await edit('lists', 'cleanup.policy', ' compact', APPEND)
   assert.equal(configOf('lists').cleanup, 'compact-delete')

@@ -47,7 +47,7 @@ test('every broker knows a change before its response is sent @long', async () =
   }
 })
 
-test('−1 means the defaults, settings without effect are accepted, and the response has what the topic got', async () => {
+test('−1 means the defaults, settings without effect are accepted, and the response has what the topic got @long', async () => {
   const created = await create({ name: 'plain', configs: [{ name: 'flush.ms', value: '1000' }] })
   assert.deepEqual(
     [created.errorCode, created.errorMessage, created.numPartitions, created.replicationFactor],
@@ -62,7 +62,7 @@ test('−1 means the defaults, settings without effect are accepted, and the res
   assert.equal(topics[0]!.topicId, created.topicId)
 })
 
-test('the names that Kafka’s tools choose are valid', async () => {
+test('the names that Kafka’s tools choose are valid @long', async () => {
   for (const name of ['x'.repeat(249), '__transaction_state', '_schemas', 'mm2-offsets.a.internal'])
     assert.equal((await create({ name, numPartitions: 1, replicationFactor: 1 })).errorCode, 0, name)
 })
@@ -111,7 +111,7 @@ test('a request that cannot be met gets Kafka’s error, with and without valida
   assert.equal(known('never'), undefined)
 })
 
-test('partitions are only added, and validateOnly adds none', async () => {
+test('partitions are only added, and validateOnly adds none @long', async () => {
   await cluster.topic('two', 2)
   await cluster.topic('indexed', 1, { keyIndex: true })
   const grow = async (name: string, count: number, validateOnly: boolean, lists?: number[][]) => {
@@ -137,7 +137,7 @@ test('an id deletes only the topic that has it', async () => {
   assert.ok(known('reborn'))
 })
 
-test('each topic of a request has its own outcome, and one that is named many times is not created', async () => {
+test('each topic of a request has its own outcome, and one that is named many times is not created @long', async () => {
   const names = [...Array<string>(4_000).fill('twice'), ...'abcdefghij'.split(''), '!']
   const topics = names.map((name) => ({ name, numPartitions: 1, replicationFactor: 1 }))
   const response = await client.call('CreateTopics', { topics })
@@ -168,7 +168,7 @@ test('leaders return to their preferred brokers', async () => {
   assert.equal(leader(), preferred)
 })
 
-test('user interfaces get the sizes of a broker’s replicas, the quorum, and an answer about ACLs', async () => {
+test('user interfaces get the sizes of a broker’s replicas, the quorum, and an answer about ACLs @long', async () => {
   await create({ name: 'sized', assignments: assigned([1], [2], [1]) })
   const body = 'x'.repeat(10_000)
   assert.ok((await fetch(`${cluster.url}/v1/topics/sized/records?partition=2`, { method: 'POST', body })).ok)

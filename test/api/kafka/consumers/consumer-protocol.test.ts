@@ -53,7 +53,7 @@ test('two members share a topic through any broker, and only a current epoch rea
   assert.deepEqual([await y.beat({ memberEpoch: -1 }), await x.partitionsIn(topic)], [0, [0, 1]])
 })
 
-test('a pattern follows topics that appear, grow and vanish', async () => {
+test('a pattern follows topics that appear, grow and vanish @long', async () => {
   const { topics } = cluster.ports
   const [one] = await Promise.all([cluster.topic('logs-1'), cluster.topic('logs-1x')])
   const x = new WireConsumer(client, 'pattern', 'x', { subscribedTopicRegex: String.raw`logs-\d+` })
@@ -74,7 +74,7 @@ test('a pattern follows topics that appear, grow and vanish', async () => {
   assert.equal(await x.beat({ subscribedTopicNames }), KAFKA_ERROR.INVALID_REQUEST)
 })
 
-test('a Kafka consumer and a WebSocket member hand partitions and positions to each other', async (t) => {
+test('a Kafka consumer and a WebSocket member hand partitions and positions to each other @long', async (t) => {
   const topic = await cluster.topic('mixed', 2)
   await produceTo(client, topic, recordBatch(['a', 'b']), 1)
   const x = new WireConsumer(client, 'mixed', 'x', { subscribedTopicNames: ['mixed'] })

@@ -21,7 +21,7 @@ async function scene(name: string, partitions = 1) {
   return { topic, sharer, status: () => cluster.ports.groups.describe({ topic, name }) }
 }
 
-test('a share group begins at the end, and its members accept, release, reject and renew records', async (t) => {
+test('a share group begins at the end, and its members accept, release, reject and renew records @long', async (t) => {
   const topic = await cluster.topic('verdicts', 2)
   await produce(topic, 'old')
   const sharer = new WireSharer(await cluster.connect(2), 'verdicts', 'm')
@@ -131,7 +131,7 @@ test('a share consumer and an HTTP worker divide the records of one group', asyn
   assert.deepEqual([await next(), (await sharer.fetch()).records, (await status()).leased], ['b', '', 2])
 })
 
-test("settings choose a group's start, and reach the queues that it has", async () => {
+test("settings choose a group's start, and reach the queues that it has @long", async () => {
   const topic = await cluster.topic('settings')
   await produce(topic, 'a')
   const refused = [

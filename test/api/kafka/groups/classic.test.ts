@@ -63,7 +63,7 @@ test('the restart of a static member causes no rebalance, and fences its former 
   }
 })
 
-test('offsets keep their metadata, may be anywhere, and are the positions of the topic’s group', async () => {
+test('offsets keep their metadata, may be anywhere, and are the positions of the topic’s group @long', async () => {
   const tool = await member('plain')
   assert.deepEqual(await tool.offsets('orders', [0, 1]), [-1, -1])
   assert.equal(await tool.commit(900, 'orders', { committedMetadata: 'é', committedLeaderEpoch: 7 }), 'NONE')
@@ -102,7 +102,7 @@ test('a queue is not taken for a group without offsets, in any version', async (
   assert.equal(errorName(await consumer.join()), 'INCONSISTENT_GROUP_PROTOCOL')
 })
 
-test('tools see each group once, and change it only while it has no members', async () => {
+test('tools see each group once, and change it only while it has no members @long', async () => {
   const consumer = await (await member('managed')).start()
   await consumer.commit(1)
   const asking = [0, 1, 2].map(async (index) =>
@@ -158,7 +158,7 @@ test('FindCoordinator names a broker for every type of key', async () => {
   )
 })
 
-test('requests beyond the limits are rejected, and a repeated name is answered once', async () => {
+test('requests beyond the limits are rejected, and a repeated name is answered once @long', async () => {
   const joinError = async (group: string, join = {}) => errorName(await (await member(group, join)).join())
   assert.equal(await joinError(''), 'INVALID_GROUP_ID')
   assert.equal(await joinError('é'.repeat(128)), 'INVALID_GROUP_ID')

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { client, cluster } from './cluster.ts'
 import { WireMember } from './wire-member.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 interface Status {
   lag: number
@@ -20,7 +20,7 @@ async function call<Body>(path: string, method = 'GET', body?: object): Promise<
   return JSON.parse(text) as Body
 }
 
-test('HTTP lists, shows and moves groups with any of Kafka’s ids', async () => {
+test('HTTP lists, shows and moves groups with any of Kafka’s ids @long', async () => {
   await cluster.topic('named')
   const names = ['a b/c?d#e', `b%2F'$(x)'*`, `${'é'.repeat(127)}x`]
   for (const name of names) assert.equal(await new WireMember(client, name).commit(5, 'named'), 'NONE')
@@ -39,7 +39,7 @@ test('HTTP lists, shows and moves groups with any of Kafka’s ids', async () =>
   }
 })
 
-test('a consumer that only commits is not reported missing, and partitions without an offset have no lag', async () => {
+test('a consumer that only commits is not reported missing, and partitions without an offset have no lag @long', async () => {
   await cluster.topic('partial', 2)
   for (const partition of [0, 0, 1]) await call(`partial/records?partition=${partition}`, 'POST', {})
   await new WireMember(client, 'flink').commit(1, 'partial')

@@ -172,7 +172,7 @@ test(
   },
 )
 
-test('a caller pays for a batch that its Fetch reads but has no room for', async (t) => {
+test('a caller pays for a batch that its Fetch reads but has no room for @long', async (t) => {
   const { log, topic, connect, allow } = await open(t, 2)
   await log.put(topic, 0, [{ value: 'a' }])
   await log.put(topic, 1, [{ value: 'x'.repeat(500_000) }])

@@ -11,7 +11,7 @@ import { test } from '../../../support/runner/tiers.ts'
 const LONG = { maxWaitMs: 60_000 }
 const SOON = { timeout: 30_000 }
 
-test('a Fetch at any broker waits for the next record of any partition', SOON, async () => {
+test('a Fetch at any broker waits for the next record of any partition @long', SOON, async () => {
   const topic = await cluster.topic('waiting', 3)
   const readers = await Promise.all([0, 1, 2].map((broker) => cluster.connect(broker)))
   const offsets = [0, 0, 0]
@@ -24,7 +24,7 @@ test('a Fetch at any broker waits for the next record of any partition', SOON, a
   }
 })
 
-test('a Fetch collects minBytes, or else returns what it has after maxWaitMs', SOON, async () => {
+test('a Fetch collects minBytes, or else returns what it has after maxWaitMs @long', SOON, async () => {
   const topic = await cluster.topic('min-bytes')
   const reader = await cluster.connect()
   const values = ['a', 'b', 'c'].map((letter) => letter.repeat(400))
@@ -38,7 +38,7 @@ test('a Fetch collects minBytes, or else returns what it has after maxWaitMs', S
 })
 
 test(
-  'the first batch is sent whatever its size, and a Fetch that has reached a limit does not wait',
+  'the first batch is sent whatever its size, and a Fetch that has reached a limit does not wait @long',
   SOON,
   async () => {
     const topic = await cluster.topic('limits', 2)
@@ -106,7 +106,7 @@ test('a consumer gets past the gaps of compaction, also from inside one @long', 
 })
 
 test(
-  'read_committed ends at an open transaction, and a filler takes it past an aborted one',
+  'read_committed ends at an open transaction, and a filler takes it past an aborted one @long',
   SOON,
   async () => {
     const topic = await cluster.topic('isolated')

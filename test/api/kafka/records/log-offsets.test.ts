@@ -54,7 +54,7 @@ test('ListOffsets finds a record inside its batch by its own timestamp, and no m
   assert.equal(await listed('missing', -1), KAFKA_ERROR.UNKNOWN_TOPIC_OR_PARTITION)
 })
 
-test('with read_committed, ListOffsets never goes beyond the stable offset', async () => {
+test('with read_committed, ListOffsets never goes beyond the stable offset @long', async () => {
   const topic = await cluster.topic('unstable')
   await produceTo(client, topic, timed(100))
   const open = await appendUndecided(topic, ['x'])
@@ -83,7 +83,7 @@ test('with read_committed, ListOffsets never goes beyond the stable offset', asy
   await open.abort()
 })
 
-test('DeleteRecords cuts inside a batch, and no Fetch returns what it has removed', async () => {
+test('DeleteRecords cuts inside a batch, and no Fetch returns what it has removed @long', async () => {
   const topic = await cluster.topic('cut')
   await cluster.topic('uncut', 1, { cleanup: 'compact' })
   await produceTo(client, topic, recordBatch(['a', 'b', 'c', 'd']))

@@ -29,7 +29,7 @@ test('each version of Produce stores a batch, and each version of Fetch returns 
     assert.deepEqual((await fetchFrom(client, topic, [0], { version }))[0]!.values, values)
 })
 
-test('HTTP reads what kafkajs has produced, with every field', async () => {
+test('HTTP reads what kafkajs has produced, with every field @long', async () => {
   await cluster.topic('to-http')
   const producer = cluster.kafka().producer()
   await producer.connect()
@@ -233,7 +233,7 @@ test('a compacted topic needs keys, and with keyPlacement free it takes any key 
   assert.deepEqual(await codes(checked), new Set([0, KAFKA_ERROR.INVALID_RECORD]))
 })
 
-test('a request full of bombs is given up after a few, and its plain batches are stored', async () => {
+test('a request full of bombs is given up after a few, and its plain batches are stored @long', async () => {
   const topic = await cluster.topic('bombs', 7)
   const bomb = recordBatch(['a'], { attributes: 4, transform: () => zstdBomb(1_000) })
   const partitionData = [...Array<Buffer>(6).fill(bomb), recordBatch(['a'])].map((records, index) => ({

@@ -25,7 +25,7 @@ test('a consumer needs join on its group, in percent-encoding, and read on each 
   assert.deepEqual(new Set(answers), new Set(['GROUP_AUTHORIZATION_FAILED']))
 })
 
-test('a member that may not read a topic does not take it from the other workers', async () => {
+test('a member that may not read a topic does not take it from the other workers @long', async () => {
   const ref = { topic: cluster.ports.topics.known('orders')!, name: 'squatted' }
   await cluster.ports.groups.create(ref, { mode: 'ordered', config: {}, starts: [] })
   await new WireMember(await clientWith('join:squatted'), 'squatted').start()

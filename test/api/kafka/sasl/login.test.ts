@@ -114,7 +114,7 @@ test('SCRAM does not reveal which keys exist, and a proof works only once', asyn
   assert.equal((await replay.say(final)).errorCode, FAILED)
 })
 
-test('no API shows the verifiers of a key, and the audit log has a failed login without its secret', async () => {
+test('no API shows the verifiers of a key, and the audit log has a failed login without its secret @long', async () => {
   const get = async (path: string) =>
     (await fetch(cluster.url + path, { headers: { authorization: `Bearer ${adminKey.text}` } })).text()
   assert.equal((await tryLogin(await cluster.connect(), 'hunter2')).errorCode, FAILED)

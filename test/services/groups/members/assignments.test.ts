@@ -43,7 +43,7 @@ test('a failed record comes again at once, and then after a backoff @long', asyn
   await expect(a, ['revoked 0 failed', 'assigned 0@2'])
 })
 
-test('a member follows a pause, a seek and added partitions', async (t) => {
+test('a member follows a pause, a seek and added partitions @long', async (t) => {
   const { cluster, join, expect, alter } = await withMembers(t)
   const a = await join('a', ['assigned 0@0'])
   const { source, fence } = a.held.get(0)!

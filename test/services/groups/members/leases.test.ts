@@ -78,7 +78,7 @@ test('the shortest lease and a commit survive a coordinator that falls silent ju
   assert.equal((await describe()).partitions[0]?.nextOffset, 2)
 })
 
-test('a pause of all brokers removes no member, and the owner continues under a new fence', async (t) => {
+test('a pause of all brokers removes no member, and the owner continues under a new fence @long', async (t) => {
   const { cluster, join, expect, coordinator } = await withMembers(t)
   const a = await join('a', FIRST)
   await join('b', [])

@@ -69,7 +69,7 @@ test('deleting a topic ends its waiting fetches and deletes its groups @long', a
   assert.equal(await cluster.finish(groups().find({ ...ref, topic: await cluster.topic() })), undefined)
 })
 
-test('the status and the metrics report the lag and its age', async (t) => {
+test('the status and the metrics report the lag and its age @long', async (t) => {
   const { cluster, produce, fetch, settle, describe, coordinator } = await groupScene(t)
   await produce('abc')
   await settle(all(await fetch({ limit: 1 }), 'done'))
@@ -88,7 +88,7 @@ test('the status and the metrics report the lag and its age', async (t) => {
   assert.doesNotMatch(await metrics.render(), /mailer/)
 })
 
-test('a scrape leaves out an age that cannot be read, or not in time', async (t) => {
+test('a scrape leaves out an age that cannot be read, or not in time @long', async (t) => {
   const { cluster, produce, describe, coordinator } = await groupScene(t)
   await produce('abc')
   const coordinators = cluster.services(coordinator()).coordinators.all()

@@ -19,7 +19,7 @@ for (const mode of GROUP_MODES) {
     assert.equal((await describe()).lag, 3)
   })
 
-  test(`${mode}: records beyond bytesMax are released, and the token cannot acknowledge them`, async (t) => {
+  test(`${mode}: records beyond bytesMax are released, and the token cannot acknowledge them @long`, async (t) => {
     const { produce, fetch, settle, third } = await groupScene(t, { mode })
     await produce('abcd')
     const first = await fetch({ bytesMax: 2 })
@@ -29,7 +29,7 @@ for (const mode of GROUP_MODES) {
     assert.equal(second.records[0]!.attempt, 1)
   })
 
-  test(`${mode}: a fetch whose client has no more room returns what it has read`, async (t) => {
+  test(`${mode}: a fetch whose client has no more room returns what it has read @long`, async (t) => {
     const { produce, fetch, settle } = await groupScene(t, { mode })
     for (const letters of ['ab', 'cd', 'ef']) await produce(letters)
     let heldBytes = 0
@@ -38,7 +38,7 @@ for (const mode of GROUP_MODES) {
     assert.deepEqual([valuesOf(first), heldBytes, valuesOf(await fetch())], ['abcd', 4, 'ef'])
   })
 
-  test(`${mode}: a fetch without room does not release what its repetition has delivered`, async (t) => {
+  test(`${mode}: a fetch without room does not release what its repetition has delivered @long`, async (t) => {
     const { produce, fetch } = await groupScene(t, { mode })
     for (const letters of ['ab', 'cd']) await produce(letters)
     assert.equal(valuesOf(await fetch({ idempotencyKey: 'k' })), 'abcd')
@@ -47,7 +47,7 @@ for (const mode of GROUP_MODES) {
     assert.equal(valuesOf(await fetch()), '')
   })
 
-  test(`${mode}: a repeated fetch with a lower limit cannot acknowledge more than that`, async (t) => {
+  test(`${mode}: a repeated fetch with a lower limit cannot acknowledge more than that @long`, async (t) => {
     const { produce, fetch } = await groupScene(t, { mode })
     await produce('abc')
     await fetch({ idempotencyKey: 'k' })
@@ -56,7 +56,7 @@ for (const mode of GROUP_MODES) {
     assert.deepEqual([repeated, next].map(valuesOf), ['a', 'bc'])
   })
 
-  test(`${mode}: concurrent workers get each record of many partitions once`, async (t) => {
+  test(`${mode}: concurrent workers get each record of many partitions once @long`, async (t) => {
     const { cluster, topic, startFetch } = await groupScene(t, { mode, partitions: 14 })
     const finished = new AbortController()
     const seen: string[] = []
@@ -88,7 +88,7 @@ test("a fetch finds acknowledged records that the coordinator's replica lacks", 
   assert.equal(valuesOf(await fetch({}, coordinator())), 'a')
 })
 
-test('a backlog in one partition does not starve the others, also at other brokers', async (t) => {
+test('a backlog in one partition does not starve the others, also at other brokers @long', async (t) => {
   const { cluster, produce, fetch } = await groupScene(t, { partitions: 3, replicationFactor: 1 })
   await produce('a'.repeat(100))
   let last = await fetch({ limit: 1 })
@@ -140,7 +140,7 @@ test('with order: key, a fetch looks past a long run of a busy key @long', async
   )
 })
 
-test('trimmed records count as lost, also those that wait for a retry', async (t) => {
+test('trimmed records count as lost, also those that wait for a retry @long', async (t) => {
   const { cluster, topic, produce, fetch, settle, describe } = await groupScene(t)
   await produce('ab')
   await settle(all(await fetch({ limit: 1 }), 'failed', { delayMs: 0 }))

@@ -5,7 +5,7 @@ import { all, ALL_GROUPS, groupScene, PLAIN_SPEC, valuesOf, watchRequests } from
 import { test } from '../../../support/runner/tiers.ts'
 
 for (const fault of ['kill', 'stop', 'isolate'] as const) {
-  test(`leases and waiting fetches survive the coordinator (${fault})`, async (t) => {
+  test(`leases and waiting fetches survive the coordinator (${fault}) @long`, async (t) => {
     const { cluster, produce, fetch, startFetch, waiting, settle, coordinator } = await groupScene(t)
     await produce('a')
     const held = await fetch()
@@ -18,7 +18,7 @@ for (const fault of ['kill', 'stop', 'isolate'] as const) {
     assert.deepEqual(await settle(all(held, 'done')), { settled: 1, lost: [], leaseMs: undefined })
   })
 
-  test(`the fetches of a lost broker leave the queue (${fault})`, async (t) => {
+  test(`the fetches of a lost broker leave the queue (${fault}) @long`, async (t) => {
     const { cluster, startFetch, waiting, third } = await groupScene(t)
     const ended = Promise.allSettled([startFetch({}, third)])
     await waiting(1)

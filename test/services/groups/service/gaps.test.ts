@@ -112,7 +112,7 @@ for (const [kind, options] of Object.entries(KINDS)) {
     assert.deepEqual(await scene.progress(), finishedAt(6_007))
   })
 
-  test(`${kind} loses a record that is erased while it waits for a retry`, async (t) => {
+  test(`${kind} loses a record that is erased while it waits for a retry @long`, async (t) => {
     const scene = await keyedScene(t, options)
     await scene.produce('xa')
     await scene.settle(all(await scene.fetch({ limit: 1 }), 'failed', { delayMs: 1_000 }))
@@ -123,7 +123,7 @@ for (const [kind, options] of Object.entries(KINDS)) {
     assert.deepEqual(await scene.progress(), { ...finishedAt(2), lost: 1 })
   })
 
-  test(`${kind} goes on when compaction replaces a record that waits for an hour, and loses nothing`, async (t) => {
+  test(`${kind} goes on when compaction replaces a record that waits for an hour, and loses nothing @long`, async (t) => {
     const scene = await keyedScene(t, { ...options, topic: OFTEN })
     await scene.produce('x')
     await scene.settle(all(await scene.fetch(), 'failed', { delayMs: 3_600_000 }))
@@ -148,7 +148,7 @@ for (const [kind, options] of Object.entries(KINDS)) {
     assert.match(JSON.stringify(verdict), /expiry of tombstones deleted 1 record/)
   })
 
-  test(`${kind} without workers counts trimmed records as lost, although no caller looks at it`, async (t) => {
+  test(`${kind} without workers counts trimmed records as lost, although no caller looks at it @long`, async (t) => {
     const scene = await keyedScene(t, options)
     const { cluster, topic } = scene
     await scene.produce('abc')
@@ -156,7 +156,7 @@ for (const [kind, options] of Object.entries(KINDS)) {
     await cluster.until(() => assert.equal(stored(scene).lost, 2))
   })
 
-  test(`${kind} with a selection counts and delivers only its records`, async (t) => {
+  test(`${kind} with a selection counts and delivers only its records @long`, async (t) => {
     const scene = await keyedScene(t, { ...options, selection: { keys: ['a', 'b'] } })
     await scene.produce('x'.repeat(500))
     assert.deepEqual(await scene.progress(), finishedAt(500))

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { isKafkaRejection } from '../../../../src/services/groups/port/kafka.ts'
 import { groupScene } from './scene.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
-test('a killed coordinator causes no rebalance, and only the session of a silent member ends', async (t) => {
+test('a killed coordinator causes no rebalance, and only the session of a silent member ends @long', async (t) => {
   const { cluster, topic, ref, gateway, third, coordinator, describe } = await groupScene(t, {
     mode: 'ordered',
     partitions: 2,

@@ -47,7 +47,7 @@ async function kafkaScene(t: TestContext, more: Partial<ClassicJoin> = {}) {
 }
 
 for (const fault of ['kill', 'isolate'] as const)
-  test(`losing the coordinator causes no rebalance, and loses no offset (${fault})`, async (t) => {
+  test(`losing the coordinator causes no rebalance, and loses no offset (${fault}) @long`, async (t) => {
     const { cluster, kafka, ref, coordinator, heartbeat, commit } = await kafkaScene(t)
     await commit(4)
     await cluster.pass(SESSION_MS - 1_000)

@@ -120,7 +120,7 @@ test('a waiting fetch gets records of an added partition, and fails when its gro
   await cluster.finish(deleting)
 })
 
-test('a fetch for some partitions gets only their records and retries, and holds up no other fetch', async (t) => {
+test('a fetch for some partitions gets only their records and retries, and holds up no other fetch @long', async (t) => {
   const { cluster, produce, fetch, startFetch, settle, waiting } = await groupScene(t, { partitions: 2 })
   assert.equal((await fetch({ partitions: [0] })).why, 'no-records')
   const first = startFetch({ partitions: [0] })

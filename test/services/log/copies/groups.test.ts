@@ -87,7 +87,7 @@ test('a restored queue delivers the backlog of a busy key in order @long', async
   assert.deepEqual((await fetch(to, 100)).got, [])
 })
 
-test('an ordered group keeps its position, attempts, parked records, selection and pause', async (t) => {
+test('an ordered group keeps its position, attempts, parked records, selection and pause @long', async (t) => {
   const { cluster, groups, from, to, fetch, parked, copy } = await withRecords(t, 'aaaaba'.split(''))
   await cluster.finish(
     groups.create(from, { mode: 'ordered', selection: { keys: ['a'] }, config: {}, starts: [] }),

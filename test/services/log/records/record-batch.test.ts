@@ -261,7 +261,7 @@ test('the bytes of a batch are bounded', () => {
   )
 })
 
-test('each part of a record passes at its bound and is rejected beyond it', () => {
+test('each part of a record passes at its bound and is rejected beyond it @long', () => {
   const make = (change: Partial<RecordDraft>) => () =>
     checkBatch(
       encodeBatch({

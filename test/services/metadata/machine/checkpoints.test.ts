@@ -41,7 +41,7 @@ async function missTrim(t: TestContext) {
   return { cluster, caughtUp: () => cluster.finish(groupOf(3).reached(createdAt, 10_000)), checkVotes }
 }
 
-test('a reset wakes waiters, frees deleted topics and hosts new ones', async (t) => {
+test('a reset wakes waiters, frees deleted topics and hosts new ones @long', async (t) => {
   const { caughtUp, checkVotes } = await missTrim(t)
   await caughtUp()
   await checkVotes()

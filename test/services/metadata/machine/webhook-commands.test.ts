@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
 import { type CommandOf } from '../../../../src/services/metadata/machine/commands.ts'
 import { createTopic, formedMetadata, restoreFrom } from '../command-arbitrary.ts'
+import { test } from '../../../support/runner/tiers.ts'
 
 function put(webhook: string, owner = 'ada', topicId = 't1'): CommandOf<'putWebhook'> {
   const secrets = { secret: webhook, keepsSecret: true, atMs: 1, graceMs: 1 }
@@ -9,7 +9,7 @@ function put(webhook: string, owner = 'ada', topicId = 't1'): CommandOf<'putWebh
   return { kind: 'putWebhook', name: 'a', topicId, webhook, ...secrets, ...receiver }
 }
 
-test('a caller has at most 1,000 webhooks, and can still replace them', () => {
+test('a caller has at most 1,000 webhooks, and can still replace them @long', () => {
   const { run } = formedMetadata()
   run(createTopic({ name: 'a' }))
   for (let index = 0; index < 1_000; index++) assert.equal(run(put(`w${index}`)).outcome.kind, 'done')

@@ -102,7 +102,7 @@ test('a line that does not end in time, or finds no room in time, ends the inges
   }
 })
 
-test('a line larger than the window is taken', async (t) => {
+test('a line larger than the window is taken @long', async (t) => {
   const { url } = await openWithTopic(t, { ingestWindowBytesMax: 10 })
   const ingest = await openIngest(t, `${url}/v1/topics/t/ingest`)
   ingest.send(`${JSON.stringify({ text: 'x'.repeat(500_000) })}\n${LINE}`)

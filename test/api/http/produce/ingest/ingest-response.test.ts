@@ -29,7 +29,7 @@ test('a client that waits for the head gets it after a silence', async (t) => {
   }
 })
 
-test('a slow append is not silence: its failure decides the status', async (t) => {
+test('a slow append is not silence: its failure decides the status @long', async (t) => {
   const ingestSilenceMs = 50
   const { port, ports } = await openWithTopic(t, { ingestSilenceMs })
   ports.log.beforeAppend = async () => {

@@ -39,7 +39,7 @@ test('each line has its receipt while the body continues, and the last line coun
   assert.deepEqual((await ingest.all).at(-1), { end: true, accepted: 3 })
 })
 
-test('receipts are in line order, whichever partition is faster', async (t) => {
+test('receipts are in line order, whichever partition is faster @long', async (t) => {
   const { url, ports } = await openWithTopic(t, { ...QUICK, partitions: 2 })
   const { held, release } = gate()
   ports.log.beforeAppend = ({ partition }) => (partition === 1 ? held : undefined)
@@ -150,7 +150,7 @@ test('every group carries acks and the next Producer-Seq @long', async (t) => {
   assert.equal(seq, 6)
 })
 
-test('lines without a key stay in their partition when the topic gets more of them meanwhile', async (t) => {
+test('lines without a key stay in their partition when the topic gets more of them meanwhile @long', async (t) => {
   const { url, ports } = await openWithTopic(t, { ...QUICK, partitions: 1 })
   const ingest = await openIngest(t, `${url}/v1/topics/t/ingest`, { headers: producer(0) })
   for (let count = 1; count <= 3; count++) {

@@ -75,7 +75,7 @@ test('a repeated keyed ingest stores nothing and returns the same offsets, howev
   assert.equal(await storedCount(ports, topic), count)
 })
 
-test('a longer body continues where the shorter one ended, and a shorter one is answered as far as it goes', async (t) => {
+test('a longer body continues where the shorter one ended, and a shorter one is answered as far as it goes @long', async (t) => {
   const { url, ports, topic } = await openWithTopic(t, QUICK)
   await ingest(t, url, [text(3), text(3, 3)])
   const longer = await ingest(t, url, [text(10)])
@@ -96,7 +96,7 @@ for (const [what, other] of [
   ['header', { text: '2', headers: { a: 'b' } }],
   ['time', { text: '2', timestamp: '2026-01-31T12:00:00.000Z' }],
 ] as const) {
-  test(`a changed line ends a keyed ingest, and nothing is stored (${what})`, async (t) => {
+  test(`a changed line ends a keyed ingest, and nothing is stored (${what}) @long`, async (t) => {
     const { url, ports, topic } = await openWithTopic(t, QUICK)
     await ingest(t, url, [text(2), text(2, 2)])
     const changed = [...text(2), line(other), ...text(4, 3)]

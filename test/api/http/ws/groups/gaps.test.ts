@@ -20,7 +20,7 @@ const untilStored = (scene: GroupScene, nextOffset: number) =>
 describe('a group whose offsets jump', { concurrency: 4 }, () => {
   const open = scenesOnOneBroker()
 
-  test('a member’s acks pass the records that its selection leaves out, which need no credit', async (t) => {
+  test('a member’s acks pass the records that its selection leaves out, which need no credit @long', async (t) => {
     const scene = await open(t)
     await produce(scene, 'xxaxxxaxx')
     await scene.call('PUT', '/groups/g', { selection: { keys: ['a'] }, config: { leaseMs: 5_000 } })
@@ -35,7 +35,7 @@ describe('a group whose offsets jump', { concurrency: 4 }, () => {
     await untilStored(scene, 9)
   })
 
-  test('a crash counts against the record behind a gap', async (t) => {
+  test('a crash counts against the record behind a gap @long', async (t) => {
     const scene = await open(t)
     await produce(scene, 'axxa')
     await scene.call('PUT', '/groups/g', { selection: { keys: ['a'] } })
@@ -48,7 +48,7 @@ describe('a group whose offsets jump', { concurrency: 4 }, () => {
   })
 
   for (const mode of ['queue', 'ordered'] as const)
-    test(`${mode}: a worker gets the survivors of a compacted topic, and ends without lag`, async (t) => {
+    test(`${mode}: a worker gets the survivors of a compacted topic, and ends without lag @long`, async (t) => {
       const scene = await open(t, { mode })
       await scene.call('PATCH', '', { config: { cleanup: 'compact', compactWithinMs: 1_000 } })
       await produce(scene, 'aabbbcab')

@@ -10,7 +10,7 @@ describe('an ordered group in a session', { concurrency: 4 }, () => {
   const open = scenesOnOneBroker()
 
   for (const protocol of ['synod.v1.json', 'synod.v1.bin'])
-    test(`${protocol}: a new group starts at the earliest record, and the next member at the position`, async (t) => {
+    test(`${protocol}: a new group starts at the earliest record, and the next member at the position @long`, async (t) => {
       const scene = await open(t, { records: 3 })
       const first = await scene.join({ protocol })
       const { mode, member, leaseMs } = await first.next('subscribed')
@@ -22,7 +22,7 @@ describe('an ordered group in a session', { concurrency: 4 }, () => {
       assert.deepEqual(pluck(await second.received(1), 'id'), ['0@2'])
     })
 
-  test('credit and acks are independent', async (t) => {
+  test('credit and acks are independent @long', async (t) => {
     const scene = await open(t, { records: 9 })
     const client = await scene.join({ credit: 2, bytes: 10 })
     await client.received(2)
@@ -44,7 +44,7 @@ describe('an ordered group in a session', { concurrency: 4 }, () => {
     await scene.until(({ members }) => pluck(members, 'leased'), [3])
   })
 
-  test('partitions with a backlog take turns after each small grant', async (t) => {
+  test('partitions with a backlog take turns after each small grant @long', async (t) => {
     const scene = await open(t, { partitions: 3, records: 500 })
     const client = await scene.join({ credit: 0 })
     for (const turn of upTo(9)) {
@@ -56,7 +56,7 @@ describe('an ordered group in a session', { concurrency: 4 }, () => {
     assert.equal(new Set(pluck(await client.received(1_500), 'id')).size, 1_500)
   })
 
-  test('a partition moves only after its release, and the other one continues', async (t) => {
+  test('a partition moves only after its release, and the other one continues @long', async (t) => {
     const scene = await open(t, { partitions: 2, records: 2 })
     const first = await scene.join()
     await first.received(4)
@@ -75,7 +75,7 @@ describe('an ordered group in a session', { concurrency: 4 }, () => {
     assert.deepEqual((await first.next('acked')).lost, [`${partition}@2`])
   })
 
-  test('a cancelled revoking continues after the last record that was sent', async (t) => {
+  test('a cancelled revoking continues after the last record that was sent @long', async (t) => {
     const scene = await open(t, { partitions: 2, records: 2 })
     const first = await scene.join()
     await first.received(4)
@@ -98,7 +98,7 @@ describe('an ordered group in a session', { concurrency: 4 }, () => {
     await client.received(6)
   })
 
-  test('a failure commits the earlier records, and no later ack of its fence passes it', async (t) => {
+  test('a failure commits the earlier records, and no later ack of its fence passes it @long', async (t) => {
     const scene = await open(t, { records: 3 })
     const client = await scene.join()
     const { fence } = (await client.received(3))[0]!
@@ -127,7 +127,7 @@ describe('an ordered group in a session', { concurrency: 4 }, () => {
     await scene.untilPositions([1])
   })
 
-  test('after a broken socket, the member rejoins and commits up to the end of the log', async (t) => {
+  test('after a broken socket, the member rejoins and commits up to the end of the log @long', async (t) => {
     const scene = await open(t, { records: 5 })
     const before = await scene.join()
     await before.received(5)
@@ -171,7 +171,7 @@ describe('an ordered group in a session', { concurrency: 4 }, () => {
     assert.deepEqual(pluck(await client.received(2), 'offset'), [0, 1])
   })
 
-  test('trimmed records cause a reset and count as lost, even if no record follows', async (t) => {
+  test('trimmed records cause a reset and count as lost, even if no record follows @long', async (t) => {
     const scene = await open(t, { records: 2 })
     const client = await scene.join({ credit: 1 })
     await client.received(1)
@@ -186,7 +186,7 @@ describe('an ordered group in a session', { concurrency: 4 }, () => {
     assert.deepEqual(pluck(await client.received(3), 'offset'), [0, 1, 5])
   })
 
-  test('an added partition is assigned from offset 0, and automatic acks commit it', async (t) => {
+  test('an added partition is assigned from offset 0, and automatic acks commit it @long', async (t) => {
     const scene = await open(t)
     const client = await scene.join({ ack: 'auto' })
     await scene.call('PATCH', '', { partitions: 2 })
@@ -235,7 +235,7 @@ describe('an ordered group in a session', { concurrency: 4 }, () => {
     assert.equal(await second.rejected(again), 'group-not-found')
   })
 
-  test('a draining member hands over its idle partition, and keeps the busy one for as long as it extends', async (t) => {
+  test('a draining member hands over its idle partition, and keeps the busy one for as long as it extends @long', async (t) => {
     const scene = await open(t, { partitions: 2, config: { leaseMs: 5_000 } })
     const leaving = await scene.join({ member: 'w' })
     await leaving.next('assigned')

@@ -8,7 +8,7 @@ describe('a queue in a session', { concurrency: 4 }, () => {
   const open = scenesOnOneBroker({ mode: 'queue' })
 
   for (const protocol of ['synod.v1.json', 'synod.v1.bin'])
-    test(`${protocol}: credit bounds what is leased, and an ack gives none back`, async (t) => {
+    test(`${protocol}: credit bounds what is leased, and an ack gives none back @long`, async (t) => {
       const scene = await open(t, { partitions: 2, records: 3 })
       const first = await scene.join({ protocol, credit: 2 })
       await first.ack({ done: pluck(await first.received(2), 'id') })
@@ -18,7 +18,7 @@ describe('a queue in a session', { concurrency: 4 }, () => {
       assert.ok(all.every(({ text, attempt }) => text === 'job' && attempt === 1))
     })
 
-  test('one record may exceed the byte credit, and those that did not fit lose no attempt', async (t) => {
+  test('one record may exceed the byte credit, and those that did not fit lose no attempt @long', async (t) => {
     const scene = await open(t, { records: 3 })
     const client = await scene.join({ bytes: 1 })
     await client.received(1)
@@ -55,7 +55,7 @@ describe('a queue in a session', { concurrency: 4 }, () => {
     assert.equal((await scene.status()).lag, 2)
   })
 
-  test('leaving redelivers at once, and counts the attempt unless the rest is released', async (t) => {
+  test('leaving redelivers at once, and counts the attempt unless the rest is released @long', async (t) => {
     const scene = await open(t, { records: 2, config: { retryMs: 0 } })
     const first = await scene.join()
     await first.received(2)
@@ -69,7 +69,7 @@ describe('a queue in a session', { concurrency: 4 }, () => {
   })
 
   for (const how of ['terminate', 'close'] as const)
-    test(`a client that will reconnect (${how}) keeps its delivery`, async (t) => {
+    test(`a client that will reconnect (${how}) keeps its delivery @long`, async (t) => {
       const scene = await open(t, { records: 2 })
       const before = await scene.join()
       const { delivery } = (await before.received(2))[0]!
@@ -81,7 +81,7 @@ describe('a queue in a session', { concurrency: 4 }, () => {
       assert.equal((await scene.status()).lag, 1)
     })
 
-  test('records that are suspected of crashing workers never share one', async (t) => {
+  test('records that are suspected of crashing workers never share one @long', async (t) => {
     const scene = await open(t, { records: 2, config: { retryMs: 0 } })
     for (const _ of upTo(2)) {
       const crashing = await scene.join()
@@ -96,7 +96,7 @@ describe('a queue in a session', { concurrency: 4 }, () => {
     await first.received(2)
   })
 
-  test('a paused queue sends nothing', async (t) => {
+  test('a paused queue sends nothing @long', async (t) => {
     const scene = await open(t)
     const client = await scene.join()
     await scene.call('PATCH', '/groups/g', { paused: true })
@@ -115,7 +115,7 @@ describe('a queue in a session', { concurrency: 4 }, () => {
     await scene.until(({ lag }) => lag, 0)
   })
 
-  test('a worker that never acknowledges holds at most 5,000 records', async (t) => {
+  test('a worker that never acknowledges holds at most 5,000 records @long', async (t) => {
     const scene = await open(t, { partitions: 2, records: 2_501 })
     await (await scene.join()).received(5_000)
     await (await scene.join()).received(2)

@@ -10,7 +10,7 @@ describe('a group on the simple WebSocket', { concurrency: 4 }, () => {
   const open = scenesOnOneBroker()
 
   for (const mode of ['ordered', 'queue'] as const) {
-    test(`${mode}: a pong acknowledges the records before its ping, and at most 1,000 wait`, async (t) => {
+    test(`${mode}: a pong acknowledges the records before its ping, and at most 1,000 wait @long`, async (t) => {
       const scene = await open(t, { mode, records: 1_100 })
       const client = await scene.joinSimple('', { autoPong: false })
       await client.received(1_000)
@@ -24,7 +24,7 @@ describe('a group on the simple WebSocket', { concurrency: 4 }, () => {
       await scene.until(({ lag }) => lag, 0)
     })
 
-    test(`${mode}: from, batch, values and maxBytes work as without a group`, async (t) => {
+    test(`${mode}: from, batch, values and maxBytes work as without a group @long`, async (t) => {
       const receive = async (query: string, count: number) => {
         const scene = await open(t, { mode })
         await scene.produce(3, 0, 'x'.repeat(2_000))
@@ -42,7 +42,7 @@ describe('a group on the simple WebSocket', { concurrency: 4 }, () => {
       ['/groups/g', 'group-not-found'],
       ['', 'topic-deleted'],
     ] as const)
-      test(`${mode}: ${code} closes the socket with 4507, but ends only the subscription of a session`, async (t) => {
+      test(`${mode}: ${code} closes the socket with 4507, but ends only the subscription of a session @long`, async (t) => {
         const scene = await open(t, { mode })
         const [simple, session] = [await scene.joinSimple(), await scene.join()]
         await scene.call('DELETE', path)

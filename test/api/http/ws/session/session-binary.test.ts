@@ -89,7 +89,7 @@ test('only a record that needs them has the time of its append and the list of i
   ])
 })
 
-test('any records become a header and their values, byte for byte, wherever a chunk begins and ends', () => {
+test('any records become a header and their values, byte for byte, wherever a chunk begins and ends @long', () => {
   const cuts = fc.tuple(
     fc.array(fc.array(anyRecord, { minLength: 1, maxLength: 5 }), { minLength: 1, maxLength: 4 }),
     fc.nat(3),
@@ -232,7 +232,7 @@ test('a record above the copy limit is written in pieces and arrives whole', asy
   assert.equal(client.of('records')[0]?.records[0]?.base64, value.toString('base64'))
 })
 
-test('rule 2 holds in the binary form: credit counts keys and values, not headers', async (t) => {
+test('rule 2 holds in the binary form: credit counts keys and values, not headers @long', async (t) => {
   const { server, log, topic } = await startWithTopic(t)
   for (let index = 0; index < 10; index++)
     await log.put(topic, 0, [{ key: 'k', value: Buffer.alloc(9), form: 'bytes' }])

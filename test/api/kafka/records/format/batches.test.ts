@@ -30,7 +30,7 @@ function stored(batch: Buffer, baseOffset = 0): CommittedBatch {
 const fetched = (...args: Parameters<typeof kafkaBatches>) => recordsIn(Buffer.concat(kafkaBatches(...args)))
 const javaBatches = Object.values(JAVA_BATCHES).map((text) => Buffer.from(text, 'base64'))
 
-test('any records come back as they were sent, whole or in part', () => {
+test('any records come back as they were sent, whole or in part @long', () => {
   const field = fc.option(fc.uint8Array({ maxLength: 200, size: 'max' }).map((bytes) => Buffer.from(bytes)))
   const record = fc.record({
     key: field,
