@@ -1,13 +1,14 @@
+// The three brokers share one thread and real timeouts, so this test does not also share its heap with other tests.
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import { MEMORY_BYTES_MIN } from '../../../src/broker/config/memory.ts'
 import { BATCH_BYTES_MAX, RECORDS_PER_APPEND_MAX } from '../../../src/services/log/port/record.ts'
 import { readAll, textRecord } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
 import { startLocalCluster } from '../../support/local-broker.ts'
 import { BY_OPERATOR } from '../../support/operator.ts'
-import { test } from '../../support/runner/tiers.ts'
 
-test('the largest batch passes the links and journals of real brokers with the least memory @long', async (t) => {
+test('the largest batch passes the links and journals of real brokers with the least memory', async (t) => {
   const brokers = await startLocalCluster(t, 3, {
     leaderBalance: 'off',
     memory: `${MEMORY_BYTES_MIN / 2 ** 20}MiB`,
