@@ -110,8 +110,10 @@ const processes = [...filesByProcess].filter(([, files]) => files.length > 0)
 const report = new Report({ processCount: processes.length, listsEachTest: tier === undefined })
 
 /** Ends a process that hangs. At a low priority, as the simulators have in CI, a process may wait for the CPU for any length of time. */
-const timeoutMsOf = (name: string): number =>
-  getPriority() === constants.priority.PRIORITY_LOW ? Infinity : (name.startsWith('sim/') ? 60 : 30) * 60_000
+function timeoutMsOf(name: string): number {
+  if (!name.startsWith('sim/')) return 30 * 60_000
+  return getPriority() === constants.priority.PRIORITY_LOW ? Infinity : 60 * 60_000
+}
 
 // The test processes inherit this. A larger young generation saves them about a tenth of their CPU time.
 if (tier === 'quick') process.execArgv.push('--min-semi-space-size=32', '--max-semi-space-size=32')

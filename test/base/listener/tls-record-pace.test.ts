@@ -92,7 +92,7 @@ for (const [name, read] of Object.entries(READERS))
     const clients = await Promise.all(upTo(CLIENTS).map(() => prepare(RECORDS)))
     for (const { tcp, records } of clients) tcp.write(Buffer.concat(records))
     await eventually(() => assert.equal(bytes.count, CLIENTS * RECORDS))
-    assert.ok(bytes.inIterationMax < 3 * RECORDS, `${bytes.inIterationMax} in one iteration`)
+    assert.ok(bytes.inIterationMax < 2 * RECORDS, `${bytes.inIterationMax} in one iteration`)
   })
 
 test('small TLS records are charged only if many arrive together', async (t) => {
