@@ -17,36 +17,35 @@ const RECORDS_PER_CHARGE = 16
  */
 export class TlsRecordPace {
   readonly #pace = new ReadPace()
-  /** The connections that are not waiting for a turn, and who pays for their input. */
-  readonly #reading = new Map<Socket, { payer: Holder }>()
+  /** The connections that are not waiting for a turn. */
+  readonly #reading = new Map<Socket, Claim>()
+  /** Who pays for the connections that have read in this iteration. */
+  readonly #payers = new Map<Claim, Holder>()
 
   watch(socket: Socket, claim: Claim): void {
     const tcp = rawSocketOf(socket)
-    const connection = { payer: claim.holder }
     let [readEnd, smallCount] = [0, 0]
-    this.#reading.set(socket, connection)
+    this.#reading.set(socket, claim)
     socket.once('close', () => this.#reading.delete(socket))
     observeInput(socket, ({ length }) => {
-      if (tcp.bytesRead !== readEnd) {
-        // A newly named caller pays from the next iteration on. Charging it now would not stop the previous caller's other connections.
-        if (readEnd === 0 || claim.holder !== connection.payer)
-          setImmediate(() => (connection.payer = claim.holder))
-        readEnd = tcp.bytesRead
-        smallCount = 0
-      }
+      if (this.#payers.size === 0) setImmediate(() => this.#payers.clear())
+      // A newly named caller pays from the next iteration on. Charging it now would not stop the previous caller's other connections.
+      if (!this.#payers.has(claim)) this.#payers.set(claim, claim.holder)
+      if (tcp.bytesRead !== readEnd) smallCount = 0
+      readEnd = tcp.bytesRead
       if (length >= SMALL_RECORD_BYTES || claim.holder.isAdmin || ++smallCount % RECORDS_PER_CHARGE !== 0)
         return
-      this.#pace.charge(connection.payer, RECORDS_PER_CHARGE * RECORD_WORK)
+      this.#pace.charge(this.#payers.get(claim)!, RECORDS_PER_CHARGE * RECORD_WORK)
       // The caller's other connections stop before their next read, because one read at each of a thousand would take seconds.
-      if (this.#reading.has(socket) && this.#suspendIfInDebt(socket, connection))
+      if (this.#reading.has(socket) && this.#suspendIfInDebt(socket, claim))
         for (const other of this.#reading) this.#suspendIfInDebt(...other)
     })
   }
 
-  #suspendIfInDebt(socket: Socket, connection: { payer: Holder }): boolean {
-    const { payer } = connection
+  #suspendIfInDebt(socket: Socket, claim: Claim): boolean {
+    const payer = this.#payers.get(claim) ?? claim.holder
     const leaveQueue = this.#pace.wait(payer, () => {
-      this.#reading.set(socket.off('close', leaveQueue!), connection)
+      this.#reading.set(socket.off('close', leaveQueue!), claim)
       resume()
       // The socket reads only in the next iteration. This charge keeps the other waiting sockets from resuming before that.
       this.#pace.charge(payer, WORK_PER_ITERATION)

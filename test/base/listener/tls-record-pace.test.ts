@@ -6,7 +6,7 @@ import type { TestContext } from 'node:test'
 import { connect as connectTls } from 'node:tls'
 import { loadCertificates } from '../../../src/base/listener/certificates.ts'
 import { Listener } from '../../../src/base/listener/listener.ts'
-import { divertInput } from '../../../src/base/listener/node-internals.ts'
+import { divertInput, suspendedSockets } from '../../../src/base/listener/node-internals.ts'
 import { ReadPace } from '../../../src/base/listener/read-pace.ts'
 import { Pool, type Claim } from '../../../src/base/pools/pool.ts'
 import { eventually } from '../../support/eventually.ts'
@@ -94,6 +94,29 @@ for (const [name, read] of Object.entries(READERS))
     await eventually(() => assert.equal(bytes.count, CLIENTS * RECORDS))
     assert.ok(bytes.inIterationMax < 2 * RECORDS, `${bytes.inIterationMax} in one iteration`)
   })
+
+test('an idle connection that was identified after its last read does not wait with an anonymous flood @long', async (t) => {
+  const served: { socket: Socket; claim: Claim }[] = []
+  const suspended = new Set<Socket>()
+  let count = 0
+  const prepare = await open(t, (socket, claim) => {
+    served.push({ socket, claim })
+    socket.on('data', () => {
+      count++
+      for (const each of served) if (suspendedSockets.has(each.socket)) suspended.add(each.socket)
+    })
+  })
+  await prepare(0)
+  const idle = served[0]!
+  idle.claim.moveTo({ ...idle.claim.holder, group: 'key', caller: 'key' })
+  const { tcp, records } = await prepare(RECORDS)
+  tcp.write(Buffer.concat(records))
+  await eventually(() => assert.equal(count, RECORDS))
+  assert.deepEqual(
+    served.map(({ socket }) => suspended.has(socket)),
+    [false, true],
+  )
+})
 
 test('small TLS records are charged only if many arrive together', async (t) => {
   const charge = t.mock.method(ReadPace.prototype, 'charge')
