@@ -167,9 +167,11 @@ class ChaosRun {
       await this.#inject(groupLoad)
       groupLoad?.endFaults()
       finishing = workload?.finish()
-      await this.#untilWell(operator)
+      await Promise.all(this.#cluster.ids.map((id) => this.#cluster.launch(id)))
       await this.#untilWorking(trimmer, producers.length)
+      // A disk that is still damaged must recover without the help of further writes.
       await Promise.all([trimmer, ...producers].map((each) => each.stop()))
+      await this.#untilWell(operator)
       await finishing
       await disableRetention(urls, TOPIC).catch((error: unknown) => this.#wrong(String(error)))
       await this.#settle(readers, { replicas, trimmer })
@@ -260,7 +262,6 @@ class ChaosRun {
 
   /** Waits until every damaged disk has recovered. */
   async #untilWell(operator: Operator): Promise<void> {
-    await Promise.all(this.#cluster.ids.map((id) => this.#cluster.launch(id)))
     await eventually(
       () => {
         if (operator.whyNotWell !== undefined) throw new Error(operator.whyNotWell)
