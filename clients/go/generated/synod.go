@@ -6879,7 +6879,7 @@ type ClientInterface interface {
 
 	// RestoreKeysWithBody Restore keys, so that their secrets work again
 	//
-	// Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. If further requests follow, create an admin key for them before this one. Needs `admin`.
+	// Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. A body can have 64 KiB. If further requests follow, create an admin key for them first. Needs `admin`.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -6888,7 +6888,7 @@ type ClientInterface interface {
 
 	// RestoreKeys Restore keys, so that their secrets work again
 	//
-	// Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. If further requests follow, create an admin key for them before this one. Needs `admin`.
+	// Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. A body can have 64 KiB. If further requests follow, create an admin key for them first. Needs `admin`.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -8191,7 +8191,7 @@ func (c *Client) ListKeyCopies(ctx context.Context, params *ListKeyCopiesParams,
 
 // RestoreKeysWithBody Restore keys, so that their secrets work again
 //
-// Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. If further requests follow, create an admin key for them before this one. Needs `admin`.
+// Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. A body can have 64 KiB. If further requests follow, create an admin key for them first. Needs `admin`.
 //
 // Takes any type of body and a specified content type.
 //
@@ -8210,7 +8210,7 @@ func (c *Client) RestoreKeysWithBody(ctx context.Context, contentType string, bo
 
 // RestoreKeys Restore keys, so that their secrets work again
 //
-// Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. If further requests follow, create an admin key for them before this one. Needs `admin`.
+// Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. A body can have 64 KiB. If further requests follow, create an admin key for them first. Needs `admin`.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -17899,7 +17899,7 @@ type ClientWithResponsesInterface interface {
 
 	// RestoreKeysWithBodyWithResponse Restore keys, so that their secrets work again
 	//
-	// Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. If further requests follow, create an admin key for them before this one. Needs `admin`.
+	// Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. A body can have 64 KiB. If further requests follow, create an admin key for them first. Needs `admin`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -17908,7 +17908,7 @@ type ClientWithResponsesInterface interface {
 
 	// RestoreKeysWithResponse Restore keys, so that their secrets work again
 	//
-	// Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. If further requests follow, create an admin key for them before this one. Needs `admin`.
+	// Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. A body can have 64 KiB. If further requests follow, create an admin key for them first. Needs `admin`.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -24963,7 +24963,7 @@ func (c *ClientWithResponses) ListKeyCopiesWithResponse(ctx context.Context, par
 
 // RestoreKeysWithBodyWithResponse Restore keys, so that their secrets work again
 //
-// Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. If further requests follow, create an admin key for them before this one. Needs `admin`.
+// Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. A body can have 64 KiB. If further requests follow, create an admin key for them first. Needs `admin`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -24978,7 +24978,7 @@ func (c *ClientWithResponses) RestoreKeysWithBodyWithResponse(ctx context.Contex
 
 // RestoreKeysWithResponse Restore keys, so that their secrets work again
 //
-// Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. If further requests follow, create an admin key for them before this one. Needs `admin`.
+// Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. A body can have 64 KiB. If further requests follow, create an admin key for them first. Needs `admin`.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //

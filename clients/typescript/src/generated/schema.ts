@@ -1675,7 +1675,7 @@ export interface paths {
         put?: never;
         /**
          * Restore keys, so that their secrets work again
-         * @description Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. If further requests follow, create an admin key for them before this one. Needs `admin`.
+         * @description Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. A body can have 64 KiB. If further requests follow, create an admin key for them first. Needs `admin`.
          */
         post: operations["restoreKeys"];
         delete?: never;

@@ -37,7 +37,6 @@ RIGHT_REJECTIONS = re.compile(
             "An erasure takes up to",
             # A schema counts characters, not bytes.
             "is not a valid group name",
-            "The body is larger than",
             "A recovery needs 'lost'",
             # A selection has one validator for all protocols.
             "A key prefix is empty",
@@ -62,18 +61,28 @@ RIGHT_REJECTIONS = re.compile(
             # Nor is the state of a key, or which topics are internal.
             r"The key \w+ expired at",
             "Only a partition of an internal topic can be reset",
-            # The format uri allows any scheme.
-            "expected an https:// or http:// URL",
             # This depends on the group's mode.
             "An ordered group cannot replay",
             # These bodies need one of several fields. Generated clients cannot handle `oneOf` there.
             "needs either 'records' or 'state'",
-            "has neither 'delay' nor 'at'",
             "applies only to records that are",
             "does not say what happened to the delivery",
         ]
     )
 )
+
+# The same, for details that are right only for one operation.
+RIGHT_REJECTIONS_BY_OPERATION = {
+    # A schema cannot limit the bytes of a whole body. The operation's description has the limit.
+    "restoreKeys": "The body is larger than",
+    # Fields that need or exclude each other, and the syntax of cron expressions, time zones and header names.
+    "putSchedule": "has both|has no record|has none of|Only 'cron'|Only a schedule with|cron expression|no time zone|valid header name|would be due",
+    "moveSchedule": "has (both|neither) 'delay'|would be due",
+    # The format uri allows any scheme and any host, and header names are the keys of a map.
+    "putWebhook": "expected an https:// or http:// URL|cannot use this URL|expected valid header names",
+    # The format date-time has no bounds.
+    "appendCopy": "is not a valid value for 'before'",
+}
 
 
 @schemathesis.hook
@@ -90,6 +99,9 @@ def filter_failure(ctx, failure, case, response):
         return True
     problem = response.json()
     if kind == "RejectedPositiveData":
+        own = RIGHT_REJECTIONS_BY_OPERATION.get(case.operation.definition.raw["operationId"])
+        if own is not None and re.search(own, problem.get("detail", "")):
+            return False
         # Whether a start position is valid depends on the topic's partitions, the calendar and a cursor's checksum.
         return problem.get("code") != "invalid-offset" and not RIGHT_REJECTIONS.search(problem.get("detail", ""))
     # The transfer of the previous case may still be running. The document lists this 503.

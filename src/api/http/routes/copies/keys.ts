@@ -114,7 +114,7 @@ export const KEY_COPY_ENDPOINTS: readonly Endpoint[] = [
       summary: 'Restore keys, so that their secrets work again',
       description:
         'Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first ' +
-        'key closes an open cluster. If further requests follow, create an admin key for them before this one.',
+        'key closes an open cluster. A body can have 64 KiB. If further requests follow, create an admin key for them first.',
       request: { body: { content: json(restoreSchema, KEY_COPIES), required: true } },
       responses: { 200: jsonResponse('Restored.', restoredSchema) },
       problems: [...INVALID_BODY, 'invalid-config', 'upgrade-unfinished', ...UNREACHABLE],
