@@ -1,6 +1,5 @@
 // Chooses the test files of a tier, and divides them among processes. docs/internals/testing.md describes the tiers.
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { constants, getPriority } from 'node:os'
 import { resolve } from 'node:path'
 import { run } from 'node:test'
 import { pathToFileURL } from 'node:url'
@@ -40,14 +39,18 @@ const START_ORDER = [
 ]
 
 function exitWithUsage(problem: string): never {
-  console.error(`${problem}\nUsage: npm test -- [--long | PATH_PREFIX ...] [--concurrency N]`)
+  console.error(`${problem}\nUsage: npm test -- [--long | PATH_PREFIX ...] [--concurrency N] [--no-timeout]`)
   process.exit(2)
 }
 
 function readArguments() {
   try {
     return parseArgs({
-      options: { long: { type: 'boolean' }, concurrency: { type: 'string' } },
+      options: {
+        long: { type: 'boolean' },
+        concurrency: { type: 'string' },
+        'no-timeout': { type: 'boolean' },
+      },
       allowPositionals: true,
     })
   } catch (error) {
@@ -109,14 +112,15 @@ function entryOf(name: string, files: readonly string[]): string {
 const processes = [...filesByProcess].filter(([, files]) => files.length > 0)
 const report = new Report({ processCount: processes.length, listsEachTest: tier === undefined })
 
-/** Ends a process that hangs. At a low priority, as the simulators have in CI, a process may wait for the CPU for any length of time. */
+/** Ends a process that hangs. */
 function timeoutMsOf(name: string): number {
-  if (!name.startsWith('sim/')) return 30 * 60_000
-  return getPriority() === constants.priority.PRIORITY_LOW ? Infinity : 60 * 60_000
+  if (options['no-timeout'] === true) return Infinity
+  return (name.startsWith('sim/') ? 60 : 30) * 60_000
 }
 
 // The test processes inherit this. A larger young generation saves them about a tenth of their CPU time.
-if (tier === 'quick') process.execArgv.push('--min-semi-space-size=32', '--max-semi-space-size=32')
+if (tier === 'quick' || names.every((name) => name.startsWith('sim/')))
+  process.execArgv.push('--min-semi-space-size=32', '--max-semi-space-size=32')
 // Node 20 spends a fifth of their time on optimizing code that hardly runs again. Later versions lack this option.
 if (tier !== undefined && process.version.startsWith('v20.'))
   process.execArgv.push('--interrupt-budget=1500000')

@@ -48,7 +48,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        sections: [simulators, slow-path, stress]
+        sections: [simulators, slow-path fuzz, chaos flips linearizable, outside]
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:
