@@ -19,7 +19,7 @@ export class TlsRecordPace {
   readonly #pace = new ReadPace()
   /** The connections that are not waiting for a turn. */
   readonly #reading = new Map<Socket, Claim>()
-  /** Who pays for the connections that have read in this iteration. */
+  /** The caller that pays for each connection that has read in this iteration. */
   readonly #payers = new Map<Claim, Holder>()
 
   watch(socket: Socket, claim: Claim): void {

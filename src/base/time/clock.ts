@@ -14,7 +14,7 @@ export interface Clock {
   moment(): { readonly nowMs: number; readonly random: number }
   /** Like `setImmediate`. */
   soon(run: () => void): void
-  /** Like `setTimeout`, but for delays of any length. */
+  /** Like `setTimeout`, but for delays of any length. A negative delay counts as 0, without Node's warning. */
   later(run: () => void, delayMs: number): Timer
 }
 
@@ -31,7 +31,7 @@ export const SYSTEM_CLOCK: Clock = {
   soon: (run) => void setImmediate(run),
   later(run, delayMs) {
     if (delayMs > TIMER_MS_MAX) return laterInSteps(run, delayMs)
-    const timer = setTimeout(run, delayMs)
+    const timer = setTimeout(run, Math.max(0, delayMs))
     return { cancel: () => clearTimeout(timer) }
   },
 }
