@@ -83,3 +83,14 @@ test('a key with an unknown tag triggers an index rebuild', async () => {
     assert.deepEqual(await rowsWithTag(disk.index, tag), [])
   }
 })
+
+test('each flipped bit in the tag of a state machine row triggers an index rebuild', async () => {
+  for (let bit = 0; bit < 8; bit++) {
+    const disk = await writtenDisk()
+    const { key, value } = (await rowsWithTag(disk.index, INDEX_TAG.MACHINE))[0]!
+    await lose(disk, key)
+    const flipped = Buffer.from(key).fill(INDEX_TAG.MACHINE ^ (1 << bit), 0, 1)
+    await disk.index.batch([{ type: 'put', key: flipped, value }], { sync: true })
+    assert.equal((await recovered(disk)).appliedSlot, 0, `bit ${bit}`)
+  }
+})

@@ -1,7 +1,7 @@
 import type { GroupId } from '../../../base/ids.ts'
 import type { GroupLog } from './group-log.ts'
 import { scanPages, type KeyValue } from '../key-value.ts'
-import { groupInKey, groupRange, INDEX_TAG, machinePartOf, tagRange } from '../keys.ts'
+import { groupInKey, groupRange, INDEX_TAG, machinePartOf, tagOf, tagRange } from '../keys.ts'
 import type { Row } from '../log-store.ts'
 import { readMachineValue } from './rows.ts'
 import { DamagedIndexError } from '../storage-errors.ts'
@@ -16,10 +16,12 @@ export async function checkMachineRows(
   index: KeyValue,
   groups: ReadonlyMap<GroupId, GroupLog>,
 ): Promise<void> {
-  const range = tagRange(INDEX_TAG.MACHINE, INDEX_TAG.MACHINE + 1)
+  // One flipped bit turns the tag of a state machine row into that of a checkpoint part, so those rows are verified too.
+  const range = tagRange(INDEX_TAG.MACHINE, INDEX_TAG.CHECKPOINT + 1)
   for await (const page of scanPages(index, { ...range, countMax: PAGE_COUNT })) {
     for (const { key, value } of page) {
       plainValue(key, value)
+      if (tagOf(key) !== INDEX_TAG.MACHINE) continue
       const log = groups.get(groupInKey(key) as GroupId)
       const { applied, state } = log ?? {}
       // Before the first applied entry, rows can come only from the checkpoint at the log start.

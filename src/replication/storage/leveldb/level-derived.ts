@@ -2,7 +2,7 @@ import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { exists, makeDatabasePrivate } from '../folder.ts'
 import type { DerivedDatabase, KeyValue } from '../key-value.ts'
-import { CLOSED, openLevelIndex } from './level-index.ts'
+import { openLevelIndex } from './level-index.ts'
 
 /** A LevelDB folder beside the journal and the index. Its calls run one after the other, because a shutdown may come at any time. */
 export class LevelDerivedDatabase implements DerivedDatabase {
@@ -24,8 +24,6 @@ export class LevelDerivedDatabase implements DerivedDatabase {
   open(): Promise<KeyValue> {
     return this.#inTurn(async () => {
       const folder = this.#folder
-      // Remove the clean-shutdown marker, so that opening always verifies LevelDB's files. Rows lost to corruption would go unnoticed.
-      await rm(join(folder, CLOSED), { force: true })
       const { database } = await openLevelIndex(folder, { mustExist: await exists(folder), warn: this.#warn })
       this.#database = database
       await rm(`${folder}-damaged`, { recursive: true, force: true })

@@ -1,4 +1,4 @@
-import { rename, rm, writeFile } from 'node:fs/promises'
+import { rename, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { syncFolder } from '../../../base/files.ts'
 import { exists } from '../folder.ts'
@@ -8,8 +8,6 @@ import { INDEX_WRITE_BUFFER_BYTES } from '../options.ts'
 import { DamagedIndexError } from '../storage-errors.ts'
 
 const CACHE_BYTES = 16 * 1024 * 1024
-/** Marker file: the index was closed cleanly. */
-export const CLOSED = 'CLOSED'
 /** Suffix that hides a table from LevelDB. */
 const UNREADABLE = '.unreadable'
 
@@ -22,7 +20,7 @@ export interface LevelIndex {
 /**
  * Opens the index. The caller must hold the journal's lock. A damaged index is set aside with a warning and replaced
  * with an empty one. That includes a missing CURRENT file, for which LevelDB would silently delete the folder's
- * contents. After an unclean shutdown all tables are verified first, because a corrupt table can crash LevelDB. Rejects
+ * contents. All tables are verified first, because a corrupt table can hide a row or crash LevelDB. Rejects
  * on errors other than damage.
  */
 export async function openLevelIndex(
@@ -37,7 +35,6 @@ export async function openLevelIndex(
   const database = await openOrReplace(folder, unreadable, options.warn)
   // Delete the damaged tables. LevelDB opened without them, so they were unfinished leftovers of a crash.
   for (const table of unreadable) await rm(join(folder, table + UNREADABLE), { force: true })
-  await rm(join(folder, CLOSED), { force: true })
   await syncFolder(folder)
   return { database, setAside: () => database.reopen(() => setAside(folder)) }
 }
@@ -52,8 +49,6 @@ async function openOrReplace(
     cacheBytes: CACHE_BYTES,
     mayCreate: true,
     damaged: (reason) => new DamagedIndexError(`LevelDB cannot read it (${reason}).`),
-    // Mark the clean shutdown, ignoring errors: without the marker, the next startup merely verifies the tables.
-    onClosed: () => writeFile(join(folder, CLOSED), '').catch(() => {}),
   }
   try {
     return await LevelKeyValue.open(folder, options)
@@ -71,7 +66,7 @@ async function openOrReplace(
 
 /** Renames damaged tables. LevelDB then refuses to open if it needs one, and ignores unfinished or obsolete ones. */
 async function hideDamagedTables(folder: string): Promise<readonly string[]> {
-  if (!(await exists(folder)) || (await exists(join(folder, CLOSED)))) return []
+  if (!(await exists(folder))) return []
   const tables = await findDamagedTables(folder)
   for (const table of tables) await rename(join(folder, table), join(folder, table + UNREADABLE))
   return tables

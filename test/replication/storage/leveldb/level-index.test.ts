@@ -118,20 +118,22 @@ test('rebuilds an index whose MANIFEST was cut short @long', async (t) => {
   }
 })
 
-test('rebuilds an index with a flipped bit anywhere in its tables @long', async (t) => {
-  const crashed = await crashedStore(t)
-  const names = await readdir(join(crashed, 'index'))
-  for (const name of names.filter((file) => file.endsWith('.ldb'))) {
-    const table = await readFile(join(crashed, 'index', name))
-    for (let at = 3; at < table.length; at += 131) {
-      const flipped = Buffer.from(table)
-      flipped[at] = (flipped[at] as number) ^ (1 << (at % 8))
-      // Some bytes at the end of a table mean nothing.
-      const mayGoUnseen = at >= table.length - 48
-      await assertRepaired(t, crashed, (index) => writeFile(join(index, name), flipped), mayGoUnseen)
+for (const ending of ['a crash', 'a clean stop'])
+  test(`rebuilds an index with a flipped bit anywhere in its tables, after ${ending} @long`, async (t) => {
+    const crashed = await crashedStore(t)
+    if (ending === 'a clean stop') await serve(crashed)
+    const names = await readdir(join(crashed, 'index'))
+    for (const name of names.filter((file) => file.endsWith('.ldb'))) {
+      const table = await readFile(join(crashed, 'index', name))
+      for (let at = 3; at < table.length; at += 131) {
+        const flipped = Buffer.from(table)
+        flipped[at] = (flipped[at] as number) ^ (1 << (at % 8))
+        // Some bytes at the end of a table mean nothing.
+        const mayGoUnseen = at >= table.length - 48
+        await assertRepaired(t, crashed, (index) => writeFile(join(index, name), flipped), mayGoUnseen)
+      }
     }
-  }
-})
+  })
 
 test('ignores a table that a crash left unfinished', async (t) => {
   const crashed = await crashedStore(t)
