@@ -29,7 +29,8 @@ const SHARED_PROCESSES: readonly (readonly [name: string, files: RegExp])[] = [
 ]
 /** The files with a process of their own start in this order, for the same reason. */
 const START_ORDER = [
-  'sim/core/sim',
+  'sim/workload/workload',
+  'sim/brokers/',
   'sim/',
   'system/cluster/',
   'system/abuse/',
