@@ -104,7 +104,9 @@ async function speak(url: string, source: ByteSource, target: Target, tokens: st
   }
   await answered(client, isBinary)
   await hangUp(client, random)
-  for (const { problem } of client.of('error')) assert.ok(problem.status < 500, JSON.stringify(problem))
+  // Two seeks in a row are the only way for so few frames to get `overloaded`.
+  for (const { problem } of client.of('error'))
+    assert.ok(problem.status < 500 || problem.detail.includes('pending seek'), JSON.stringify(problem))
   return pluck(client.frames, 'type')
 }
 

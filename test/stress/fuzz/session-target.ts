@@ -132,6 +132,7 @@ function assertRules({ frames, faults }: SessionClient): void {
 
 /** Resolves when the broker has processed all frames so far, or has closed the session. */
 export async function answered({ socket, closed }: SessionClient, isBinary: boolean): Promise<void> {
+  if (socket.readyState === WebSocket.CLOSED) return
   const ping = { type: 'ping', id: 'all so far' }
   const pong = new Promise<void>((resolve) => {
     const look = (data: Buffer): void => {

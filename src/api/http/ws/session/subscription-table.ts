@@ -115,7 +115,7 @@ export class SubscriptionTable {
     const seek = entry?.subscription.seeker() ?? unknownSid(sid)
     if (seek instanceof SynodError || entry === undefined) return reject(seek)
     if (entry.pendingId !== undefined)
-      return reject(new SynodError('overloaded', `The subscription '${sid}' already has a pending seek.`))
+      return reject(pendingError(`The subscription '${sid}' already has a pending seek.`))
     if (!this.#rejectsStart(id)) void this.#track(entry, id, seek(frame), reject)
   }
 
@@ -202,7 +202,7 @@ export class SubscriptionTable {
   #rejectsStart(id: string): boolean {
     if (this.#startCount + this.#endings.size < STARTS_MAX) return false
     const detail = `The session already has ${STARTS_MAX} pending subscribe or seek requests.`
-    this.#link.sendError(new SynodError('overloaded', detail, { hint: 'Wait for a response first.' }), { id })
+    this.#link.sendError(pendingError(detail), { id })
     return true
   }
 }
@@ -211,4 +211,8 @@ function unknownSid(sid: string): SynodError {
   return new SynodError('not-found', `There is no active subscription '${sid}'.`, {
     hint: 'Subscribe first.',
   })
+}
+
+function pendingError(detail: string): SynodError {
+  return new SynodError('overloaded', detail, { hint: 'Wait for a response first.' })
 }

@@ -221,6 +221,16 @@ test('seek continues at another position in a new epoch, with the credit that is
   await eventually(() => assert.deepEqual(client.offsets('a'), [...upTo(10), 5, 6, 7, 8, 9]))
 })
 
+test('a seek is rejected while another one is pending, which still succeeds @long', async (t) => {
+  const { client } = await startWithSession(t)
+  client.send(subscribe('a'))
+  await client.next('subscribed')
+  for (const id of ['first', 'second']) client.send({ type: 'seek', id, sid: 'a', from: 'earliest' })
+  const { id, problem } = await client.next('error')
+  assert.deepEqual([id, problem.code, problem.hint], ['second', 'overloaded', 'Wait for a response first.'])
+  assert.equal((await client.next('subscribed', (frame) => frame.id === 'first')).epoch, 1)
+})
+
 test('rule 4: a session that does not read is not dropped, and the log is not read for it meanwhile @long', async (t) => {
   const { server, log, topic, client } = await startWithSession(t, { timers: new VirtualTimers() })
   client.send(subscribe('a'))
