@@ -1,8 +1,11 @@
-import { freePorts, isPortFree } from '../../src/cli/dev/ports.ts'
+import { randomInt } from 'node:crypto'
+import { isPortFree } from '../../src/cli/dev/ports.ts'
 import { launchBroker, type ServedBroker } from './served-broker.ts'
 
 /** Room for the ports of this many processes. */
 const PROCESSES_MAX = 16
+/** Some ports of a machine stay unused for long. So they lie below the range from which `freePorts` serves concurrent tests. */
+const FIRST_PORT = { min: 11_000, max: 14_000 }
 
 /** The first of the consecutive ports of each listener. */
 export interface MachinePorts {
@@ -15,7 +18,7 @@ export interface MachinePorts {
 export async function machinePorts(machineCount: number): Promise<MachinePorts[]> {
   const step = PROCESSES_MAX + 1
   for (;;) {
-    const [first = 0] = await freePorts(1, '127.0.0.1', new Set())
+    const first = randomInt(FIRST_PORT.min, FIRST_PORT.max)
     const all = Array.from({ length: 3 * step * machineCount }, (_, at) =>
       isPortFree(first + at, '127.0.0.1'),
     )
