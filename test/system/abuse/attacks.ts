@@ -165,8 +165,13 @@ export const ATTACKS: Readonly<Record<string, Attack>> = {
   'reads no response to a Fetch': {
     pool: 'backlogs',
     port: 'kafka',
-    run: (socket, key, round) =>
-      sendAll(socket, kafkaLogin(key), ...Array<Buffer>(5).fill(kafkaFetch('deep', [offsetOf(round)], 0))),
+    run(socket, key, round) {
+      const request = kafkaFetch('deep', [offsetOf(round)], 0)
+      sendAll(socket, kafkaLogin(key), ...Array<Buffer>(5).fill(request))
+      // The pool of responses may evict nearly all of these connections at first. An attacker notices that only if it writes again.
+      const repeat = setInterval(() => socket.write(request), 2_000)
+      socket.once('close', () => clearInterval(repeat))
+    },
   },
   'watches the cluster many times': {
     pool: 'readers',
