@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from 'node:fs'
+import { appendFileSync, existsSync, readFileSync } from 'node:fs'
 import { SourceMap, type SourceMapPayload } from 'node:module'
 import type { TestEvent } from 'node:test/reporters'
 import { inspect } from 'node:util'
@@ -8,6 +8,8 @@ import colors from 'picocolors'
 /** A terminal redraws one line of progress. A log gets a new one only if nothing else has been printed for a while. */
 const PROGRESS_MS = process.stdout.isTTY ? 200 : 20_000
 const OUTPUT_LINES_MAX = 40
+/** Gets each failure at once, while the other tests still run. `.ci/run` repeats it before its summary. */
+const FAILURES_FILE = 'dist/failures.log'
 
 type Result = Extract<TestEvent, { type: 'test:pass' | 'test:fail' }>
 
@@ -78,9 +80,9 @@ export class Report {
     const lines = output.trimEnd().split('\n').slice(-OUTPUT_LINES_MAX).join('\n')
     const printed = lines === '' ? '' : `\nIts process had printed:\n${colors.dim(lines)}`
     this.#print(`  ${title}`)
-    this.#failures.push(
-      `${title}\n${withSourceLines(inspect(details.error.cause ?? details.error))}${printed}`,
-    )
+    const failure = `${title}\n${withSourceLines(inspect(details.error.cause ?? details.error))}${printed}`
+    this.#failures.push(failure)
+    appendFileSync(FAILURES_FILE, `\n${failure}\n`)
   }
 
   #totals(): string {
