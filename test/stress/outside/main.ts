@@ -46,13 +46,16 @@ async function main(): Promise<number> {
   const outcomes: string[] = []
   let hasFailed = false
   for (const name of named.length > 0 ? named.flatMap(checksCalled) : Object.keys(CHECKS)) {
+    const startMs = performance.now()
     const { kind, sentence } = await outcomeOf(name)
     hasFailed ||= kind === 'failed' || (kind === 'missing' && values['all-required'])
-    outcomes.push(
-      `${name.padEnd(26)}${kind === 'missing' || kind === 'skipped' ? 'not run' : kind}: ${sentence}`,
-    )
+    const seconds = String(Math.round((performance.now() - startMs) / 1_000)).padStart(4)
+    const verdict = kind === 'missing' || kind === 'skipped' ? 'not run' : kind
+    outcomes.push(`${name.padEnd(26)}${seconds} s  ${verdict}: ${sentence}`)
+    console.log(outcomes.at(-1))
   }
-  console.log(['', ...outcomes].join('\n'))
+  // The checks print much in between, so their outcomes are repeated in one list.
+  if (outcomes.length > 1) console.log(['', ...outcomes].join('\n'))
   return hasFailed ? 1 : 0
 }
 
