@@ -143,7 +143,7 @@ export class Applier<Result> {
     if (this.#checksums.isDue(this.#appliedSlot)) this.#host.snapshots.read(this, this.#rowsNow())
   }
 
-  /** The machine's current rows. It encodes them lazily in later turns, so it can also fail then. */
+  /** The state machine's current rows. The machine encodes them lazily, so it can throw during this call or during the iteration. */
   #rowsNow(): Iterable<Row> {
     try {
       return this.#untilFailure(this.#checksums.watch(this.#appliedSlot, this.#machine.allRows()))

@@ -148,8 +148,8 @@ export class WebhookWorker {
     }
     this.#missingBytes = 0
     try {
-      // Fetch only a third of the spare memory. For fairness, each reserved byte lowers `spareFor` by three: it counts against the broker's
-      // total, against the owner, and against the webhook.
+      // `spareFor` is the capacity minus the bytes of all webhooks, minus those of this owner, minus those of this webhook. A fetched
+      // byte is in all three sums, so only a third of the spare memory can be fetched.
       const spareBytes = Math.max(0, quota.spareFor(user) / 3)
       const fetched = await groups.fetch(this.#group(), {
         mode: 'queue',

@@ -17,7 +17,7 @@ const sharers = new WeakMap<
   { readonly byteCount: number; readonly accounts: Set<ConnectionAccount> }
 >()
 
-/** Charges a connection's memory and other resources to its caller, and ends the connection if a full pool takes any of them back. */
+/** Charges a connection's memory and other resources to its caller, and ends the connection if a full pool evicts it. */
 export class ConnectionAccount {
   /** Ends the connection when a full pool evicts it. A WebSocket replaces this callback, to send a close code first. */
   onEvicted: (error: SynodError) => void

@@ -100,7 +100,7 @@ interface Found {
   isFull: boolean
 }
 
-/** Adds one journal record's slots to `found`, up to `end`. A newer record holds the slots after that. */
+/** Adds one journal record's slots to `found`, up to `end`. A newer journal record has overwritten any slots beyond `end`. */
 function takeSlice(log: GroupLog, found: Found, run: EntryRun | undefined, end: number): void {
   const first = found.slot
   if (run === undefined || run.first > first || run.last < first) {

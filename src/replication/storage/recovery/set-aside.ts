@@ -10,8 +10,8 @@ const PREFIX = 'damaged-'
 const OTHER_FILES = ['index', 'index-damaged', 'keys', 'clean.json', 'short-runs.json', FENCED_FILE]
 
 /**
- * Moves an unusable store into a subfolder of the data folder and returns the subfolder's name. Deletes nothing, and
- * leaves the notes about other stores in place. Safe to repeat after a crash.
+ * Moves an unusable store into a subfolder of the data folder and returns the subfolder's name. Deletes nothing. The file
+ * with the positions of other brokers' stores stays where it is. Safe to repeat after a crash.
  */
 export async function setStoreAside(folder: string, storeId: string): Promise<string> {
   const name = PREFIX + storeId

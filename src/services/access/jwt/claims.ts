@@ -29,7 +29,7 @@ export function readingOf(claims: Claims, issuer: JwtIssuer): Reading {
   )
 }
 
-/** Whether the issuer's current settings would accept the same audience, and find the same subject. */
+/** Whether a JWT that was accepted earlier would still be accepted, with the same subject, under the issuer's current settings. */
 export function isStillValid({ audience, audienceClaim, subjectClaim }: Reading, issuer: JwtIssuer): boolean {
   if (audienceClaim !== issuer.audienceClaim || subjectClaim !== issuer.subjectClaim) return false
   return typeof issuer.audience === 'string'

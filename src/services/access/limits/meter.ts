@@ -57,7 +57,7 @@ export class Meter {
     return id === ANONYMOUS && isOpen !== true ? networkOf(this.#address) : id
   }
 
-  /** Identifies the caller for fair sharing of the write queue. Unlike with `holder`, all users of one key count as one caller. */
+  /** Identifies the caller for fair sharing of the write queue. All tokens and addresses of one API key share one turn there. */
   get writer(): Pick<Holder, 'group' | 'caller'> {
     return { group: groupOf(this.principal), caller: this.callerId }
   }

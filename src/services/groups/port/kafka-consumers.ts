@@ -60,7 +60,7 @@ export interface ConsumerLookup {
   readonly settings: KafkaGroupSettings
   /** Undefined if the group has no such member. */
   readonly member?: Pick<DescribedConsumer, 'epoch' | 'profile'> | undefined
-  /** The topics that have a queue with the group's name. */
+  /** A share group works through a consumer group of the same name, in queue mode, on each of its topics. These topics have one. */
   readonly queues: readonly string[]
 }
 

@@ -199,7 +199,7 @@ export interface RecordPage extends RecordCounts {
 }
 
 export interface ErrorCount {
-  /** The reason without its ids and numbers. */
+  /** The reason for the failures, with ids and numbers removed so that similar reasons are counted together. */
   readonly error: string
   readonly count: number
   /** The full reason of one of the records. Unless `varies` is set, all have the same. */

@@ -5,7 +5,7 @@ import type { ConnectionAccount } from '../../../service/resources/connection-ac
 /** How a client frame is charged to rate limits. `small` is for frames that only steer existing work, such as acks and credit. */
 export type FrameCost = 'small' | 'request' | 'produce'
 
-/** A control frame (cost class `small`) is charged as one frame for each this many bytes. */
+/** For the rate limit, a large control frame (cost class `small`) counts as several: one for every 4 KiB. */
 const SMALL_FRAME_BYTES = 4 * 1024
 /** Each record sent lets the client reply with ack and credit frames outside its rate limit. This caps the unused allowance, in frames. */
 const PREPAID_MAX = 20_000
