@@ -6,6 +6,8 @@ import type { IgnoredRules } from './judge.ts'
 export interface SharedMutant {
   readonly name: string
   readonly about: string
+  /** The search starts at this seed, which has caught the mutant before. Default: 1. */
+  readonly firstSeed?: number
   /** Patches production code for one run. Returns a function that removes the patch. */
   readonly install?: () => () => void
   /** The disk acknowledges syncs of the journal without performing them. */

@@ -56,7 +56,7 @@ export function testMutants(
 ): void {
   for (const mutant of mutants) {
     test(`catches ${mutant.name}: ${mutant.about} @long`, async (t) => {
-      for (const seed of seedsFrom(1, seedsMax)) {
+      for (const seed of seedsFrom(mutant.firstSeed ?? 1, seedsMax)) {
         const { violation } = await simulate(seed, { mutant })
         // An exception ends the run even if its rule is disabled, but then it does not count.
         if (violation !== undefined && !mutant.ignored?.has(violation.rule))

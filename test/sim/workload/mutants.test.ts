@@ -9,7 +9,7 @@ const SEEDS_MAX = 200
 
 for (const { install, ...withoutBug } of MUTANTS)
   test(`catches ${withoutBug.name}: ${withoutBug.about}`, async (t) => {
-    for (const seed of seedsFrom(1, SEEDS_MAX)) {
+    for (const seed of seedsFrom(withoutBug.firstSeed ?? 1, SEEDS_MAX)) {
       const { violation } = await simulate(seed, { mutant: { ...withoutBug, install: install! } })
       if (violation === undefined || withoutBug.symptom?.test(violation.message) === false) continue
       const control = await simulate(seed, { mutant: withoutBug })

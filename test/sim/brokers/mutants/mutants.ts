@@ -106,6 +106,7 @@ export const MUTANTS: readonly BrokersMutant[] = [
   {
     name: 'index-ahead',
     about: 'The index is updated before the journal record is durable.',
+    firstSeed: 11,
     swarm: BLACKOUTS,
     install: indexBeforeJournal,
   },
@@ -195,6 +196,7 @@ export const MUTANTS: readonly BrokersMutant[] = [
   {
     name: 'sends-twice',
     about: 'The router retries a request that is not idempotent.',
+    firstSeed: 111,
     swarm: { ...LEADER_CHURN, laneBreakEveryMs: 30 },
     install: () =>
       replaced(
@@ -255,6 +257,7 @@ export const MUTANTS: readonly BrokersMutant[] = [
   {
     name: 'forgets-requests',
     about: 'A retried create or alter is recognized only if the topic has not changed since.',
+    firstSeed: 184,
     swarm: {
       ...FAST_IO,
       brokerCount: 3,

@@ -89,6 +89,7 @@ export const TRIM_MUTANTS: readonly BrokersMutant[] = [
   {
     name: 'acks-trim-early',
     about: 'A leader acknowledges a trim before it is in the log.',
+    firstSeed: 11,
     swarm: { ...LEADER_CHURN, ...TRIMS },
     install: () =>
       replaced(

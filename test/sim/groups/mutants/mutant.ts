@@ -6,8 +6,6 @@ import { drawGroupsSwarm, type GroupsSwarm } from '../swarm.ts'
 
 export interface GroupsMutant extends SharedMutant {
   readonly rule: Rule
-  /** The search starts at this seed, which has caught the mutant before. Default: 1. */
-  readonly firstSeed?: number
   readonly swarm: Partial<GroupsSwarm>
 }
 

@@ -18,6 +18,7 @@ export const SCHEDULE_MUTANTS: readonly WorkloadMutant[] = [
   {
     name: 'fires-by-cluster-time',
     about: 'Records are due by the time that stamps records, which one wrong clock can move.',
+    firstSeed: 5,
     ...WRONG_CLOCK,
     install: wrapping(ClusterTime, 'agreed', (agreed, time) => () => ({
       ...agreed(),
