@@ -1,8 +1,9 @@
-import { mkdtempSync, rmSync } from 'node:fs'
+import { appendFileSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
+import { FAILURES_FILE } from '../support/runner/report.ts'
 import { runAccessCases } from './runner/access-cases.ts'
 import type { CaseResult } from './runner/cases.ts'
 import { ConformanceCluster } from './runner/conformance-cluster.ts'
@@ -74,6 +75,12 @@ function report(subject: Subject, result: CaseResult): void {
   results.set(subject, [...(results.get(subject) ?? []), result])
   const outcome = result.isPassed ? `passed (${Math.round(result.tookMs)} ms)` : `FAILED: ${result.detail}`
   console.log(`${subject.padEnd(12)}${result.name.padEnd(28)}${outcome}`)
+  // Programs print the cause of a failure last.
+  if (!result.isPassed)
+    appendFileSync(
+      FAILURES_FILE,
+      `✖ ${result.name} (clients, ${subject})\n${result.detail.split('\n').slice(-40).join('\n')}\n`,
+    )
 }
 
 /** Installers need NODE_EXTRA_CA_CERTS. The cases stay on loopback, and Node 20 starts twice as fast without it. */

@@ -12,6 +12,7 @@ import { Browser } from './browser.ts'
 import { isAsShown, type Snippet } from './snippets.ts'
 
 const WSCAT = fileURLToPath(new URL('wscat.js', import.meta.url))
+/** Detects a command that hangs. A script gets this time for each program of Node that it starts. */
 const ANSWER_TIMEOUT_MS = 30_000
 /** Matches writes. A read-only snippet can be repeated until the replicas have caught up. */
 const CHANGES = / -d | -X | -T | --data|kill |produce|create|delete|move/
@@ -83,7 +84,7 @@ export class Reader {
             started.isOver() || this.#isAnswered(snippet, started),
             this.#difference(snippet, started),
           ),
-        { timeoutMs: ANSWER_TIMEOUT_MS },
+        { timeoutMs: ANSWER_TIMEOUT_MS * (snippet.code.match(/\bnpx /g)?.length ?? 1) },
       )
       await this.#end(started.child)
       const isRepeatable = !CHANGES.test(snippet.code) && performance.now() < deadline

@@ -1,11 +1,11 @@
 import { randomInt } from 'node:crypto'
-import { isPortFree } from '../../src/cli/dev/ports.ts'
+import { reservePort } from '../../src/cli/dev/ports.ts'
 import { launchBroker, type ServedBroker } from './served-broker.ts'
 
 /** Room for the ports of this many processes. */
 const PROCESSES_MAX = 16
-/** Some ports of a machine stay unused for long. So they lie below the range from which `freePorts` serves concurrent tests. */
-const FIRST_PORT = { min: 11_000, max: 14_000 }
+/** A machine needs consecutive ports, so they lie below the range in which `freePorts` scatters its own. */
+const FIRST_PORT = { min: 10_100, max: 14_700 }
 
 /** The first of the consecutive ports of each listener. */
 export interface MachinePorts {
@@ -14,15 +14,15 @@ export interface MachinePorts {
   readonly management: number
 }
 
-/** Free ports for some machines on loopback. They are not reserved. */
+/** Free ports for some machines on loopback. */
 export async function machinePorts(machineCount: number): Promise<MachinePorts[]> {
   const step = PROCESSES_MAX + 1
   for (;;) {
     const first = randomInt(FIRST_PORT.min, FIRST_PORT.max)
-    const all = Array.from({ length: 3 * step * machineCount }, (_, at) =>
-      isPortFree(first + at, '127.0.0.1'),
-    )
-    if (!(await Promise.all(all)).every(Boolean)) continue
+    const end = first + 3 * step * machineCount
+    let next = first
+    while (next < end && (await reservePort(next, '127.0.0.1'))) next++
+    if (next < end) continue
     return Array.from({ length: machineCount }, (_, machine) => {
       const port = first + 3 * step * machine
       return { public: port, internal: port + step, management: port + 2 * step }

@@ -1,5 +1,6 @@
-import { once } from 'node:events'
-import { createServer, type Server } from 'node:net'
+import { createSocket } from 'node:dgram'
+import { once, type EventEmitter } from 'node:events'
+import { createServer } from 'node:net'
 import { codeOf } from '../../base/errors.ts'
 
 /**
@@ -10,43 +11,45 @@ const LOWEST = 15_000
 const HIGHEST = 32_000
 const TRIES_MAX = 1_000
 
-/** Distinct ports that are free now. They are not reserved, so another process can still take one. */
+/** Distinct ports that are free now, and that `reservePort` has reserved. */
 export async function freePorts(count: number, host: string, except: ReadonlySet<number>): Promise<number[]> {
-  const held: Server[] = []
   const ports: number[] = []
-  try {
-    for (let tries = 0; ports.length < count; tries++) {
-      if (tries > TRIES_MAX)
-        throw new Error(`No free port between ${LOWEST} and ${HIGHEST} was found on ${host}.`)
-      const port = LOWEST + Math.floor(Math.random() * (HIGHEST - LOWEST))
-      if (except.has(port)) continue
-      const server = await tryListen(port, host)
-      if (server === undefined) continue
-      held.push(server)
-      ports.push(port)
-    }
-  } finally {
-    await Promise.all(held.map((server) => once(server.close(), 'close')))
+  for (let tries = 0; ports.length < count; tries++) {
+    if (tries > TRIES_MAX)
+      throw new Error(`No free port between ${LOWEST} and ${HIGHEST} was found on ${host}.`)
+    const port = LOWEST + Math.floor(Math.random() * (HIGHEST - LOWEST))
+    if (!except.has(port) && (await reservePort(port, host))) ports.push(port)
   }
   return ports
 }
 
+/**
+ * Reserves a free TCP port until this process ends, so that no other cluster of this machine picks it while its broker starts or is
+ * down. The reservation is the UDP port of the same number, because the broker must be able to bind the TCP port. Other programs
+ * do not know this rule. Returns false if the port is taken or reserved.
+ */
+export async function reservePort(port: number, host: string): Promise<boolean> {
+  const lock = createSocket('udp4').unref()
+  const isLocked = await isBound(lock.bind({ port, address: '127.0.0.1', exclusive: true }))
+  if (isLocked && (await isPortFree(port, host))) return true
+  lock.close()
+  return false
+}
+
 export async function isPortFree(port: number, host: string): Promise<boolean> {
-  const server = await tryListen(port, host)
-  if (server === undefined) return false
+  const server = createServer().listen({ port, host, exclusive: true })
+  if (!(await isBound(server))) return false
   await once(server.close(), 'close')
   return true
 }
 
-/** Undefined when the port is taken or may not be used. */
-async function tryListen(port: number, host: string): Promise<Server | undefined> {
-  const server = createServer()
-  server.listen({ port, host, exclusive: true })
+/** False when the port is taken or may not be used. */
+async function isBound(listener: EventEmitter): Promise<boolean> {
   try {
-    await once(server, 'listening')
-    return server
+    await once(listener, 'listening')
+    return true
   } catch (error) {
-    if (['EADDRINUSE', 'EACCES'].includes(codeOf(error))) return undefined
+    if (['EADDRINUSE', 'EACCES'].includes(codeOf(error))) return false
     throw error
   }
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer, type AddressInfo } from 'node:net'
 import { describe, test } from 'node:test'
-import { freePorts, isPortFree } from '../../../src/cli/dev/ports.ts'
+import { freePorts, isPortFree, reservePort } from '../../../src/cli/dev/ports.ts'
 import { upTo } from '../../support/lists.ts'
 
 describe('freePorts', () => {
@@ -13,6 +13,11 @@ describe('freePorts', () => {
       assert.ok(port < 32_768)
       assert.equal(await isPortFree(port, '127.0.0.1'), true)
     }
+  })
+
+  test('never returns a port again, although nobody listens on it', async () => {
+    const [port = 0] = await freePorts(1, '127.0.0.1', new Set())
+    assert.equal(await reservePort(port, '127.0.0.1'), false)
   })
 
   test('skips excluded ports and fails if none is left', async () => {

@@ -9,7 +9,7 @@ import colors from 'picocolors'
 const PROGRESS_MS = process.stdout.isTTY ? 200 : 20_000
 const OUTPUT_LINES_MAX = 40
 /** Gets each failure at once, while the other tests still run. `.ci/run` repeats it before its summary. */
-const FAILURES_FILE = 'dist/failures.log'
+export const FAILURES_FILE = 'dist/failures.log'
 
 type Result = Extract<TestEvent, { type: 'test:pass' | 'test:fail' }>
 

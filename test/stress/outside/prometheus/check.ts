@@ -2,10 +2,9 @@ import assert from 'node:assert/strict'
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { createServer, type AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-
+import { freePorts } from '../../../../src/cli/dev/ports.ts'
 import { launchDev, type DevCluster } from '../../../support/dev-cluster.ts'
 import { within } from '../../../support/eventually.ts'
 import { alertRules, ALERTS_FILE, dashboardQueries } from '../../../base/observability/monitoring-files.ts'
@@ -71,7 +70,7 @@ async function withPrometheus(program: string, folder: string, cluster: DevClust
     scrape_configs: [{ job_name: 'synod', static_configs: [{ targets }] }],
   }
   writeFileSync(join(folder, 'prometheus.yaml'), JSON.stringify(config))
-  const address = `127.0.0.1:${await freePort()}`
+  const address = `127.0.0.1:${(await freePorts(1, '127.0.0.1', new Set()))[0]}`
   const flags = [
     '--config.file=prometheus.yaml',
     '--storage.tsdb.path=tsdb',
@@ -128,12 +127,4 @@ async function observe(cluster: DevCluster, query: (query: string) => Promise<Se
     for (const alert of ['SynodBrokerDown', 'SynodPeerUnreachable', 'SynodPartitionsUnderReplicated'])
       assert.ok(found.includes(alert), `${alert} is not among ${found.join()}.`)
   })
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer()
-  await once(server.listen(0, '127.0.0.1'), 'listening')
-  const { port } = server.address() as AddressInfo
-  await once(server.close(), 'close')
-  return port
 }
