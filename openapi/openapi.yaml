@@ -2779,6 +2779,13 @@ components:
           maximum: 8388608
           description: "The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB."
           format: int64
+        compression:
+          type: string
+          enum:
+            - producer
+            - gzip
+            - none
+          description: "`producer` stores the batches of Kafka’s producers as they were compressed. `gzip` also compresses other batches from 4 KiB on, and `none` decompresses all. A topic with a key index stores new records uncompressed."
         maxLagMs:
           type: integer
           minimum: 100
@@ -2853,6 +2860,7 @@ components:
         - tombstoneMs
         - onFull
         - recordBytesMax
+        - compression
         - maxLagMs
         - maxLagSlots
         - minInSync
@@ -3136,6 +3144,13 @@ components:
           maximum: 8388608
           description: "The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB."
           format: int64
+        compression:
+          type: string
+          enum:
+            - producer
+            - gzip
+            - none
+          description: "`producer` stores the batches of Kafka’s producers as they were compressed. `gzip` also compresses other batches from 4 KiB on, and `none` decompresses all. A topic with a key index stores new records uncompressed."
         maxLagMs:
           type: integer
           minimum: 100

@@ -162,7 +162,9 @@ describe('the house', () => {
         (path) =>
           ![
             // Its library is an optional package.
-            'src/api/kafka/records/batch-format.ts',
+            'src/api/kafka/records/batch-checksum.ts',
+            // Few clusters get batches with zstd.
+            'src/base/codec/kafka/zstd.ts',
             // Most brokers have no Kafka port.
             'src/broker/gateways.ts',
             // Only the commands that read a backup need the library for schemas.

@@ -72,7 +72,13 @@ export const TOPIC_SETTINGS = {
     default: MIB,
     min: 1,
     max: 8 * MIB,
-    doc: 'The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB.',
+    doc: 'The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB. Unless you lower it, a compressed Kafka batch may hold records of up to 8 MiB.',
+  },
+  compression: {
+    kind: 'word',
+    default: 'producer',
+    words: ['producer', 'gzip', 'none'],
+    doc: '`producer` stores the batches of Kafka’s producers as they were compressed. `gzip` also compresses other batches from 4 KiB on, and `none` decompresses all. A topic with a key index stores new records uncompressed.',
   },
   // The minimum is 100 ms, because a delay shorter than one heartbeat cannot be measured.
   maxLagMs: {

@@ -79,7 +79,7 @@ function report(subject: Subject, result: CaseResult): void {
   if (!result.isPassed)
     appendFileSync(
       FAILURES_FILE,
-      `✖ ${result.name} (clients, ${subject})\n${result.detail.split('\n').slice(-40).join('\n')}\n`,
+      `✖ ${result.name} (clients, ${subject})\n${outcome.split('\n').slice(-40).join('\n')}\n`,
     )
 }
 

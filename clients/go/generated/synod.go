@@ -1064,6 +1064,27 @@ func (e TopicConfigCleanup) Valid() bool {
 	}
 }
 
+// Defines values for TopicConfigCompression.
+const (
+	TopicConfigCompressionGzip     TopicConfigCompression = "gzip"
+	TopicConfigCompressionNone     TopicConfigCompression = "none"
+	TopicConfigCompressionProducer TopicConfigCompression = "producer"
+)
+
+// Valid indicates whether the value is a known member of the TopicConfigCompression enum.
+func (e TopicConfigCompression) Valid() bool {
+	switch e {
+	case TopicConfigCompressionGzip:
+		return true
+	case TopicConfigCompressionNone:
+		return true
+	case TopicConfigCompressionProducer:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for TopicConfigKeyPlacement.
 const (
 	TopicConfigKeyPlacementChecked TopicConfigKeyPlacement = "checked"
@@ -1136,6 +1157,27 @@ func (e TopicConfigChangeCleanup) Valid() bool {
 	case TopicConfigChangeCleanupDelete:
 		return true
 	case TopicConfigChangeCleanupNone:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for TopicConfigChangeCompression.
+const (
+	TopicConfigChangeCompressionGzip     TopicConfigChangeCompression = "gzip"
+	TopicConfigChangeCompressionNone     TopicConfigChangeCompression = "none"
+	TopicConfigChangeCompressionProducer TopicConfigChangeCompression = "producer"
+)
+
+// Valid indicates whether the value is a known member of the TopicConfigChangeCompression enum.
+func (e TopicConfigChangeCompression) Valid() bool {
+	switch e {
+	case TopicConfigChangeCompressionGzip:
+		return true
+	case TopicConfigChangeCompressionNone:
+		return true
+	case TopicConfigChangeCompressionProducer:
 		return true
 	default:
 		return false
@@ -4712,6 +4754,9 @@ type TopicConfig struct {
 	// CompactWithinMs The longest time that a record waits for compaction, after compactAfterMs. null: only when the partition has doubled.
 	CompactWithinMs *int64 `json:"compactWithinMs"`
 
+	// Compression `producer` stores the batches of Kafka’s producers as they were compressed. `gzip` also compresses other batches from 4 KiB on, and `none` decompresses all. A topic with a key index stores new records uncompressed.
+	Compression TopicConfigCompression `json:"compression"`
+
 	// DedupWindowCount How many idempotency keys a partition remembers. Cannot be changed once the topic exists.
 	DedupWindowCount int64 `json:"dedupWindowCount"`
 
@@ -4764,6 +4809,9 @@ type TopicConfig struct {
 // TopicConfigCleanup `delete` applies retention. `compact` keeps the latest record of each key, and `compact-delete` does both. With `none`, only an explicit trim removes records.
 type TopicConfigCleanup string
 
+// TopicConfigCompression `producer` stores the batches of Kafka’s producers as they were compressed. `gzip` also compresses other batches from 4 KiB on, and `none` decompresses all. A topic with a key index stores new records uncompressed.
+type TopicConfigCompression string
+
 // TopicConfigKeyPlacement With `free`, a compacted topic accepts any key in any partition, and so has no key index.
 type TopicConfigKeyPlacement string
 
@@ -4786,6 +4834,9 @@ type TopicConfigChange struct {
 
 	// CompactWithinMs The longest time that a record waits for compaction, after compactAfterMs. null: only when the partition has doubled.
 	CompactWithinMs *int64 `json:"compactWithinMs,omitempty"`
+
+	// Compression `producer` stores the batches of Kafka’s producers as they were compressed. `gzip` also compresses other batches from 4 KiB on, and `none` decompresses all. A topic with a key index stores new records uncompressed.
+	Compression *TopicConfigChangeCompression `json:"compression,omitempty"`
 
 	// DedupWindowCount How many idempotency keys a partition remembers. Cannot be changed once the topic exists.
 	DedupWindowCount *int64 `json:"dedupWindowCount,omitempty"`
@@ -4838,6 +4889,9 @@ type TopicConfigChange struct {
 
 // TopicConfigChangeCleanup `delete` applies retention. `compact` keeps the latest record of each key, and `compact-delete` does both. With `none`, only an explicit trim removes records.
 type TopicConfigChangeCleanup string
+
+// TopicConfigChangeCompression `producer` stores the batches of Kafka’s producers as they were compressed. `gzip` also compresses other batches from 4 KiB on, and `none` decompresses all. A topic with a key index stores new records uncompressed.
+type TopicConfigChangeCompression string
 
 // TopicConfigChangeKeyPlacement With `free`, a compacted topic accepts any key in any partition, and so has no key index.
 type TopicConfigChangeKeyPlacement string

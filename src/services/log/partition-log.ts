@@ -22,10 +22,11 @@ import { replicaDamaged, topicDeleted } from '../../replication/errors.ts'
 import type { Placements } from '../../replication/hosting/group-kind.ts'
 import type { Registry } from '../../replication/hosting/registry.ts'
 import { encodeBatch } from './records/record-batch.ts'
-import { encodeSpans } from './records/span-codec.ts'
+import { encodeSent } from './records/packing.ts'
 import { isDamagedHere } from '../../replication/replica/serve.ts'
 import type { Call } from '../../replication/routing/call.ts'
 import type { CallSource, Router } from '../../replication/routing/router.ts'
+import type { AppendCompressor } from './append-compressor.ts'
 import { recordUnavailable, type BatchSource, type ReadLimits } from './batches/batch-source.ts'
 import type { CommittedBatch } from './port/record.ts'
 import type { Erased, Erasure } from './compaction/round.ts'
@@ -50,6 +51,7 @@ export class PartitionLog implements Log {
   readonly #calls: ReturnType<typeof defineRecordCalls>
   readonly #batches: BatchSource
   readonly #scanner: Scanner
+  readonly #compressor: AppendCompressor
   readonly #remoteReads: SharedWaits
   readonly #produceTimeoutMs: number
 
@@ -64,8 +66,9 @@ export class PartitionLog implements Log {
     batches: BatchSource,
     disk: { readonly refusesWrites: boolean },
     produceTimeoutMs: number,
-    scanner: Scanner,
+    { scanner, compressor }: { scanner: Scanner; compressor: AppendCompressor },
   ) {
+    this.#compressor = compressor
     this.#scanner = scanner
     this.#registry = registry
     this.#router = router
@@ -92,10 +95,13 @@ export class PartitionLog implements Log {
     }: AppendRequest,
     callOf?: (batch: Buffer, timeoutMs: number) => readonly [Call<unknown, AppendReceipt>, unknown],
   ): Promise<AppendReceipt> {
-    const batch =
+    const { config } = topic
+    let batch =
       'fields' in records
-        ? encodeSpans({ appendedAtMs: 0, idempotency, expectedOffset, transaction }, records)
+        ? encodeSent({ appendedAtMs: 0, idempotency, expectedOffset, transaction }, records, config)
         : encodeBatch({ records, appendedAtMs: 0, idempotency, expectedOffset, transaction })
+    if (callOf === undefined && (config.compression === 'gzip' || this.#compressor.waiting.has(topic.id)))
+      batch = await this.#compressor.compress(batch, { topic, holder })
     const timeoutMs = this.#produceTimeoutMs
     const other = callOf?.(batch, timeoutMs)
     const call: Call<unknown, AppendReceipt> = other?.[0] ?? this.#calls.append
@@ -296,6 +302,7 @@ export class PartitionLog implements Log {
       isAnyReplica: false,
       isUncommitted,
       skipsAborted: request.skipsAborted,
+      kafkaCodecMax: request.kafkaCodecMax,
       ...scanFieldsOf(request),
     }
     return this.atLeader(topic, partition, this.#calls.read, call, waitMs + READ_TIMEOUT_MS, request)

@@ -15,6 +15,7 @@ import { OwnWritesLog } from './own-writes.ts'
 import { PartitionLog } from './partition-log.ts'
 import { recordsKind } from './replica/partition.ts'
 import type { Log, ReadRequest, ReadResult } from './port/log.ts'
+import { AppendCompressor } from './append-compressor.ts'
 import { BatchSource } from './batches/batch-source.ts'
 import type { ScanParts } from './scan/scan.ts'
 import { Scanner } from './scan/scanner.ts'
@@ -35,9 +36,9 @@ export function logService(node: Node<Placements>, { config, paceReads, fullDisk
   const { hosting, store, clock, time, traffic } = node
   const bytesMax = config.memory.batchCacheBytes
   const tools = { nowMs: () => clock.nowMs(), pace: paceReads }
-  const pace = paceReads && ((byteCount: number) => paceReads(byteCount, 'disk'))
-  const batches = new BatchSource({ store, bytesMax, nowMs: tools.nowMs, pace })
+  const batches = new BatchSource({ store, bytesMax, ...tools })
   const scanner = new Scanner(tools, INDEXED_OFFSETS)
+  const compressor = new AppendCompressor(paceReads)
   const indexer = new Indexer(node, { diskReads: batches.loads, pace: paceReads }, fullDisk)
   const logEvents = new EventEmitter<{ removed: [log: GroupId] }>()
   const records = recordsKind({
@@ -54,7 +55,7 @@ export function logService(node: Node<Placements>, { config, paceReads, fullDisk
   hosting.addKind({ ...records, name: SCHEDULES_TOPIC })
 
   return () => {
-    const log = new PartitionLog(node, batches, fullDisk, config.produceTimeoutMs, scanner)
+    const log = new PartitionLog(node, batches, fullDisk, config.produceTimeoutMs, { scanner, compressor })
     const ownWrites = new OwnWritesLog(log)
     const selected = new SelectedReads({ ...tools, timers: clock, log: ownWrites }, crc32(node.bootId))
     const keys = new KeyLog(node, log, fullDisk)
@@ -99,7 +100,7 @@ export function logService(node: Node<Placements>, { config, paceReads, fullDisk
         selected.stop()
         indexer.stop()
       },
-      pools: () => [batches.loads.pool, scanner.queue.pool],
+      pools: () => [batches.loads.pool, batches.openings.pool, scanner.queue.pool],
     } satisfies RunningService
   }
 }

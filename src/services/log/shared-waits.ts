@@ -64,7 +64,7 @@ export class SharedWaits {
 
   /** Waits for the shared read at this offset, starting it if needed. Undefined on a timeout or abort, or if it must be restarted. */
   async #join(group: GroupId, request: ReadRequest, waitMs: number): Promise<ReadResult | undefined> {
-    const key = `${group} ${request.fromOffset} ${request.isUncommitted === true}`
+    const key = `${group} ${request.fromOffset} ${request.isUncommitted === true} ${request.kafkaCodecMax}`
     const shared = this.#reads.get(key) ?? this.#start(key, request)
     shared.readerCount++
     try {

@@ -20,7 +20,8 @@ function open(cache: TailCache, indexedOffset = () => Infinity) {
   let tail = new Tail(indexedOffset)
   return {
     add: (batch: CommittedBatch) => cache.add(tail, batch),
-    from: (...read: Parameters<Tail['from']>) => tail.from(...read),
+    from: (offset: number, recordsMax: number, bytesMax: number) =>
+      tail.from(offset, { recordsMax, bytesMax }),
     find: (offset: number) => tail.find(offset),
     clear() {
       cache.clear(tail)
@@ -64,7 +65,7 @@ test('a read stops at its bounds of records and bytes, and gives one batch at le
   assert.deepEqual(offsets(view.from(5, 10, 10_000)), [0, 10])
   assert.deepEqual(offsets(view.from(0, 100, 250)), [0, 10])
   assert.deepEqual(offsets(view.from(0, 100, 1)), [0])
-  assert.deepEqual(offsets(takeUpTo([batchAt(0)], 0, 0, 0, 0)), [0])
+  assert.deepEqual(offsets(takeUpTo([batchAt(0)], 0, 0, { recordsMax: 0, bytesMax: 0 })), [0])
 })
 
 test('all partitions share one budget: the batch that was added first goes first', () => {

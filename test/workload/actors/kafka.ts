@@ -2,7 +2,7 @@ import type { SynodRecord } from 'synod-client'
 import { KAFKA_ERROR } from '../../../src/api/kafka/wire/errors.ts'
 import type { ApiName, Decoded, Request, Sparse } from '../../../src/api/kafka/wire/messages.ts'
 import { RETRIED, type KafkaLink } from '../../api/kafka/support/link.ts'
-import { recordBatch } from '../../api/kafka/support/record-batches.ts'
+import { GZIPPED, recordBatch } from '../../api/kafka/support/record-batches.ts'
 import { upTo } from '../../support/lists.ts'
 import type { Entry } from '../model.ts'
 import { Failure, LATE_MS_MAX, sleep, type Client, type Stage } from '../stage.ts'
@@ -209,9 +209,11 @@ class KafkaClient {
       })
     const seq = this.#seqs.get(`${name}/${index}`) ?? 0
     this.#seqs.set(`${name}/${index}`, seq + entries.length)
+    // Every other batch is compressed, and so is stored packed.
+    const packing = (seq + epoch) % 2 === 0 ? GZIPPED : { attributes: 0 }
     const records = recordBatch(
       entries.map((entry) => ({ key: entry.key, value: entry.id, timestamp: Date.now() })),
-      { producer: { id, epoch, seq }, attributes: TRANSACTIONAL },
+      { ...packing, producer: { id, epoch, seq }, attributes: TRANSACTIONAL | packing.attributes },
     )
     const request = { transactionalId, acks: -1, topicData: [{ name, partitionData: [{ index, records }] }] }
     const { responses } = await this.#request('Produce', VERSIONS[protocol].produce, request)

@@ -3459,6 +3459,11 @@ export interface components {
              */
             recordBytesMax: number;
             /**
+             * @description `producer` stores the batches of Kafka’s producers as they were compressed. `gzip` also compresses other batches from 4 KiB on, and `none` decompresses all. A topic with a key index stores new records uncompressed.
+             * @enum {string}
+             */
+            compression: "producer" | "gzip" | "none";
+            /**
              * Format: int64
              * @description MaxLag: the longest delay at which a replica still counts as in sync.
              */
@@ -3687,6 +3692,11 @@ export interface components {
              * @description The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB.
              */
             recordBytesMax?: number;
+            /**
+             * @description `producer` stores the batches of Kafka’s producers as they were compressed. `gzip` also compresses other batches from 4 KiB on, and `none` decompresses all. A topic with a key index stores new records uncompressed.
+             * @enum {string}
+             */
+            compression?: "producer" | "gzip" | "none";
             /**
              * Format: int64
              * @description MaxLag: the longest delay at which a replica still counts as in sync.

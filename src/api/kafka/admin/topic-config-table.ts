@@ -29,6 +29,12 @@ export const BATCH_PREFIX_BYTES = 12
 
 const int = (min: number) => integerConfig('int', min)
 const long = (min: number) => integerConfig('long', min)
+const MESSAGE_BYTES_MAX = TOPIC_SETTINGS.recordBytesMax.max + BATCH_PREFIX_BYTES
+const messageBytes: ConfigKind = {
+  ...int(0),
+  allowed: `a whole number from 0 to ${MESSAGE_BYTES_MAX}, because Synod stores no record above 8 MiB`,
+  accepts: (text) => int(0).accepts(text) && Number(text) <= MESSAGE_BYTES_MAX,
+}
 const flag = enumConfig('boolean', 'true', 'false')
 const ratio: ConfigKind = {
   type: 'double',
@@ -115,8 +121,15 @@ export const TOPIC_CONFIGS: ReadonlyMap<string, TopicConfigRow> = new Map(
         return count > majority(replicationFactor) ? count : null
       },
     },
+    'compression.type': {
+      kind: enumConfig('string', 'uncompressed', 'zstd', 'lz4', 'snappy', 'gzip', 'producer'),
+      field: 'compression',
+      read: ({ config }) => (config.compression === 'none' ? 'uncompressed' : config.compression),
+      // A broker can decompress every codec, but compresses only with gzip.
+      write: (value) => (value === 'producer' ? value : value === 'uncompressed' ? 'none' : 'gzip'),
+    },
     'max.message.bytes': {
-      kind: int(0),
+      kind: messageBytes,
       read: ({ config }) =>
         String(Math.max(config.recordBytesMax, TOPIC_SETTINGS.recordBytesMax.default) + BATCH_PREFIX_BYTES),
     },
@@ -127,10 +140,6 @@ export const TOPIC_CONFIGS: ReadonlyMap<string, TopicConfigRow> = new Map(
 
     'compression.gzip.level': ignored(int(-1), -1),
     'compression.lz4.level': ignored(int(1), 9),
-    'compression.type': ignored(
-      enumConfig('string', 'uncompressed', 'zstd', 'lz4', 'snappy', 'gzip', 'producer'),
-      'producer',
-    ),
     'compression.zstd.level': ignored(int(-131_072), 3),
     'errors.deadletterqueue.group.enable': ignored(flag, 'false'),
     'file.delete.delay.ms': ignored(long(0), 60_000),

@@ -1,15 +1,20 @@
-import { readU32 } from '../../../base/codec/bytes.ts'
-import { ABSENT, type RecordSpans } from '../../../services/log/port/record-spans.ts'
-import { BATCH_BYTES_MAX, RECORDS_PER_APPEND_MAX } from '../../../services/log/port/record.ts'
+import { readU32, writeU16, writeU32, writeU64 } from '../../../base/codec/bytes.ts'
+import {
+  BATCH_AT,
+  BATCH_ATTRIBUTE,
+  BATCH_MAGIC,
+  CODEC,
+  KafkaBatchError,
+} from '../../../base/codec/kafka/batch-format.ts'
+import { widenZstdWindow } from '../../../base/codec/kafka/zstd.ts'
+import { readKafkaRecords, type KafkaRecords } from '../../../services/log/port/kafka-records.ts'
+import type { RecordSpans } from '../../../services/log/port/record-spans.ts'
+import { RECORDS_PER_APPEND_MAX } from '../../../services/log/port/record.ts'
 import { KafkaError } from '../wire/errors.ts'
-import { BATCH_AT, BATCH_ATTRIBUTE, BATCH_MAGIC, batchChecksum } from './batch-format.ts'
-import { decompress } from './compression.ts'
+import { batchChecksum } from './batch-checksum.ts'
 
-/** Limits the record headers per batch, to bound memory: a header can take 2 bytes on the wire, but takes 32 once parsed. */
-const HEADERS_PER_BATCH_MAX = 1024 * 1024
-/** The highest timestamp that a producer may send. Up to it, the difference of any two timestamps stays exact when zigzag-encoded. */
-const SENT_TIMESTAMP_MAX = 2 ** 52 - 1
-const NO_TIMESTAMP = -1
+/** A smaller batch without compression is stored as Synod's records: it saves little, and could not share a slot with others. */
+const KEPT_BYTES_MIN = 4 * 1024
 
 /** The header of a batch that a producer has sent. */
 export interface SentBatch {
@@ -37,7 +42,11 @@ export function readBatchHeader(bytes: Buffer | null): SentBatch {
   const recordCount = bytes.readInt32BE(BATCH_AT.recordCount)
   if (recordCount < 1 || recordCount !== bytes.readInt32BE(BATCH_AT.lastOffsetDelta) + 1)
     throw invalid(`The offsets of the batch do not fit its count of ${recordCount} records.`)
-  if (recordCount > RECORDS_PER_APPEND_MAX) throw tooMany(RECORDS_PER_APPEND_MAX, 'records')
+  if (recordCount > RECORDS_PER_APPEND_MAX)
+    throw new KafkaError(
+      'MESSAGE_TOO_LARGE',
+      `The batch has more than ${RECORDS_PER_APPEND_MAX} records. Send smaller batches.`,
+    )
   const producer = producerOf(bytes)
   const isTransactional = (attributes & BATCH_ATTRIBUTE.transactional) !== 0
   if (isTransactional && producer === undefined) throw invalid('A transactional batch needs a producer id.')
@@ -54,107 +63,41 @@ function producerOf(bytes: Buffer): SentBatch['producer'] {
 }
 
 /**
- * Verifies the checksum, decompresses the records and locates their fields. Call `loadCodec` first. Errors: CORRUPT_MESSAGE,
- * INVALID_RECORD, INVALID_TIMESTAMP, MESSAGE_TOO_LARGE, UNSUPPORTED_COMPRESSION_TYPE.
+ * Verifies the checksum, decompresses the records and locates their fields. If consumers can get the batch as it is, its header is
+ * rewritten for them in place. Call `loadCodec` first. Errors: CORRUPT_MESSAGE, and those of `KafkaBatchError`.
  */
-export function readBatchRecords({ bytes, codec, recordCount }: SentBatch): RecordSpans {
+export function readBatchRecords(sent: SentBatch, usesAppendTime = false): RecordSpans {
+  const { bytes, codec } = sent
   if (batchChecksum(bytes) !== readU32(bytes, BATCH_AT.checksum))
     throw new KafkaError('CORRUPT_MESSAGE', 'The checksum of the batch is wrong.')
-  const parser = new RecordParser(
-    decompress(codec, bytes.subarray(BATCH_AT.records), BATCH_BYTES_MAX),
-    readInt64(bytes, BATCH_AT.baseTimestamp),
-  )
-  for (let index = 0; index < recordCount; index++) parser.record()
-  return parser.finish()
+  const { spans, isPortable } = recordsOf(bytes)
+  const isKept = isPortable && (codec !== CODEC.none || bytes.length >= KEPT_BYTES_MIN)
+  if (isKept) prepareForConsumers(sent, spans, usesAppendTime)
+  if (usesAppendTime) spans.timestamps.fill(NaN)
+  return isKept ? { ...spans, kafkaBatch: bytes } : spans
 }
 
-class RecordParser {
-  readonly #bytes: Buffer
-  readonly #baseTimestampMs: number
-  readonly #timestamps: number[] = []
-  readonly #fields: number[] = []
-  #at = 0
-  /** The end position of the current record. */
-  #end = 0
-  #headerCount = 0
-
-  constructor(bytes: Buffer, baseTimestampMs: number) {
-    this.#bytes = bytes
-    this.#baseTimestampMs = baseTimestampMs
-  }
-
-  record(): void {
-    this.#end = this.#bytes.length
-    const length = this.#length(0)
-    this.#end = this.#at + length
-    // Skip the record's attributes byte, which Kafka does not use yet.
-    this.#at++
-    this.#timestamps.push(checkedTimestamp(this.#baseTimestampMs + this.#varint()))
-    // Skip the offset delta, because the log assigns offsets itself.
-    this.#varint()
-    this.#field(ABSENT)
-    this.#field(ABSENT)
-    const headerCount = this.#length(0)
-    if ((this.#headerCount += headerCount) > HEADERS_PER_BATCH_MAX)
-      throw tooMany(HEADERS_PER_BATCH_MAX, 'headers')
-    this.#fields.push(headerCount)
-    for (let index = 0; index < headerCount; index++) {
-      this.#field(0)
-      this.#field(ABSENT)
-    }
-    if (this.#at !== this.#end) throw lyingLength()
-  }
-
-  finish(): RecordSpans {
-    if (this.#at !== this.#bytes.length) throw lyingLength()
-    return { bytes: this.#bytes, timestamps: this.#timestamps, fields: this.#fields }
-  }
-
-  #field(lengthMin: number): void {
-    const length = this.#length(lengthMin)
-    this.#fields.push(this.#at, length)
-    if (length > 0) this.#at += length
-  }
-
-  /** Reads a varint length or count. Throws if it is below `min`, or exceeds the bytes left in the record. */
-  #length(min: number): number {
-    const length = this.#varint()
-    if (length < min || length > this.#end - this.#at) throw lyingLength()
-    return length | 0
-  }
-
-  /** Reads a zigzag varint of up to 64 bits. Values beyond 2^53 are rounded, but validation rejects them anyway. */
-  #varint(): number {
-    let value = 0
-    for (let scale = 1; scale <= 2 ** 63 && this.#at < this.#end; scale *= 128) {
-      const byte = this.#bytes[this.#at++]!
-      if (byte < 128 && scale === 1) return (byte >> 1) ^ -(byte & 1)
-      value += (byte & 127) * scale
-      if (byte < 128) return value & 1 ? -(value + 1) / 2 : value / 2
-    }
-    throw lyingLength()
+function recordsOf(batch: Buffer): KafkaRecords {
+  try {
+    return readKafkaRecords(batch)
+  } catch (error) {
+    throw error instanceof KafkaBatchError ? new KafkaError(error.code, error.message) : error
   }
 }
 
-function checkedTimestamp(timestampMs: number): number {
-  if (timestampMs >= 0 && timestampMs <= SENT_TIMESTAMP_MAX) return timestampMs
-  if (timestampMs === NO_TIMESTAMP) return NaN
-  throw new KafkaError('INVALID_TIMESTAMP', `The timestamp ${timestampMs} is not in milliseconds since 1970.`)
+/** Removes the producer, because the log deals with retries and transactions. It computes the highest timestamp, which sarama omits. */
+function prepareForConsumers({ bytes, codec }: SentBatch, spans: RecordSpans, usesAppendTime: boolean): void {
+  let highestMs = 0
+  for (const timestampMs of spans.timestamps) if (timestampMs > highestMs) highestMs = timestampMs
+  writeU16(bytes, codec | (usesAppendTime ? BATCH_ATTRIBUTE.appendTime : 0), BATCH_AT.attributes)
+  writeU64(bytes, highestMs, BATCH_AT.maxTimestamp)
+  bytes.fill(0xff, BATCH_AT.producerId, BATCH_AT.recordCount)
+  if (codec === CODEC.zstd) widenZstdWindow(bytes.subarray(BATCH_AT.records), spans.bytes.length)
+  writeU32(bytes, batchChecksum(bytes), BATCH_AT.checksum)
 }
 
 function readInt64(bytes: Buffer, at: number): number {
   return bytes.readInt32BE(at) * 2 ** 32 + readU32(bytes, at + 4)
-}
-
-function lyingLength(): KafkaError {
-  return invalid('The lengths and counts in the batch do not fit its records.')
-}
-
-function tooMany(countMax: number, what: string): KafkaError {
-  return new KafkaError(
-    'MESSAGE_TOO_LARGE',
-    `The batch has more than ${countMax} ${what}. Send smaller batches.`,
-  )
 }
 
 function invalid(detail: string): KafkaError {

@@ -1,8 +1,9 @@
 import { copyBytes, writeU16, writeU32, writeU64 } from '../../../base/codec/bytes.ts'
+import { BATCH_AT, BATCH_ATTRIBUTE, BATCH_MAGIC } from '../../../base/codec/kafka/batch-format.ts'
 import { nextSpan, SPAN, type RecordSpans } from '../../../services/log/port/record-spans.ts'
 import type { CommittedBatch } from '../../../services/log/port/record.ts'
 import { ENCODING_BUDGET } from '../../service/read/encoding-budget.ts'
-import { BATCH_AT, BATCH_ATTRIBUTE, BATCH_MAGIC, batchChecksum } from './batch-format.ts'
+import { batchChecksum } from './batch-checksum.ts'
 
 const OFFSET_DELTA_MAX = 2 ** 31 - 1
 /** The memory of the objects around a cached encoding. */
@@ -13,20 +14,34 @@ const COMMIT_RECORD = Buffer.from([32, 0, 0, 0, 8, 0, 0, 0, 1, 12, 0, 0, 0, 0, 0
 /** Caches each stored batch in Kafka's format. Readers at the end of the log hold the same batch object, so they share these bytes. */
 const encodings = new WeakMap<CommittedBatch, { parts: readonly Buffer[] | undefined }>()
 
-/** The records from `fromOffset` up to `untilOffset`, as uncompressed Kafka batches. They are shared: do not modify them. */
+/** The records from `fromOffset` up to `untilOffset`, as Kafka batches. A packed batch is returned whole. Do not modify the result. */
 export function kafkaBatches(
   batch: CommittedBatch,
   fromOffset = 0,
   untilOffset = Infinity,
 ): readonly Buffer[] {
+  const sent = batch.packing?.kafkaBatch
+  if (sent !== undefined && (sent.readUInt16BE(BATCH_AT.attributes) & BATCH_ATTRIBUTE.appendTime) === 0)
+    return [
+      placed(Buffer.allocUnsafe(BATCH_AT.magic), batch.baseOffset, sent.length),
+      sent.subarray(BATCH_AT.magic),
+    ]
   const first = batch.indexAt(fromOffset)
   const end = batch.indexAt(untilOffset)
-  if (first > 0 || end < batch.recordCount) return encode(batch, first, end)
+  if (sent === undefined && (first > 0 || end < batch.recordCount)) return encode(batch, first, end)
   const known = encodings.get(batch)?.parts
   if (known !== undefined) return known
-  const parts = encode(batch, first, end)
+  const parts = sent === undefined ? encode(batch, first, end) : [withAppendTime(sent, batch)]
   encodings.set(batch, cached(parts))
   return parts
+}
+
+/** A copy of a producer's batch with the time of its append, which only the leader has known. */
+function withAppendTime(sent: Buffer, { baseOffset, appendedAtMs }: CommittedBatch): Buffer {
+  const bytes = placed(Buffer.from(sent), baseOffset, sent.length)
+  writeU64(bytes, appendedAtMs, BATCH_AT.maxTimestamp)
+  writeU32(bytes, batchChecksum(bytes), BATCH_AT.checksum)
+  return bytes
 }
 
 function cached(parts: readonly Buffer[]): { parts: readonly Buffer[] | undefined } {
@@ -160,11 +175,17 @@ interface BatchHead {
   readonly maxTimestampMs: number
 }
 
+/** Writes the first fields of a batch of `byteCount` bytes, which its checksum does not cover. */
+function placed(bytes: Buffer, baseOffset: number, byteCount: number): Buffer {
+  writeU64(bytes, baseOffset, BATCH_AT.baseOffset)
+  writeU32(bytes, byteCount - BATCH_AT.leaderEpoch, BATCH_AT.length)
+  writeU32(bytes, 0, BATCH_AT.leaderEpoch)
+  return bytes
+}
+
 /** Writes the header in front of the records. It names no producer, because the log has dealt with retries and transactions. */
 function sealed(bytes: Buffer, head: BatchHead): Buffer {
-  writeU64(bytes, head.baseOffset, BATCH_AT.baseOffset)
-  writeU32(bytes, bytes.length - BATCH_AT.leaderEpoch, BATCH_AT.length)
-  writeU32(bytes, 0, BATCH_AT.leaderEpoch)
+  placed(bytes, head.baseOffset, bytes.length)
   bytes[BATCH_AT.magic] = BATCH_MAGIC
   writeU16(bytes, head.attributes, BATCH_AT.attributes)
   writeU32(bytes, head.lastOffset - head.baseOffset, BATCH_AT.lastOffsetDelta)

@@ -1,3 +1,4 @@
+import { CODEC } from '../../../base/codec/kafka/batch-format.ts'
 import { PollReader, type PollResult } from '../../service/read/poll-reader.ts'
 import { kafkaApi, type KafkaCall } from '../handler.ts'
 import { KAFKA_ERROR, type KafkaFailure } from '../wire/errors.ts'
@@ -5,6 +6,7 @@ import { gapFiller, kafkaBatches } from './batch-writer.ts'
 import { findPartitions } from './named-partitions.ts'
 
 const FETCH_IDS_FROM = 13
+const ZSTD_FROM = 10
 /** The isolation level that is the default of most clients. */
 export const READ_UNCOMMITTED = 0
 
@@ -37,6 +39,7 @@ export const fetchRecords = kafkaApi('Fetch', {
       waitMs: partitions.length < all.length || all.length === 0 ? 0 : request.maxWaitMs,
       isUncommitted,
       left: call.signal,
+      kafkaCodecMax: version >= ZSTD_FROM ? CODEC.zstd : CODEC.lz4,
       encode: kafkaBatches,
     })
     let position = 0

@@ -1,3 +1,4 @@
+import { loadCodec } from '../../../base/codec/kafka/compression.ts'
 import { hasCode, SynodError } from '../../../base/errors.ts'
 import type { Topic } from '../../../base/topic.ts'
 import { BATCH_BYTES_MAX, kafkaIdempotency } from '../../../services/log/port/record.ts'
@@ -9,7 +10,6 @@ import { KafkaError } from '../wire/errors.ts'
 import type { Request, Response } from '../wire/messages.ts'
 import { BatchOutcomes, type PartitionOutcome, type StartedBatch } from './batch-outcomes.ts'
 import { readBatchHeader, readBatchRecords } from './batch-reader.ts'
-import { loadCodec } from './compression.ts'
 import { findPartitions, partitionTurn } from './named-partitions.ts'
 
 const TOPIC_IDS_FROM = 13
@@ -91,11 +91,7 @@ async function start(
   const transaction = sent.isTransactional ? await transactions!.of(producer!) : undefined
   if (transaction !== undefined && 'errorCode' in transaction) return { outcome: transaction }
   await loadCodec(codec)
-  const unpack = () => {
-    const records = readBatchRecords(sent)
-    if (usesAppendTime) records.timestamps.fill(NaN)
-    return records
-  }
+  const unpack = () => readBatchRecords(sent, usesAppendTime)
   const batch = await admit({ topic, partition, byteCount, isCompressed: codec !== 0, refusal, unpack })
   const idempotency = producer && kafkaIdempotency(producer.id, producer.epoch, producer.seq)
   const outcome = batch

@@ -1,6 +1,6 @@
 import { hasCode, rejectInternalTopic, SynodError } from '../../../base/errors.ts'
 import { SerialQueue } from '../../../base/time/serial-queue.ts'
-import { isCompacted } from '../../../base/topic-settings.ts'
+import { isCompacted, TOPIC_SETTINGS } from '../../../base/topic-settings.ts'
 import type { Topic } from '../../../base/topic.ts'
 import type { AppendReceipt, AppendRequest } from '../../../services/log/port/log.ts'
 import {
@@ -27,7 +27,7 @@ const RECORD_OVERHEAD_BYTES = 16
 const NUMBER_BYTES = 8
 
 /** A batch for one partition, in the format of a protocol. */
-export interface PackedBatch {
+export interface SentRecords {
   readonly topic: Topic
   readonly partition: number
   /** The size of the batch as the client sent it. */
@@ -45,7 +45,7 @@ export interface AdmittedBatch {
   readonly end: () => void
 }
 
-export type AdmitBatch = (batch: PackedBatch) => Promise<AdmittedBatch>
+export type AdmitBatch = (batch: SentRecords) => Promise<AdmittedBatch>
 
 /** The state that the batches of one request share. */
 interface BatchRequest {
@@ -74,7 +74,7 @@ export class BatchProducer {
   }
 
   /** Authorizes and unpacks a batch, and waits for space in the write queue. Errors include 'overloaded' and 'partition-not-found'. */
-  async #admit(request: BatchRequest, batch: PackedBatch): Promise<AdmittedBatch> {
+  async #admit(request: BatchRequest, batch: SentRecords): Promise<AdmittedBatch> {
     const { caller } = request
     const { topic, partition } = batch
     const { timers } = caller.options
@@ -87,7 +87,7 @@ export class BatchProducer {
     let byteCount = batch.byteCount
     const attempt = async (): Promise<AdmittedBatch> => {
       const records = await unpackInTurn(request, batch, byteCount)
-      const refusal = batch.refusal ?? refusalOf(topic, records)
+      const refusal = batch.refusal ?? refusalOf(batch, records)
       byteCount = memoryOf(records)
       const leave = caller.service.admission.enter(caller.meter.writer, byteCount)
       this.#storingBytes += byteCount
@@ -133,7 +133,7 @@ function memoryOf({ bytes, timestamps, fields }: RecordSpans): number {
  */
 async function unpackInTurn(
   request: BatchRequest,
-  batch: PackedBatch,
+  batch: SentRecords,
   queuedBytes: number,
 ): Promise<RecordSpans> {
   const { service, meter, account } = request.caller
@@ -162,8 +162,13 @@ async function unpackInTurn(
 }
 
 /** Checks the records against the topic's settings. Returns 'record-too-large', or 'key-required' with the offenders' `indexes`. */
-function refusalOf(topic: Topic, { bytes, fields }: RecordSpans): SynodError | undefined {
-  const bytesMax = topic.config.recordBytesMax
+function refusalOf(
+  { topic, isCompressed }: SentRecords,
+  { bytes, fields }: RecordSpans,
+): SynodError | undefined {
+  // Kafka limits only the compressed size, and connectors rely on that. A limit below the default is a safeguard, and holds for all.
+  const { default: usual, max } = TOPIC_SETTINGS.recordBytesMax
+  const bytesMax = isCompressed && topic.config.recordBytesMax >= usual ? max : topic.config.recordBytesMax
   const needsKeys = isCompacted(topic.config)
   if (bytes.length <= bytesMax && !needsKeys) return undefined
   const indexes: number[] = []

@@ -39,6 +39,8 @@ export interface PollRequest {
   readonly isUncommitted: boolean
   /** Aborts when the client has gone, which ends the wait for records. */
   readonly left: AbortSignal
+  /** See `ReadBounds`. */
+  readonly kafkaCodecMax: number
   /** Encodes the batch's records from `fromOffset` on, in the protocol's format. */
   encode(batch: CommittedBatch, fromOffset: number): readonly Uint8Array[]
 }
@@ -217,6 +219,7 @@ export class PollReader {
       waitMs: 0,
       signal: undefined,
       isUncommitted: poll.isUncommitted,
+      kafkaCodecMax: poll.kafkaCodecMax,
       // `isFollowing` skips the check that a read includes all records that this broker has acknowledged. The leader has them anyway, and
       // while an open transaction holds records back, the check would have to confirm its leadership on every poll.
       isFollowing: mayWait(poll) && log.leaderOf(topic, partition) === ports.cluster.broker,
@@ -252,11 +255,15 @@ export class PollReader {
     this.#hasNews = true
   }
 
-  #watch({ caller, isUncommitted }: Poll, { wanted, nextOffset }: PollResult, position: Position): void {
+  #watch(
+    { caller, isUncommitted, kafkaCodecMax }: Poll,
+    { wanted, nextOffset }: PollResult,
+    position: Position,
+  ): void {
     caller.checkConnected()
     const { topic, partition } = wanted
     const { signal } = (position.watch = new AbortController())
-    const wait = { ...ONE_BATCH, waitMs: WATCH_MS, signal, isFollowing: true, isUncommitted }
+    const wait = { ...ONE_BATCH, waitMs: WATCH_MS, signal, isFollowing: true, isUncommitted, kafkaCodecMax }
     const end = (error?: unknown): void => {
       position.watch = undefined
       position.error = error

@@ -10,22 +10,22 @@ import { committedBatch } from '../records/committed-batch.ts'
 import { isOversized, splitBatch } from '../records/batch-parts.ts'
 import { isCompactionStep, restoredSegmentOf } from '../records/compaction-steps.ts'
 import { batchesOfSegment } from '../records/segments.ts'
-import { takeUpTo } from './offsets.ts'
+import { takeUpTo, type SizeLimits } from './offsets.ts'
+import { OpenedBatches, type ReadPace } from './opened-batches.ts'
 import { PageCache } from './page-cache.ts'
 import { Tail, TailCache } from './tail-cache.ts'
 
 /** The limits of a read. It returns whole batches, and at least one. */
-export type ReadLimits = Pick<ReadBounds, 'recordsMax' | 'bytesMax' | 'holder'> & {
-  readonly signal?: AbortSignal | undefined
-}
-
-/** Throttles disk loads to keep the event loop responsive. Takes the bytes just loaded; returns a promise if the next must wait. */
-export type LoadPace = (byteCount: number) => Promise<void> | undefined
+export type ReadLimits = SizeLimits &
+  Pick<ReadBounds, 'holder'> & {
+    readonly signal?: AbortSignal | undefined
+  }
 
 /** The fraction of cache memory reserved for the newest batches, so that readers of old records cannot evict them. */
 const TAIL_PART = 1 / 4
 /** The size of one read-ahead. A seek costs about as much as reading this many bytes. */
 export const AHEAD: ReadLimits = { recordsMax: 10_000, bytesMax: 1024 * 1024 }
+const NO_LIMITS: SizeLimits = { recordsMax: Infinity, bytesMax: Infinity }
 /** The limit of batch locations that one load reads from the index. */
 const LOCATIONS_COUNT_MAX = 512
 
@@ -46,7 +46,7 @@ interface SourceOptions {
   readonly store: Pick<LogStore, 'indexedOffset' | 'readLocations' | 'readEntries'>
   readonly bytesMax: number
   readonly nowMs: () => number
-  readonly pace?: LoadPace | undefined
+  readonly pace?: ReadPace | undefined
 }
 
 /** Where all reads at a broker get their batches (DESIGN.md#batches). It holds them in memory within one budget. */
@@ -61,6 +61,13 @@ export class BatchSource {
     capacity: 50_000,
     runningMax: 4,
   })
+  /** Limits the reads that open packed batches at once, and so the opened records that count against no caller's quota yet. */
+  readonly openings = new WorkQueue({
+    name: 'batch-openings',
+    unit: 'places for reads that wait to decompress records',
+    capacity: 50_000,
+    runningMax: 4,
+  })
   readonly #shared: SharedParts
   readonly #fetching = new Map<GroupId, Promise<unknown>>()
 
@@ -68,7 +75,16 @@ export class BatchSource {
     const tails = new TailCache(bytesMax * TAIL_PART)
     const pages = new PageCache(bytesMax * (1 - TAIL_PART), nowMs)
     const unread = new TailCache(0)
-    this.#shared = { store, pace, tails, unread, pages, loads: this.loads, replicas: new Map() }
+    this.#shared = {
+      store,
+      pace,
+      tails,
+      unread,
+      pages,
+      loads: this.loads,
+      openings: this.openings,
+      replicas: new Map(),
+    }
   }
 
   get bytes(): number {
@@ -126,11 +142,13 @@ interface SharedParts extends Pick<SourceOptions, 'store' | 'pace'> {
   readonly unread: TailCache
   readonly pages: PageCache
   readonly loads: WorkQueue
+  readonly openings: WorkQueue
   readonly replicas: Map<GroupId, ReplicaBatches>
 }
 
 /** The committed batches of one replica. Each of them is in the tail cache, or the index can find it, or both. */
 export class ReplicaBatches {
+  readonly opened: OpenedBatches
   readonly #owner: BatchOwner
   readonly #shared: SharedParts
   /** The cache key for batches from this replica's disk. It never serves remote ones, which may predate an unsafe recovery. */
@@ -143,6 +161,7 @@ export class ReplicaBatches {
   constructor(owner: BatchOwner, shared: SharedParts) {
     this.#owner = owner
     this.#shared = shared
+    this.opened = new OpenedBatches(shared, () => this.#ownHolder())
     this.#tail = this.#newTail()
     this.#cache = shared.unread
     shared.replicas.set(owner.group, this)
@@ -163,7 +182,7 @@ export class ReplicaBatches {
   expectReads(): void {
     const { tails, unread } = this.#shared
     if (this.#cache === tails) return
-    const held = this.#tail.from(this.#tail.oldest?.baseOffset ?? 0, Infinity, Infinity) ?? []
+    const held = this.#tail.from(this.#tail.oldest?.baseOffset ?? 0, NO_LIMITS) ?? []
     unread.clear(this.#tail)
     this.#tail = this.#newTail()
     this.#cache = tails
@@ -181,6 +200,7 @@ export class ReplicaBatches {
     this.#cache.clear(this.#tail)
     this.#shared.pages.clear(this.#pageOwner)
     this.#shared.pages.clear(this.#survivorOwner)
+    this.opened.clear()
     this.#tail = this.#newTail()
   }
 
@@ -194,7 +214,8 @@ export class ReplicaBatches {
   cached(offset: number): CommittedBatch | undefined {
     if (offset < this.#owner.appendedFrom) return undefined
     const batch = this.#tail.find(offset) ?? this.#shared.pages.find(this.#pageOwner, offset)
-    return batch !== undefined && this.#owner.isShown(batch) ? batch : undefined
+    if (batch === undefined || !this.#owner.isShown(batch)) return undefined
+    return batch.packing === undefined ? batch : this.opened.partAt(batch, offset)
   }
 
   /** Reads from the batch that holds a committed offset. A read whose caller leaves while it waits returns nothing. */
@@ -205,18 +226,17 @@ export class ReplicaBatches {
   /** Returns cached batches, starting with the one that holds `offset`, or undefined if they must be loaded from disk. */
   inMemory(offset: number, limits: ReadLimits): Batches | undefined {
     if (offset < this.#owner.appendedFrom) return undefined
-    const { recordsMax, bytesMax } = limits
-    const newest = this.#tail.from(offset, recordsMax, bytesMax)
+    const newest = this.#tail.from(offset, limits)
     if (newest !== undefined) return newest
-    const older = this.#shared.pages.from(this.#pageOwner, offset, recordsMax, bytesMax)
+    const older = this.#shared.pages.from(this.#pageOwner, offset, limits)
     return older && this.#continuedInTail(older, offset, limits)
   }
 
   /** Extends a read with batches from the tail cache. Otherwise it would stop at the end of the index, before the newest records. */
-  #continuedInTail(older: Batches, offset: number, { recordsMax, bytesMax }: ReadLimits): Batches {
+  #continuedInTail(older: Batches, offset: number, limits: ReadLimits): Batches {
     const last = older.at(-1)
-    const newer = last && this.#tail.from(last.endOffset, recordsMax, bytesMax)
-    return newer === undefined ? older : takeUpTo([...older, ...newer], 0, offset, recordsMax, bytesMax)
+    const newer = last && this.#tail.from(last.endOffset, limits)
+    return newer === undefined ? older : takeUpTo([...older, ...newer], 0, offset, limits)
   }
 
   /** Returns a compacted batch from the cache, or else calls `load`. A cached one from another slot is from another round, so a miss. */
@@ -260,8 +280,7 @@ export class ReplicaBatches {
   #tailLocations(offset: number): readonly BatchLocation[] {
     const indexed = this.#shared.store.indexedOffset(this.#owner.group)
     const locations: BatchLocation[] = []
-    const unindexed =
-      this.#tail.from(Math.max(indexed, this.#tail.oldest?.baseOffset ?? 0), Infinity, Infinity) ?? []
+    const unindexed = this.#tail.from(Math.max(indexed, this.#tail.oldest?.baseOffset ?? 0), NO_LIMITS) ?? []
     for (const batch of unindexed) {
       const { slot: at, baseOffset } = batch
       const recordCount = batch.endOffset - baseOffset
@@ -298,10 +317,14 @@ export class ReplicaBatches {
       if (signal?.aborted !== wasAborted) return []
       const isAhead = pages.mayReadAhead(this.#pageOwner, offset, AHEAD.bytesMax)
       const batches = await this.#load(offset, isAhead ? AHEAD : limits)
-      const taken = takeUpTo(batches, 0, offset, limits.recordsMax, limits.bytesMax)
+      const taken = takeUpTo(batches, 0, offset, limits)
       pages.add(this.#pageOwner, batches, taken.at(-1))
       // Pace the loads while others are pending. Otherwise they would lengthen every iteration of the event loop.
-      if (loads.pool.used > 0) await pace?.(batches.reduce((sum, { byteLength }) => sum + byteLength, 0))
+      if (loads.pool.used > 0)
+        await pace?.(
+          batches.reduce((sum, { byteLength }) => sum + byteLength, 0),
+          'disk',
+        )
       return this.#continuedInTail(taken, offset, limits)
     })
   }

@@ -1,6 +1,7 @@
 // Finds batches by offset.
 import { invariant } from '../../../base/invariant.ts'
-import type { CommittedBatch } from '../port/record.ts'
+import type { ReadBounds } from '../port/log.ts'
+import type { CommittedBatch, Packing } from '../port/record.ts'
 
 /** The memory of a batch in addition to its body. Without it, tiny batches would exceed a budget many times over. */
 export const BATCH_OVERHEAD_BYTES = 256
@@ -27,22 +28,30 @@ export function batchIndex(batches: Batches, first: number, offset: number): num
   return -1
 }
 
+/** How much a read takes. A batch that its reader must open counts with its opened size. */
+export type SizeLimits = Pick<ReadBounds, 'recordsMax' | 'bytesMax' | 'kafkaCodecMax'>
+
+/** Whether the reader can take a whole batch with this packing as it is stored. */
+export function takesPacked({ kafkaCodecMax = -1 }: SizeLimits, { kafkaBatch, codec }: Packing): boolean {
+  return kafkaBatch !== undefined && codec <= kafkaCodecMax
+}
+
 /** Takes at least one batch from index `first`, up to the limits. Records are counted from `offset`. */
 export function takeUpTo(
   batches: Batches,
   first: number,
   offset: number,
-  recordsMax: number,
-  bytesMax: number,
+  limits: SizeLimits,
 ): readonly CommittedBatch[] {
+  const { recordsMax, bytesMax } = limits
   const taken: CommittedBatch[] = []
   let bytes = 0
   for (let index = first; index < batches.length; index++) {
     const batch = batches[index]
     invariant(batch !== undefined, 'The cached batches have no gaps.')
-    if (taken.length > 0 && (batch.baseOffset - offset >= recordsMax || bytes + batch.byteLength > bytesMax))
-      break
-    bytes += batch.byteLength
+    const { packing } = batch
+    bytes += packing === undefined || takesPacked(limits, packing) ? batch.byteLength : packing.openedBytes
+    if (taken.length > 0 && (batch.baseOffset - offset >= recordsMax || bytes > bytesMax)) break
     taken.push(batch)
   }
   return taken

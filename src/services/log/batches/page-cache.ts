@@ -1,6 +1,6 @@
 import type { GroupId } from '../../../base/ids.ts'
 import type { CommittedBatch } from '../port/record.ts'
-import { batchIndex, heldBytesOf, takeUpTo } from './offsets.ts'
+import { batchIndex, heldBytesOf, takeUpTo, type SizeLimits } from './offsets.ts'
 
 /** The most pages in the cache. This bounds the time of a lookup, and the number of network buffers that small pages keep alive. */
 export const PAGES_MAX = 256
@@ -57,15 +57,10 @@ export class PageCache {
   }
 
   /** Batches from the one that holds `offset`. Undefined on a miss. */
-  from(
-    owner: PageOwner,
-    offset: number,
-    recordsMax: number,
-    bytesMax: number,
-  ): readonly CommittedBatch[] | undefined {
+  from(owner: PageOwner, offset: number, limits: SizeLimits): readonly CommittedBatch[] | undefined {
     const page = this.#pageAt(owner, offset)
     if (page === undefined) return undefined
-    const taken = takeUpTo(page.batches, batchIndex(page.batches, 0, offset), offset, recordsMax, bytesMax)
+    const taken = takeUpTo(page.batches, batchIndex(page.batches, 0, offset), offset, limits)
     // Report a miss if this read reaches the last batch of a cached page that was already read to its end. That page may have been loaded
     // for a smaller read, so the disk may return more batches.
     if (taken.at(-1) === page.batches.at(-1) && this.#finished.has(page)) return undefined

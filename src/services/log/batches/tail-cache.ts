@@ -1,5 +1,5 @@
 import type { CommittedBatch } from '../port/record.ts'
-import { batchIndex, heldBytesOf, takeUpTo } from './offsets.ts'
+import { batchIndex, heldBytesOf, takeUpTo, type SizeLimits } from './offsets.ts'
 
 /** Bodies below this size are copied into shared slabs, which are freed in the order in which they were filled. */
 const SMALL_BYTES_MAX = 4 * 1024
@@ -27,9 +27,9 @@ export class Tail {
   }
 
   /** Batches from the one that holds `offset`. Undefined on a miss. */
-  from(offset: number, recordsMax: number, bytesMax: number): readonly CommittedBatch[] | undefined {
+  from(offset: number, limits: SizeLimits): readonly CommittedBatch[] | undefined {
     const first = batchIndex(this.#batches, this.#head, offset)
-    return first < 0 ? undefined : takeUpTo(this.#batches, first, offset, recordsMax, bytesMax)
+    return first < 0 ? undefined : takeUpTo(this.#batches, first, offset, limits)
   }
 
   find(offset: number): CommittedBatch | undefined {

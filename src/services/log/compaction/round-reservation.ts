@@ -10,9 +10,12 @@ import type { AnyReplica } from '../../../replication/hosting/group-kind.ts'
 /** While a round waits for disk space, reading the log to measure it takes at most this share of the time. */
 const MEASURING_SHARE = 1 / 20
 
+/** What a round reserves at a time once it has outgrown its estimate. Its gzip can compress worse than the producer's codec did. */
+const EXTRA_BYTES = 16 * 1024 * 1024
+
 /** What a round has yet to copy. */
 export interface CopySize {
-  /** An upper bound of the bytes to copy, which is known without reading the log. */
+  /** An upper bound of the bytes to copy, unless they are compressed. It is known without reading the log. */
   readonly bytesMax: number
   /** The size of the entries that the round will free. */
   readonly logBytes: number
@@ -62,6 +65,7 @@ export class RoundReservation {
 
   /** Renews the disk reservation when that is due. Call it after each step of a round, with the bytes that the step has copied. */
   async renew(copiedBytes: number): Promise<void> {
+    if (copiedBytes > this.#leftBytes) return this.#claim({ bytes: EXTRA_BYTES, stage: 'begun' })
     this.#leftBytes = Math.max(1, this.#leftBytes - copiedBytes)
     if (this.#clock.nowMs() >= this.#renewAtMs) await this.#claim({ bytes: this.#leftBytes, stage: 'begun' })
   }

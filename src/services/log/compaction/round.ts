@@ -8,13 +8,13 @@ import { ENTRY_KIND } from '../../../consensus/paxos/state.ts'
 import { REFUSALS } from '../../../replication/replica/proposals.ts'
 import type { ReplicaHost } from '../../../replication/replica/replica-host.ts'
 import type { Replica } from '../../../replication/replica/replica.ts'
+import type { Found } from '../batches/opened-batches.ts'
 import { keyHash, type KeyHash } from '../port/key-hash.ts'
-import type { ReadResult } from '../port/log.ts'
-import { batchBody, encodedRecords, sparseBatch, type EncodedRecord } from '../records/committed-batch.ts'
+import { encodedRecords, isKeysTombstone, type EncodedRecord } from '../records/committed-batch.ts'
 import { encodeStep, type CompactionProgress, type CompactionStep } from '../records/compaction-steps.ts'
-import { isKeysTombstone, recordsOfEntries } from '../records/entry-records.ts'
+import { recordsOfEntries } from '../records/entry-records.ts'
 import type { LogBounds } from '../records/log-bounds.ts'
-import { RECORDS_PER_BATCH_MAX, SPARSE_ROW_BYTES } from '../records/record-batch.ts'
+import { SPARSE_ROW_BYTES } from '../records/record-batch.ts'
 import { isTombstoneRecord, keyOfRecord } from '../records/record-codec.ts'
 import type { AppliedBatch, RecordMachine } from '../records/record-machine.ts'
 import { nextAppendTime } from '../records/time-steps.ts'
@@ -22,12 +22,11 @@ import { trustedInMs, type RecordTime } from '../retention/checkpoint-ages.ts'
 import { DroppedOffsets } from './dropped-offsets.ts'
 import { LatestOffsets } from './latest-offsets.ts'
 import type { RoundReservation } from './round-reservation.ts'
+import { survivorBatches, type RecordPage } from './survivor-batches.ts'
 
 const STEP_TIMEOUT_MS = 10_000
 const RETRY_MS = 200
 const ATTEMPTS_MAX = 25
-/** The target size of a batch of survivors. It is small, because reading one record loads its whole batch. */
-const BATCH_BYTES = 128 * 1024
 const PAGE = { recordsMax: 2_000, bytesMax: 256 * 1024 }
 /** Limits the copy rate, to leave disk and CPU for produces. A record counts as at least `RECORD_BYTES_MIN`, for its hash. */
 const COPIED_BYTES_PER_MS = 16_000
@@ -67,8 +66,8 @@ export interface RoundParts {
   readonly advanced: () => void
   readonly bounds: LogBounds
   readonly records: {
-    find(from: number, limits: typeof PAGE): Promise<Pick<ReadResult, 'batches' | 'nextOffset'>>
-    findShown(from: number, limits: typeof PAGE): Promise<Pick<ReadResult, 'batches' | 'nextOffset'>>
+    find(from: number, limits: typeof PAGE): Promise<Found>
+    findShown(from: number, limits: typeof PAGE): Promise<Found>
   }
   config(): TopicConfig
   /** Proposes a TRIM entry, which hides the records below `beforeOffset` from readers and creates a checkpoint. */
@@ -181,9 +180,12 @@ export class Round {
   async #measure(from: number, below: number): Promise<number> {
     if (isCompacted(this.#config)) await this.#noteLatest(below)
     let bytes = 0
-    for await (const page of this.#pages(from, below))
-      for (const record of page) if (this.#survives(record)) bytes += record.bytes.length + COPY_EXTRA_BYTES
+    for await (const { body } of this.#survivors(from, below)) bytes += body.length
     return bytes
+  }
+
+  #survivors(from: number, below: number) {
+    return survivorBatches(this.#pages(from, below), (record) => this.#survives(record), this.#config)
   }
 
   get #copiedBelow(): number {
@@ -224,25 +226,14 @@ export class Round {
     const before = machine.rounds.state
     const compactedBelow = isCompacted(this.#config) ? await this.#noteLatest(below) : before.compactedBelow
     let firstTombstone = Infinity
-    let [batchCount, bytes] = [machine.rounds.copies.length, 0]
-    const waiting: EncodedRecord[] = []
-    const copy = async () => {
-      const batch = batchBody(sparseBatch(waiting.splice(0)))
-      bytes = 0
-      await this.#propose({ kind: 'copy', round, index: batchCount++, batch })
-      await reservation.renew(batch.length)
+    let batchCount = machine.rounds.copies.length
+    for await (const { records, body, openedBytes } of this.#survivors(this.#copiedBelow, below)) {
+      firstTombstone = Math.min(firstTombstone, records.find(isKeysTombstone)?.offset ?? Infinity)
+      await this.#propose({ kind: 'copy', round, index: batchCount++, batch: body })
+      await reservation.renew(body.length)
       advanced()
-      await this.#pause(batch.length / COPIED_BYTES_PER_MS)
+      await this.#pause(openedBytes / COPIED_BYTES_PER_MS)
     }
-    for await (const page of this.#pages(this.#copiedBelow, below))
-      for (const record of page) {
-        if (!this.#survives(record)) continue
-        if (isKeysTombstone(record)) firstTombstone = Math.min(firstTombstone, record.offset)
-        waiting.push(record)
-        bytes += record.bytes.length
-        if (waiting.length === RECORDS_PER_BATCH_MAX || bytes >= BATCH_BYTES) await copy()
-      }
-    if (waiting.length > 0) await copy()
     const dropped = this.#dropped.joinedWith(before.dropped, this.#parts.bounds.logStart)
     if (this.#continues) return { ...progressOf(before), dropped, batchCount }
     // All tombstones below `tombstonesBelow` share one expiry timer. The timer restarts for newer tombstones only when those are gone, so
@@ -265,7 +256,7 @@ export class Round {
     if (compactAfterMs > 0 && trustedInMs(time, compactAfterMs) > 0) return compactedBelow
     const nowMs = time.nowMs()
     for await (const page of this.#pages(compactedBelow, below))
-      for (const { offset, appendedAtMs, bytes } of page) {
+      for (const { offset, appendedAtMs, bytes } of page.records) {
         const isYoung =
           compactAfterMs > 0 &&
           nowMs - machine.timeSteps.correctedMs(offset, appendedAtMs, nowMs) < compactAfterMs
@@ -293,18 +284,20 @@ export class Round {
   }
 
   /** The records from `from` up to `below` that are neither trimmed nor aborted. */
-  async *#pages(from: number, below: number): AsyncGenerator<readonly EncodedRecord[]> {
+  async *#pages(from: number, below: number): AsyncGenerator<RecordPage> {
     const { records, bounds } = this.#parts
     for (let next = from; ;) {
-      const { start, batches, nextOffset } = await this.#retried(async () => {
-        const first = Math.max(next, bounds.logStart)
-        return {
-          start: first,
-          ...(first < below ? await records.findShown(first, PAGE) : { batches: [], nextOffset: below }),
-        }
+      let start = next
+      const {
+        batches,
+        nextOffset,
+        hasCompressed = false,
+      } = await this.#retried(async (): Promise<Found> => {
+        start = Math.max(next, bounds.logStart)
+        return start < below ? records.findShown(start, PAGE) : { batches: [], nextOffset: below }
       })
       const page = batches.flatMap((batch) => encodedRecords(batch, start, below))
-      yield page
+      yield { records: page, hasCompressed }
       if ((next = nextOffset) >= below) return
       // Pause even after an empty page, because its aborted records had to be read too.
       await (page.length > 0 ? this.#pauseAfter(page) : this.#pause(PAGE.bytesMax / READ_BYTES_PER_MS))
@@ -319,7 +312,7 @@ export class Round {
     for (let next = slot(afterSlot + 1); next <= last && this.#erased.size > 0;) {
       const entries = await host.store.readEntries(replica.group, next, last, PAGE.bytesMax)
       if (entries.length === 0) throw overtaken()
-      for (const records of recordsOfEntries(entries, PAGE.recordsMax)) {
+      for await (const records of recordsOfEntries(entries, PAGE)) {
         const keys = records.map(({ bytes }) => keyOfRecord(bytes))
         if (keys.some((key) => key !== undefined && this.#erased.has(this.#hashOf(key)))) return true
         await this.#pauseAfter(records)

@@ -1,13 +1,15 @@
 import { z } from 'zod'
 import { SynodError } from '../../../base/errors.ts'
+import { hasKeyIndex, type TopicConfig } from '../../../base/topic-settings.ts'
 import { ENTRY_KIND } from '../../../consensus/paxos/state.ts'
 import type { Registry } from '../../../replication/hosting/registry.ts'
 import type { CallTable } from '../../../replication/routing/call-table.ts'
 import { jsonCodec, type Codec } from '../../../replication/routing/call.ts'
-import { COPY_HISTORY, segmentsOf, type CopyBounds, type Segment } from '../port/copy.ts'
+import { COPY_HISTORY, SEGMENT_HEAD_BYTES, segmentsOf, type CopyBounds, type Segment } from '../port/copy.ts'
 import { diskFull, mapDamage } from '../record-calls.ts'
 import { encodeStep } from '../records/compaction-steps.ts'
-import { encodeSegment, segmentsBetween } from '../records/segments.ts'
+import { gzipped } from '../records/packing.ts'
+import { encodeSegment, segmentBytes, segmentsBetween } from '../records/segments.ts'
 import { Partition } from '../replica/partition.ts'
 
 /** Asks the leader to trim the partition to `start` and to append segments of a backup. The sender has validated the segments. */
@@ -109,9 +111,17 @@ async function store(partition: Partition, segments: readonly Segment[], timeout
         },
       )
     triedAt = end
-    const bodies = missing.map(({ bytes }) => encodeStep({ kind: 'restore', segment: bytes }))
+    const bodies = missing.map((segment) =>
+      encodeStep({ kind: 'restore', segment: storedForm(segment, partition.config) }),
+    )
     await Promise.all(
       bodies.map((body) => replica.propose({ kind: ENTRY_KIND.DATA, recordCount: 0, body, timeoutMs })),
     )
   }
+}
+
+/** A backup does not say which records were compressed. Stored uncompressed, they could exceed the disk, or the topic's retention. */
+function storedForm(segment: Segment, config: TopicConfig): Buffer {
+  if (config.compression === 'none' || hasKeyIndex(config)) return segment.bytes
+  return segmentBytes(segment, gzipped(segment.bytes.subarray(SEGMENT_HEAD_BYTES)))
 }

@@ -4,6 +4,7 @@ import { Waiters } from '../../../base/time/waiters.ts'
 import { ENTRY_KIND, type Entry } from '../../../consensus/paxos/state.ts'
 import { REFUSALS, type Waiting } from '../../../replication/replica/proposals.ts'
 import { decodeStep, isCompactionStep, restoredSegmentOf } from '../records/compaction-steps.ts'
+import { isPacked } from '../records/packed-batch.ts'
 import type { AppliedBatch } from '../records/record-machine.ts'
 import { eachKey, keyText } from './batch-keys.ts'
 
@@ -54,7 +55,7 @@ export class ConditionGuards {
 
   applied(entry: Entry, result: AppliedBatch): void {
     if (this.#byBody.size === 0) return
-    if (result.kind === 'restored' || (result.kind === 'control' && mayRemoveValues(entry))) this.outdateAll()
+    if (hasUnknownKeys(entry) || (result.kind === 'control' && mayRemoveValues(entry))) this.outdateAll()
     else if (result.kind === 'appended')
       for (const key of this.#keysOf(entry.body))
         for (const guard of this.#byKey.get(key) ?? []) guard.isOutdated = true
@@ -76,10 +77,8 @@ export class ConditionGuards {
    */
   admit(queue: Queue, undecided: () => readonly Entry[] | undefined): Queue {
     if (this.#byBody.size === 0 || !queue.some(({ body }) => this.#byBody.has(body))) return queue
-    // A pending segment of a restore may contain any key, so it conflicts with every conditional append.
-    const isRestored = ({ body }: Pick<Entry, 'body'>) => restoredSegmentOf(body) !== undefined
     const known = undecided()
-    const entries = known?.some(isRestored) === true || queue.some(isRestored) ? undefined : known
+    const entries = known?.some(hasUnknownKeys) === true || queue.some(hasUnknownKeys) ? undefined : known
     const touched = new Set<string>()
     const note = ({ kind, body }: Pick<Entry, 'kind' | 'body'>) => {
       if (kind !== ENTRY_KIND.DATA || isCompactionStep(body)) return
@@ -105,6 +104,11 @@ export class ConditionGuards {
     this.#keysOfBodies.set(body, keys)
     return keys
   }
+}
+
+/** A segment of a restore, or a batch that was packed before the topic got its index, conflicts with every conditional append. */
+function hasUnknownKeys({ kind, body }: Pick<Entry, 'kind' | 'body'>): boolean {
+  return kind === ENTRY_KIND.DATA && (isPacked(body) || restoredSegmentOf(body) !== undefined)
 }
 
 /** Whether the entry may remove values, which restarts condition checks. Excludes compaction copies, or a check might never finish. */

@@ -6,6 +6,7 @@ import type { Waiting } from '../../../replication/replica/proposals.ts'
 import type { KeyHash } from '../port/key-hash.ts'
 import { wrongPartition } from '../port/keys.ts'
 import { hashPartition, type Partitioner } from '../port/partitioner.ts'
+import { isPacked } from '../records/packed-batch.ts'
 import type { AppliedBatch } from '../records/record-machine.ts'
 import type { PartitionKeys } from '../replica/partition-keys.ts'
 import type { Partition } from '../replica/partition.ts'
@@ -78,6 +79,14 @@ export class KeyIndex implements PartitionKeys {
   checkPlacement(body: Uint8Array): void {
     const { partition, partitionCount } = this.placement
     if (partitionCount === 1 || this.isStopped) return
+    if (isPacked(body))
+      throw new SynodError(
+        'overloaded',
+        'The key index of the topic has just been turned on or off; nothing was stored.',
+        {
+          retryAfterMs: 100,
+        },
+      )
     eachKey(body, (key) => {
       if (this.partitionOf(key) !== partition) throw wrongPartition(partition, this.partitionOf(key))
     })

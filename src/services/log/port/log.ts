@@ -106,6 +106,11 @@ export interface ReadBounds {
   readonly isUncommitted?: boolean | undefined
   /** Makes an `isUncommitted` read leave out the records of aborted transactions. Only for reads that do not wait. */
   readonly skipsAborted?: boolean | undefined
+  /**
+   * The reader passes batches on to a Kafka consumer, which knows the codecs up to this number. It gets a Kafka producer's batch packed,
+   * unless the read begins inside of it. Not for scans.
+   */
+  readonly kafkaCodecMax?: number | undefined
   readonly signal: AbortSignal | undefined
   /** The caller whose quota is used for disk reads and forwarding. Undefined for the broker's own work. */
   readonly holder?: Holder | undefined

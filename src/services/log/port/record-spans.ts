@@ -11,6 +11,8 @@ export interface RecordSpans {
    * numbers, its position in `bytes` and its length. The length of a missing key or value is `ABSENT`.
    */
   readonly fields: number[]
+  /** The same records as a Kafka batch that every client can read, without a producer. The log may store this instead. */
+  readonly kafkaBatch?: Buffer
 }
 
 export const ABSENT = -1

@@ -55,12 +55,14 @@ export interface CommittedBatch extends SlotRef {
   readonly baseOffset: number
   /** The offset after the last record. */
   readonly endOffset: number
-  /** 1 to 1,000. Readers get a larger append as several batches. */
+  /** 1 to 1,000, unless the batch is packed. Readers get a larger append as several batches. */
   readonly recordCount: number
   /** The append time of the first record. */
   readonly appendedAtMs: number
   /** Bytes of the stored batch. */
   readonly byteLength: number
+  /** Set if the records are packed, and so cannot be decoded here. Only a read with `kafkaCodecMax` returns such a batch. */
+  readonly packing: Packing | undefined
   /** Decoded on each access. */
   readonly idempotency: Idempotency | undefined
   /** Decoded on first use. */
@@ -71,6 +73,16 @@ export interface CommittedBatch extends SlotRef {
   indexAt(offset: number): number
   offsetOf(index: number): number
   appendedAtMsOf(index: number): number
+}
+
+/** How the records of a packed batch are stored (../DESIGN.md#packed-batches). */
+export interface Packing {
+  /** One of Kafka's `CODEC` numbers. */
+  readonly codec: number
+  /** Bytes of the batch once it is opened. */
+  readonly openedBytes: number
+  /** The batch that a Kafka producer sent. Undefined if the broker has compressed its own encoding of the records. */
+  readonly kafkaBatch: Buffer | undefined
 }
 
 /** Makes a produce safe to retry (docs/protocol-leaders.md#deduplication). */

@@ -7,9 +7,11 @@ import {
   BATCH_FIXED_BYTES,
   isPlainBatch,
   LONG,
+  PACKED,
   peekBatch,
   recordCountOf,
   RECORDS_PER_BATCH_MAX,
+  SPARSE,
   startBatch,
   writeFixedHeader,
 } from './record-batch.ts'
@@ -18,8 +20,9 @@ import {
 const WHOLE_BYTES_MAX = 5 * 1024 * 1024
 const PART_BYTES = 1024 * 1024
 
-/** Whether readers get the batch in parts. No request over HTTP has that many records or bytes. */
+/** Whether readers get the batch in parts. No request over HTTP has that many records or bytes. A packed batch is split when it is opened. */
 export function isOversized(body: Uint8Array): boolean {
+  if (body[0] === PACKED || body[1] === SPARSE) return false
   return (body[1]! & LONG) !== 0 || body.length > WHOLE_BYTES_MAX
 }
 

@@ -1,12 +1,14 @@
 import { asBuffer, writeU32 } from '../../../base/codec/bytes.ts'
 import { invariant } from '../../../base/invariant.ts'
 import type { RecordSpans } from '../port/record-spans.ts'
-import type { CommittedBatch, Idempotency, SlotRef, StoredRecord } from '../port/record.ts'
+import type { CommittedBatch, Idempotency, Packing, SlotRef, StoredRecord } from '../port/record.ts'
+import { readPacking } from './packed-batch.ts'
 import {
   appendedAtOf,
   BATCH_FIXED_BYTES,
   eachRecord,
   encodeMarker,
+  PACKED,
   peekBatch,
   recordCountOf,
   RECORDS_PER_BATCH_MAX,
@@ -14,7 +16,14 @@ import {
   SPARSE_ROW_BYTES,
   writeFixedHeader,
 } from './record-batch.ts'
-import { addSpan, readStoredRecord, readUint53, writeInt53 } from './record-codec.ts'
+import {
+  addSpan,
+  isTombstoneRecord,
+  keyOfRecord,
+  readStoredRecord,
+  readUint53,
+  writeInt53,
+} from './record-codec.ts'
 
 /** The records of one append: consecutive offsets, and one time. */
 class DenseBatch implements CommittedBatch {
@@ -24,6 +33,7 @@ class DenseBatch implements CommittedBatch {
   readonly recordCount: number
   readonly appendedAtMs: number
   readonly byteLength: number
+  readonly packing: Packing | undefined
   readonly slot: number | undefined
   readonly ballot: string | undefined
   #records: WeakRef<readonly StoredRecord[]> | undefined
@@ -36,6 +46,7 @@ class DenseBatch implements CommittedBatch {
     this.byteLength = body.length
     this.appendedAtMs = appendedAtOf(body)
     this.recordCount = recordCountOf(body)
+    this.packing = body[0] === PACKED ? readPacking(body, peekBatch(body, true)) : undefined
   }
 
   get endOffset(): number {
@@ -166,6 +177,10 @@ export interface EncodedRecord {
   readonly appendedAtMs: number
   /** A view into its batch. */
   readonly bytes: Buffer
+}
+
+export function isKeysTombstone({ bytes }: EncodedRecord): boolean {
+  return isTombstoneRecord(bytes) && keyOfRecord(bytes) !== undefined
 }
 
 /** The records from offset `from` up to offset `until`, in order. Throws `MalformedBatchError`. */

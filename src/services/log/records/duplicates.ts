@@ -11,7 +11,8 @@ import {
   type Decision,
   type ProducerState,
 } from './producers.ts'
-import { eachRecord, hasUnknownFlag, peekBatch, type BatchHeader } from './record-batch.ts'
+import { readSummary, type BatchSummary } from './packed-batch.ts'
+import { eachRecord, hasUnknownFlag, PACKED, peekBatch, type BatchHeader } from './record-batch.ts'
 import {
   checkRecordEncoding,
   hasHeaders,
@@ -20,19 +21,17 @@ import {
 } from './record-codec.ts'
 
 /** The parts of a batch that the state machine needs. */
-export interface OfferedBatch extends BatchHeader {
-  /** The checksum of the records, for detecting retries. It is 0 for batches without idempotency fields, and for Kafka producers. */
-  readonly checksum: number
-  /** The highest timestamp that its producer gave, if any. */
-  readonly highestMs: number | undefined
-  /** At least one record has no timestamp from its producer. */
-  readonly hasUntimed: boolean
-}
+export type OfferedBatch = BatchHeader & BatchSummary
 
-/** Throws `MalformedBatchError` if any part of the body cannot be decoded. */
+/** Throws `MalformedBatchError` if any part of the body cannot be decoded. It does not look into the payload of a packed batch. */
 export function readOffered(body: Uint8Array): OfferedBatch {
   const bytes = asBuffer(body)
   const header = peekBatch(bytes)
+  return bytes[0] === PACKED ? { ...header, ...readSummary(bytes, header) } : summaryOf(bytes, header)
+}
+
+/** Checks each record of a batch that is not packed, and adds their summary to the header. Throws `MalformedBatchError`. */
+export function summaryOf(bytes: Buffer, header: BatchHeader): OfferedBatch {
   let highestMs: number | undefined
   let hasUntimed = false
   eachRecord(bytes, header, (start, end) => {
@@ -43,7 +42,7 @@ export function readOffered(body: Uint8Array): OfferedBatch {
   const { appendedAtMs, recordCount, idempotency, expectedOffset, transaction, contentStart } = header
   const isCompared =
     idempotency !== undefined && !(idempotency.kind === 'producer' && idempotency.isKafka === true)
-  const checksum = isCompared ? contentChecksum(body, header) : 0
+  const checksum = isCompared ? contentChecksum(bytes, header) : 0
   return {
     appendedAtMs,
     recordCount,
@@ -51,6 +50,7 @@ export function readOffered(body: Uint8Array): OfferedBatch {
     expectedOffset,
     transaction,
     contentStart,
+    openedBytes: bytes.length,
     checksum,
     highestMs,
     hasUntimed,

@@ -11,6 +11,7 @@ import {
 import type { Marker, TransactionRef } from '../port/transaction.ts'
 import {
   checkRecordEncoding,
+  MalformedBatchError,
   readUint53,
   recordLength,
   requireForm,
@@ -27,11 +28,11 @@ export const IDEMPOTENCY_KEY_BYTES_MAX = 255
 const FINGERPRINT_BYTES = 32
 
 /**
- * RecordBatch version 1, big-endian; the body of a DATA entry. Offsets are assigned when the entry is applied.
+ * RecordBatch, big-endian; the body of a DATA entry. Offsets are assigned when the entry is applied.
  *
  * | at | bytes      | what                                                                              |
  * |----|------------|-----------------------------------------------------------------------------------|
- * | 0  | 1          | version, 1                                                                         |
+ * | 0  | 1          | version: 1, or 2 if packed-batch.ts replaces the last two rows                     |
  * | 1  | 1          | flags: 1 producer, 2 idempotency key (not both), 4 expected offset, 8 gaps, 16 sparse, |
  * |    |            | 32 long, 64 Kafka's rules, 128 transaction                                         |
  * | 2  | 8          | appendedAt, epoch milliseconds; written by the leader just before it proposes      |
@@ -45,7 +46,10 @@ const FINGERPRINT_BYTES = 32
  * |    | 4 each     | record lengths                                                                     |
  * |    |            | records (record-codec.ts)                                                          |
  */
-const VERSION = 1
+export const VERSION = 1
+export const PACKED = 2
+/** The fields between the header and the payload of a packed batch. */
+export const SUMMARY_BYTES = 18
 const BY_PRODUCER = 1
 const BY_KEY = 2
 const EXPECTS_OFFSET = 4
@@ -107,8 +111,13 @@ export function encodeBatch(draft: BatchDraft): Buffer {
 
 export type BatchFields = Omit<BatchDraft, 'records'>
 
-/** Allocates a batch and writes its header. The caller fills the rest with the record lengths and the records. */
-export function startBatch(fields: BatchFields, recordCount: number, recordsBytes: number): Buffer {
+/** Allocates a batch and writes its header. The caller fills the rest: the record lengths and the records, or else `packedBytes`. */
+export function startBatch(
+  fields: BatchFields,
+  recordCount: number,
+  recordsBytes: number,
+  packedBytes?: number,
+): Buffer {
   invariant(recordCount > 0, 'A batch has at least one record.')
   // A batch with an idempotency key has a lower limit, because the table of those keys stores the record count in 16 bits.
   const countMax = fields.idempotency?.kind === 'key' ? RECORDS_PER_BATCH_MAX : RECORDS_PER_APPEND_MAX
@@ -123,11 +132,12 @@ export function startBatch(fields: BatchFields, recordCount: number, recordsByte
     idempotencyLength(fields, recordCount) +
     (fields.expectedOffset === undefined ? 0 : 8)
   const total = contentStart + 4 * recordCount + recordsBytes
-  if (total > BATCH_BYTES_MAX) {
+  const length = packedBytes === undefined ? total : contentStart + packedBytes
+  if (total > BATCH_BYTES_MAX || length > BATCH_BYTES_MAX) {
     const hint = `One batch has at most ${BATCH_BYTES_MAX} bytes: send fewer records at once.`
-    throw new SynodError('batch-too-large', `The batch has ${total} bytes.`, { hint })
+    throw new SynodError('batch-too-large', `The batch has ${Math.max(total, length)} bytes.`, { hint })
   }
-  const body = Buffer.allocUnsafe(total)
+  const body = Buffer.allocUnsafe(length)
   invariant(
     writeHeader(body, fields, recordCount) === contentStart,
     'A batch header has the computed length.',
@@ -278,7 +288,10 @@ export function writeFixedHeader(
 
 /** Writes the leader's time into an encoded batch, in place. Call it before computing the body's checksum. */
 export function setAppendedAt(body: Uint8Array, appendedAtMs: number): void {
-  invariant(body.length >= BATCH_FIXED_BYTES && body[0] === VERSION, 'Only an encoded batch gets a time.')
+  invariant(
+    body.length >= BATCH_FIXED_BYTES && (body[0] === VERSION || body[0] === PACKED),
+    'Only an encoded batch gets a time.',
+  )
   invariant(
     Number.isSafeInteger(appendedAtMs) && appendedAtMs >= 0,
     'A time is epoch milliseconds.',
@@ -290,7 +303,7 @@ export function setAppendedAt(body: Uint8Array, appendedAtMs: number): void {
 /** Whether a newer version wrote the batch. Every extension of the format takes a feature level. */
 export function hasUnknownFlag(body: Uint8Array): boolean {
   if (body.length < BATCH_FIXED_BYTES) return false
-  return body[0] === VERSION
+  return body[0] === VERSION || body[0] === PACKED
     ? (body[1]! & SPARSE) !== 0
     : body[0]! > VERSION && body[0]! <= RESERVED_VERSION_MAX
 }
@@ -303,7 +316,7 @@ export function peekBatch(body: Uint8Array, mayBeSparse = false): BatchHeader {
       (bytes.length <= BATCH_BYTES_MAX || (mayBeSparse && bytes[1] === SPARSE)),
     'A batch has an invalid length.',
   )
-  requireForm(bytes[0] === VERSION, 'A batch has an unknown version.')
+  requireForm(bytes[0] === VERSION || bytes[0] === PACKED, 'A batch has an unknown version.')
   const flags = bytes[1]!
   requireForm(
     (mayBeSparse && flags === SPARSE) || (!hasUnknownFlag(bytes) && (flags & BOTH) !== BOTH),
@@ -354,7 +367,8 @@ export function peekBatch(body: Uint8Array, mayBeSparse = false): BatchHeader {
     expectedOffset = readUint53(bytes, at)
     at += 8
   }
-  checkLengths(bytes, at, recordCount)
+  if (bytes[0] === VERSION) checkLengths(bytes, at, recordCount)
+  else requireForm(at + SUMMARY_BYTES < bytes.length, 'A packed batch has no payload.')
   return { appendedAtMs, recordCount, idempotency, expectedOffset, transaction, contentStart: at }
 }
 
@@ -383,6 +397,7 @@ export function eachRecord(
   header: BatchHeader,
   visit: (start: number, end: number, index: number) => void,
 ): void {
+  if (bytes[0] === PACKED) throw new MalformedBatchError('A batch is packed.')
   let start = header.contentStart + 4 * header.recordCount
   for (let index = 0; index < header.recordCount; index++) {
     const end = start + readU32(bytes, header.contentStart + 4 * index)
@@ -402,7 +417,7 @@ export function checkBatch(body: Uint8Array): BatchHeader {
 /** Reads only the fixed header. Throws `MalformedBatchError` if that is invalid. */
 export function appendedAtOf(body: Buffer): number {
   requireForm(
-    body.length >= BATCH_FIXED_BYTES && body[0] === VERSION,
+    body.length >= BATCH_FIXED_BYTES && (body[0] === VERSION || body[0] === PACKED),
     'A stored batch has an invalid header.',
   )
   return readUint53(body, APPENDED_AT)

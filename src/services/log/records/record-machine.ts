@@ -184,7 +184,7 @@ export class RecordMachine extends RowMachine<AppliedBatch> implements Duplicate
       const topMs = batch.hasUntimed ? Math.max(highestMs, appendedAtMs) : highestMs
       const times = { highestMs: topMs, leadMs: topMs - appendedAtMs }
       this.timestampIndex.add(
-        { from: baseOffset, end: this.#nextOffset, bytes: entry.body.length, ...times },
+        { from: baseOffset, end: this.#nextOffset, bytes: batch.openedBytes, ...times },
         beforeMs,
       )
     }

@@ -12,6 +12,7 @@ import {
   sparseBatch,
   type EncodedRecord,
 } from './committed-batch.ts'
+import { isPacked, readSummary } from './packed-batch.ts'
 import { eachRecord, peekBatch, RECORDS_PER_BATCH_MAX, SPARSE } from './record-batch.ts'
 import {
   checkRecordEncoding,
@@ -38,10 +39,15 @@ export interface SegmentTimes {
 }
 
 export function encodeSegment(from: number, next: number, records: readonly EncodedRecord[]): Segment {
-  const head = Buffer.allocUnsafe(SEGMENT_HEAD_BYTES)
-  const bytes = records.length === 0 ? head : Buffer.concat([head, batchBody(sparseBatch(records))])
+  const batch = records.length === 0 ? Buffer.alloc(0) : batchBody(sparseBatch(records))
+  return { from, next, recordCount: records.length, bytes: segmentBytes({ from, next }, batch) }
+}
+
+/** Puts the head of a segment in front of its batch. */
+export function segmentBytes({ from, next }: Pick<Segment, 'from' | 'next'>, batch: Buffer): Buffer {
+  const bytes = Buffer.concat([Buffer.allocUnsafe(SEGMENT_HEAD_BYTES), batch])
   writeInt53(bytes, next, writeInt53(bytes, from, writeU32(bytes, bytes.length, 0)))
-  return { from, next, recordCount: records.length, bytes }
+  return bytes
 }
 
 /** Packs the records into segments of about `SEGMENT_BYTES.usual` that cover the offsets `from` up to `next`. Requires `from < next`. */
@@ -59,12 +65,12 @@ export function packSegments(from: number, next: number, records: readonly Encod
 }
 
 /** Checks everything that the log relies on. Error: 'invalid-copy'. */
-function checkSegment(segment: Segment): SegmentTimes {
+function checkSegment(segment: Segment, mayBePacked = false): SegmentTimes {
   try {
     requireForm(segment.next <= COPY_OFFSET_MAX, 'It has offsets beyond 2^47.')
     return segment.bytes.length === SEGMENT_HEAD_BYTES
       ? { lastMs: undefined, stamps: undefined }
-      : checkRecords(segment)
+      : checkRecords(segment, mayBePacked)
   } catch (error) {
     if (!(error instanceof MalformedBatchError)) throw error
     throw invalidCopy(`The segment that begins at offset ${segment.from} is invalid. ${error.message}`)
@@ -82,25 +88,33 @@ export function checkedRecords(segment: Segment): EncodedRecord[] {
   return records
 }
 
-function checkRecords({ from, next, bytes }: Segment): SegmentTimes {
+function checkRecords({ from, next, bytes }: Segment, mayBePacked: boolean): SegmentTimes {
   const body = bytes.subarray(SEGMENT_HEAD_BYTES)
   const header = peekBatch(body, true)
   requireForm(body[1] === SPARSE, 'Its records have no offsets.')
   const batch = committedBatch(body, from)
   requireForm(batch.appendedAtMs === batch.appendedAtMsOf(0), 'Its first record has two times.')
   let [lowest, lastMs, highestMs, leadMs, hasStamps] = [from, 0, -Infinity, -Infinity, false]
-  eachRecord(body, header, (start, end, index) => {
+  const note = (index: number, timestampMs: number | undefined): void => {
     const [offset, appendedAtMs] = [batch.offsetOf(index), batch.appendedAtMsOf(index)]
     requireForm(offset >= lowest && offset < next, 'An offset goes back, or lies outside of its range.')
     requireForm(appendedAtMs <= APPENDED_AT_MS_MAX, 'An append time lies beyond the year 9999.')
-    requireForm(start <= SEGMENT_BYTES.max && end - start <= STORED_RECORD_BYTES_MAX, 'It is too large.')
-    const timestampMs = checkRecordEncoding(body, start, end)
     lowest = offset + 1
     lastMs = Math.max(lastMs, appendedAtMs)
     hasStamps ||= timestampMs !== undefined
     highestMs = Math.max(highestMs, timestampMs ?? appendedAtMs)
     leadMs = Math.max(leadMs, (timestampMs ?? appendedAtMs) - appendedAtMs)
-  })
+  }
+  if (mayBePacked && isPacked(body)) {
+    // Each record counts with the highest timestamp that it could have. The index of timestamps needs only upper bounds.
+    const { highestMs: topMs, hasUntimed } = readSummary(body, header)
+    for (let index = 0; index < header.recordCount; index++)
+      note(index, hasUntimed && topMs !== undefined ? Math.max(topMs, batch.appendedAtMsOf(index)) : topMs)
+  } else
+    eachRecord(body, header, (start, end, index) => {
+      requireForm(start <= SEGMENT_BYTES.max && end - start <= STORED_RECORD_BYTES_MAX, 'It is too large.')
+      note(index, checkRecordEncoding(body, start, end))
+    })
   return { lastMs, stamps: hasStamps ? { highestMs, leadMs } : undefined }
 }
 
@@ -168,7 +182,7 @@ export function batchesOfSegment(stored: Uint8Array, slotRef: SlotRef): Committe
 export function offeredSegment(stored: Uint8Array): (Segment & SegmentTimes) | undefined {
   try {
     const [segment] = segmentsOf(asBuffer(stored), 1)
-    return segment && { ...segment, ...checkSegment(segment) }
+    return segment && { ...segment, ...checkSegment(segment, true) }
   } catch (error) {
     if (hasCode(error, 'invalid-copy')) return undefined
     throw error

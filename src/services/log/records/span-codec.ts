@@ -13,9 +13,7 @@ import {
 /** Encodes a batch from records given as positions in a buffer. They get wide length fields, and readers detect each value's kind. */
 export function encodeSpans(batch: BatchFields, spans: RecordSpans): Buffer {
   const { timestamps, fields } = spans
-  let recordsBytes = 0
-  for (let index = 0, span = 0; index < timestamps.length; index++, span = nextSpan(fields, span))
-    recordsBytes += storedLength(fields, span, timestamps[index]!)
+  const recordsBytes = spansLength(spans)
   const body = startBatch(batch, timestamps.length, recordsBytes)
   let at = body.length - recordsBytes
   let lengthAt = at - 4 * timestamps.length
@@ -25,6 +23,14 @@ export function encodeSpans(batch: BatchFields, spans: RecordSpans): Buffer {
     at = end
   }
   return body
+}
+
+/** The bytes that `encodeSpans` needs for the records themselves. Errors: 'record-too-large'. */
+export function spansLength({ timestamps, fields }: RecordSpans): number {
+  let byteCount = 0
+  for (let index = 0, span = 0; index < timestamps.length; index++, span = nextSpan(fields, span))
+    byteCount += storedLength(fields, span, timestamps[index]!)
+  return byteCount
 }
 
 function storedLength(fields: readonly number[], span: number, timestampMs: number): number {

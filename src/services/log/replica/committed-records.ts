@@ -13,7 +13,8 @@ import {
   type ReadLimits,
   type ReplicaBatches,
 } from '../batches/batch-source.ts'
-import type { ReadBounds, ReadResult } from '../port/log.ts'
+import type { Found } from '../batches/opened-batches.ts'
+import type { ReadBounds } from '../port/log.ts'
 import type { CommittedBatch } from '../port/record.ts'
 import { batchBody, committedBatch } from '../records/committed-batch.ts'
 import { decodeStep, isCompactionStep } from '../records/compaction-steps.ts'
@@ -28,8 +29,6 @@ const FLUSH_WAIT_MS = 5_000
 const HIDDEN_MAX = { steps: 8, bytes: 64 * 1024 }
 
 type ShownLimits = ReadLimits & Pick<ReadBounds, 'isUncommitted' | 'skipsAborted'>
-
-export type Found = Pick<ReadResult, 'batches' | 'nextOffset'>
 
 interface Parts {
   readonly machine: RecordMachine
@@ -108,11 +107,18 @@ export class CommittedRecords {
     const batches = this.batches.inMemory(from, limits)
     if (batches === undefined) return undefined
     const found = this.#shownPart({ batches, nextOffset: batches.at(-1)?.endOffset ?? from }, from, limits)
-    return found.batches.length > 0 ? found : undefined
+    return found.batches.length > 0 ? this.batches.opened.inMemory(found, from, limits) : undefined
   }
 
-  /** The batches that a reader may see, starting at `from`, which must be below the reader's end of the log. */
+  /** The batches that a reader may see, opened if it needs that. They start at `from`, which must be below the reader's end of the log. */
   async findShown(from: number, limits: ShownLimits): Promise<Found> {
+    const { opened } = this.batches
+    const find = () => this.#findStored(from, limits)
+    const found = await find()
+    return opened.inMemory(found, from, limits) ?? opened.open(found, find, from, limits)
+  }
+
+  async #findStored(from: number, limits: ShownLimits): Promise<Found> {
     for (let [next, steps, bytes] = [from, 0, 0]; ;) {
       const all = await this.find(next, limits)
       // Read again if a trim or compaction removed a transactional batch meanwhile: it is no longer known whether it was aborted.
@@ -144,7 +150,7 @@ export class CommittedRecords {
     return isUncommitted === true ? machine.nextOffset : machine.stableOffset
   }
 
-  /** All batches from a committed offset on, even those that are hidden from readers. Error: 'replica-behind'. */
+  /** All batches from a committed offset on, as they are stored, even those that are hidden from readers. Error: 'replica-behind'. */
   find(from: number, limits: ReadLimits): Promise<Found> {
     return this.#retried(from, async () => {
       const { below } = this.#parts.machine.rounds.state.active
@@ -356,7 +362,7 @@ function limitsAfter(
   let { recordsMax, bytesMax } = limits
   for (const batch of batches) {
     recordsMax -= batch.recordCount - batch.indexAt(from)
-    bytesMax -= batch.byteLength
+    bytesMax -= batch.packing?.openedBytes ?? batch.byteLength
   }
   return recordsMax > 0 && bytesMax > 0 ? { ...limits, recordsMax, bytesMax } : undefined
 }

@@ -32,7 +32,7 @@ import { Replica } from '../../../replication/replica/replica.ts'
 import { nextAppendTime } from '../records/time-steps.ts'
 import type { Erased, Erasure } from '../compaction/round.ts'
 import { isCompactionStep, type DroppedRange } from '../records/compaction-steps.ts'
-import { CommittedRecords, type Found } from './committed-records.ts'
+import { CommittedRecords } from './committed-records.ts'
 import type { TimestampBlock } from '../records/timestamp-index.ts'
 import { WaitingReaders } from './waiting-readers.ts'
 
@@ -138,6 +138,10 @@ export class Partition implements HostedGroup, Participant {
   /** From this offset on, transactions and restores have left no gaps in the offsets. Compaction and erasure still may have. */
   get gapsBelow(): number {
     return this.#machine.transactions.gapsBelow
+  }
+
+  get config(): TopicConfig {
+    return this.#config
   }
 
   get isRestoring(): boolean {
@@ -305,7 +309,7 @@ export class Partition implements HostedGroup, Participant {
     }
     if (this.#stopError !== undefined) throw this.#stopError
     // Try the cache synchronously first, so that a reader at the end of the log gets the newest batch without another `await`.
-    const { batches, nextOffset }: Found =
+    const { batches, nextOffset } =
       from >= readableEnd(this, isUncommitted)
         ? { batches: [], nextOffset: from }
         : (this.#records.shownInMemory(from, bounds) ?? (await this.#records.findShown(from, bounds)))

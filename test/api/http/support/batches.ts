@@ -43,6 +43,7 @@ export function denseSpan(baseOffset: number, recordCount: number, appendedAtMs 
     recordCount,
     appendedAtMs,
     idempotency: undefined,
+    packing: undefined,
     spans: () => assert.fail('Only the Kafka port reads spans.'),
     indexAt: (offset: number) => Math.min(recordCount, Math.max(0, offset - baseOffset)),
     offsetOf: (index: number) => baseOffset + index,

@@ -97,12 +97,17 @@ test('a caller pays for the bytes that its batch decompresses to, and for those 
   const limits = { produceBytesPerSecond: 10_000, readBytesPerSecond: 10_000 }
   await allow({ grants: ['produce:orders', 'read:orders'], limits })
   const client = await connect()
-  const batch = recordBatch(['x'.repeat(500_000)], { attributes: 1, transform: (bytes) => gzipSync(bytes) })
+  const batch = recordBatch(['a', 'x'.repeat(500_000)], {
+    attributes: 1,
+    transform: (bytes) => gzipSync(bytes),
+  })
   assert.ok((await client.call('Produce', produceRequest(topic, batch))).throttleTimeMs > 0)
-  assert.ok(
-    (await client.call('Fetch', { topics: [{ topicId: topic.kafkaId, partitions: [{}] }] })).throttleTimeMs >
-      0,
-  )
+  const throttleAt = async (fetchOffset: number) =>
+    (await client.call('Fetch', { topics: [{ topicId: topic.kafkaId, partitions: [{ fetchOffset }] }] }))
+      .throttleTimeMs
+  // The whole batch is sent compressed, and a part of it is not.
+  assert.equal(await throttleAt(0), 0)
+  assert.ok((await throttleAt(1)) > 0)
 })
 
 test(

@@ -1,14 +1,11 @@
 import assert from 'node:assert/strict'
-import { gzipSync } from 'node:zlib'
 import kafkajs from 'kafkajs'
 import { KAFKA_ERROR } from '../../../../src/api/kafka/wire/errors.ts'
 import { eventually } from '../../../support/eventually.ts'
-import { fetchFrom, produceRequest, produceTo, recordBatch } from '../support/record-batches.ts'
+import { fetchFrom, GZIPPED, produceRequest, produceTo, recordBatch } from '../support/record-batches.ts'
 import { client, cluster } from './cluster.ts'
 import { JAVA_BATCHES, zstdBomb } from './samples.ts'
 import { test } from '../../../support/runner/tiers.ts'
-
-const GZIPPED = { attributes: 1, transform: (records: Buffer) => gzipSync(records) }
 
 async function overHttp(path: string, init?: RequestInit) {
   const response = await fetch(`${cluster.url}/v1/topics/${path}`, init)
@@ -184,15 +181,11 @@ test('with acks=0 there is no response, a client may leave at once, and an error
   await failing.closed
 })
 
-test('max.message.bytes applies to a batch as it was sent, and recordBytesMax to each record @long', async () => {
+test('max.message.bytes applies to a batch as it was sent @long', async () => {
   const topic = await cluster.topic('sizes')
   const large = ['a'.repeat(600_000), 'b'.repeat(600_000)]
   assert.equal((await produceTo(client, topic, recordBatch(large))).errorCode, KAFKA_ERROR.MESSAGE_TOO_LARGE)
   assert.equal((await produceTo(client, topic, recordBatch(large, GZIPPED))).errorCode, 0)
-  assert.equal(
-    (await produceTo(client, topic, recordBatch([large.join()], GZIPPED))).errorCode,
-    KAFKA_ERROR.MESSAGE_TOO_LARGE,
-  )
 })
 
 test('the retry of a stored batch gets its offset, although the topic now refuses new ones @long', async () => {

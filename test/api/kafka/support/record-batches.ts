@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { gunzipSync, gzipSync } from 'node:zlib'
 import { crc32c } from '../../../../src/base/codec/crc32c.ts'
 import type { Request } from '../../../../src/api/kafka/wire/messages.ts'
 import type { WireClient } from './wire-client.ts'
@@ -21,6 +22,8 @@ export interface BatchOptions {
   /** Replaces the encoded records, for example to compress them. */
   readonly transform?: (records: Buffer) => Buffer
 }
+
+export const GZIPPED = { attributes: 1, transform: (records: Buffer) => gzipSync(records) }
 
 const BASE_TIMESTAMP = 1_700_000_000_000
 
@@ -82,12 +85,13 @@ export interface FetchedRecord {
   readonly isControl: boolean
 }
 
-/** Decodes uncompressed batches, and checks their lengths and checksums. */
+/** Decodes batches without compression or with gzip, and checks their lengths and checksums. */
 export function recordsIn(bytes: Buffer | null): FetchedRecord[] {
   const records: FetchedRecord[] = []
   for (let rest = bytes ?? Buffer.alloc(0); rest.length > 0; rest = rest.subarray(12 + rest.readInt32BE(8))) {
-    const batch = rest.subarray(0, 12 + rest.readInt32BE(8))
+    let batch = rest.subarray(0, 12 + rest.readInt32BE(8))
     assert.equal(batch.readUInt32BE(17), crc32c(batch, 21, batch.length))
+    if (batch[22]! & 7) batch = Buffer.concat([batch.subarray(0, 61), gunzipSync(batch.subarray(61))])
     const int64 = (position: number) => Number(batch.readBigInt64BE(position))
     let at = 61
     const number = (): number => {
@@ -99,13 +103,14 @@ export function recordsIn(bytes: Buffer | null): FetchedRecord[] {
     const field = (length = number()) => (length < 0 ? null : batch.subarray(at, (at += length)))
     for (let count = batch.readInt32BE(57); count > 0; count--) {
       const end = number() + at++
+      const [createdAt, hasAppendTime] = [int64(27) + number(), (batch[22]! & 8) !== 0]
       records.push({
-        timestamp: int64(27) + number(),
+        timestamp: hasAppendTime ? int64(35) : createdAt,
         offset: int64(0) + number(),
         key: field(),
         value: field(),
         headers: Array.from({ length: number() }, () => [String(field()), field()]),
-        hasAppendTime: (batch[22]! & 8) !== 0,
+        hasAppendTime,
         isControl: (batch[22]! & 32) !== 0,
       })
       assert.equal(at, end)
@@ -153,6 +158,6 @@ export async function fetchFrom(
   return responses[0]!.partitions.map((partition) => {
     const records = recordsIn(partition.records)
     const values = records.filter(({ isControl }) => !isControl).map(({ value }) => String(value))
-    return { ...partition, records, values }
+    return { ...partition, bytes: partition.records ?? Buffer.alloc(0), records, values }
   })
 }

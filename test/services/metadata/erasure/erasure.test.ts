@@ -1,13 +1,16 @@
 import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
+import { readBatchHeader, readBatchRecords } from '../../../../src/api/kafka/records/batch-reader.ts'
 import { brokerId } from '../../../../src/base/ids.ts'
 import type { Topic } from '../../../../src/base/topic.ts'
 import { JOURNAL_TAG } from '../../../../src/replication/storage/keys.ts'
 import { keyHash } from '../../../../src/services/log/port/key-hash.ts'
 import { ERASURES_PER_CALLER_MAX } from '../../../../src/services/metadata/machine/commands/erasure-commands.ts'
 import type { Operation } from '../../../../src/services/metadata/port/operation.ts'
+import { GZIPPED, recordBatch } from '../../../api/kafka/support/record-batches.ts'
 import { rowsWithTag } from '../../../replication/storage/samples.ts'
 import { TestCluster, textRecord } from '../../../support/cluster.ts'
+import { hasText } from '../../../support/files-with.ts'
 import { BY_OPERATOR } from '../../../support/operator.ts'
 import { test } from '../../../support/runner/tiers.ts'
 
@@ -50,7 +53,7 @@ async function scene(t: TestContext, size = 3) {
       const ids: number[] = []
       for (const id of cluster.ids) {
         const records = await rowsWithTag(cluster.disk(id).journal, JOURNAL_TAG.RECORD)
-        if (records.some(({ value }) => Buffer.from(value).includes(text))) ids.push(id)
+        if (records.some(({ value }) => hasText(Buffer.from(value), text))) ids.push(id)
       }
       return ids
     },
@@ -72,6 +75,33 @@ test('an erasure spares later records of the key, and the metadata forgets its h
   assert.deepEqual([await holding(ADDRESS), hasHash()], [[], false])
   for (const id of cluster.ids)
     assert.deepEqual(await cluster.finish(cluster.read(id, topic)), ['first', 'last', 'later'])
+})
+
+test('an erasure finds a key that only compressed batches have, and keeps the other records compressed @long', async (t) => {
+  const { cluster, topic, erase, done, holding } = await scene(t)
+  const { log } = cluster.services(cluster.others()[0]!)
+  const request = { partition: 0, idempotency: undefined, expectedOffset: undefined, acks: 'all' } as const
+  const [secrets, kept] = [['by the producer', 'by the broker'], 'kept '.repeat(2_000)]
+  const mixed = (value: string) => [
+    { key: 'eve', value },
+    { key: 'bob', value: kept },
+  ]
+  const sent = readBatchRecords(readBatchHeader(recordBatch(mixed(secrets[0]!), GZIPPED)))
+  await cluster.finish(log.append({ ...request, topic, records: sent }))
+  const records = mixed(secrets[1]!).map(({ key, value }) => ({ ...textRecord(value), key }))
+  const config = { ...topic.config, compression: 'gzip' } as const
+  await cluster.finish(log.append({ ...request, topic: { ...topic, config }, records }))
+  const hasPlainText = async () =>
+    (await rowsWithTag(cluster.disk(1).journal, JOURNAL_TAG.RECORD)).some(({ value }) =>
+      Buffer.from(value).includes(kept),
+    )
+  assert.equal(await hasPlainText(), false)
+  for (const secret of secrets) assert.deepEqual(await holding(secret), [1, 2, 3])
+  await done(await erase('eve'))
+  for (const secret of secrets) assert.deepEqual(await holding(secret), [])
+  assert.deepEqual([await holding(kept), await hasPlainText()], [[1, 2, 3], false])
+  for (const id of cluster.ids)
+    assert.deepEqual(await cluster.finish(cluster.read(id, topic)), ['first', ADDRESS, 'last', kept, kept])
 })
 
 test('an erasure survives the death of the leader or the controller at any moment @long', async (t) => {

@@ -3,7 +3,7 @@ import { gzipSync } from 'node:zlib'
 import fc from 'fast-check'
 import { readBatchHeader, readBatchRecords } from '../../../../../src/api/kafka/records/batch-reader.ts'
 import { kafkaBatches } from '../../../../../src/api/kafka/records/batch-writer.ts'
-import { decompress, loadCodec } from '../../../../../src/api/kafka/records/compression.ts'
+import { decompress, loadCodec } from '../../../../../src/base/codec/kafka/compression.ts'
 import { KafkaError } from '../../../../../src/api/kafka/wire/errors.ts'
 import { BATCH_BYTES_MAX, type CommittedBatch } from '../../../../../src/services/log/port/record.ts'
 import {
@@ -22,7 +22,7 @@ await loadCodec(ZSTD)
 
 function stored(batch: Buffer, baseOffset = 0): CommittedBatch {
   const fields = { appendedAtMs: 5_000, idempotency: undefined, expectedOffset: undefined }
-  const body = encodeSpans(fields, readBatchRecords(readBatchHeader(batch)))
+  const body = encodeSpans(fields, readBatchRecords(readBatchHeader(Buffer.from(batch))))
   checkBatch(body)
   return committedBatch(body, baseOffset)
 }
@@ -101,12 +101,15 @@ test('it reads what the Java client compresses with each codec', () => {
 test('it reads snappy without framing, and LZ4 with linked blocks and checksums', () => {
   const framed = javaBatches[1]!.subarray(61)
   assert.deepEqual(decompress(SNAPPY, framed.subarray(20), 10_000), decompress(SNAPPY, framed, 10_000))
-  assert.equal(String(decompress(LZ4, Buffer.from(LINKED_LZ4, 'base64'), 150_000)), 'abc'.repeat(50_000))
+  assert.equal(
+    String(decompress(LZ4, Buffer.from(LINKED_LZ4, 'base64'), 150_000).bytes),
+    'abc'.repeat(50_000),
+  )
 })
 
 test('each codec stops at the limit, and not before', () => {
   for (const batch of javaBatches) {
-    const run = (bytesMax: number) => decompress(batch[22]!, batch.subarray(61), bytesMax)
+    const run = (bytesMax: number) => decompress(batch[22]!, batch.subarray(61), bytesMax).bytes
     const { length } = run(BATCH_BYTES_MAX)
     assert.equal(run(length).length, length)
     assert.throws(() => run(length - 1), { code: 'MESSAGE_TOO_LARGE' })
@@ -126,7 +129,7 @@ test('a bomb is refused, whatever size it declares @long', () => {
     assert.throws(() => stored(recordBatch(['a'], { attributes, transform: () => bomb })), {
       code: 'MESSAGE_TOO_LARGE',
     })
-  assert.equal(decompress(ZSTD, zstdBomb(128), BATCH_BYTES_MAX).length, BATCH_BYTES_MAX)
+  assert.equal(decompress(ZSTD, zstdBomb(128), BATCH_BYTES_MAX).bytes.length, BATCH_BYTES_MAX)
 })
 
 test('a batch that lies gets the error that Kafka gives', () => {

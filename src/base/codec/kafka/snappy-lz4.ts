@@ -1,73 +1,48 @@
-import { gunzipSync } from 'node:zlib'
-import { ZSTDDecoder } from 'zstddec'
-
-import { asBuffer, copyBytes } from '../../../base/codec/bytes.ts'
-import { KafkaError } from '../wire/errors.ts'
-
-/** The codecs, by their number in a batch's attributes. */
-const CODECS = [(input: Buffer) => input, gunzip, unsnappy, unlz4, unzstd]
+import { xxHash32 } from 'js-xxhash'
+import { copyBytes } from '../bytes.ts'
+import { inflatesTooFar, undecodable, type Decompressed } from './batch-format.ts'
 
 const XERIAL_MAGIC = Buffer.from('\x82SNAPPY\0', 'latin1')
-const XERIAL_HEADER_BYTES = 16
+/** The magic, the version 1, and the lowest compatible version 1. */
+const XERIAL_HEADER = Buffer.concat([XERIAL_MAGIC, Buffer.from('0000000100000001', 'hex')])
+const SNAPPY_LENGTH_BYTES_MAX = 5
 const LZ4_MAGIC = 0x184d2204
-const LZ4_FLAG = { dictionary: 1, contentChecksum: 4, contentSize: 8, blockChecksum: 16 }
-
-let zstd: ZSTDDecoder | undefined
-
-/** Loads zstd on first use, because few clusters need it. Call it before `decompress`, and await the promise if it returns one. */
-export function loadCodec(codec: number): Promise<void> | undefined {
-  if (CODECS[codec] !== unzstd || zstd !== undefined) return undefined
-  const decoder = new ZSTDDecoder()
-  return decoder.init().then(() => void (zstd = decoder))
+const LZ4_FLAG = {
+  dictionary: 1,
+  reserved: 2,
+  contentChecksum: 4,
+  contentSize: 8,
+  blockChecksum: 16,
+  independent: 32,
 }
-
-/**
- * Decompresses a batch's records. It stops as soon as the output would exceed `bytesMax`, which bounds both memory and time. Errors:
- * MESSAGE_TOO_LARGE, INVALID_RECORD, UNSUPPORTED_COMPRESSION_TYPE.
- */
-export function decompress(codec: number, input: Buffer, bytesMax: number): Buffer {
-  const decode = CODECS[codec]
-  if (decode === undefined)
-    throw new KafkaError('UNSUPPORTED_COMPRESSION_TYPE', `The batch names the unknown compression ${codec}.`)
-  return decode(input, bytesMax)
-}
-
-function gunzip(input: Buffer, bytesMax: number): Buffer {
-  try {
-    return gunzipSync(input, { maxOutputLength: bytesMax })
-  } catch (error) {
-    throw (error as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE'
-      ? tooLarge(bytesMax)
-      : undecodable()
-  }
-}
-
-function unzstd(input: Buffer, bytesMax: number): Buffer {
-  const output = zstd!.decode(input, bytesMax)
-  // The library reports every error as an empty result. The batch's checksum was right, so its size is the likely cause.
-  if (output.length === 0) throw tooLarge(bytesMax)
-  return asBuffer(output)
-}
+/** The largest output of a block, by the byte in the frame's header that declares it. */
+const LZ4_BLOCK_BYTES = new Map([4, 5, 6, 7].map((code) => [code << 4, 2 ** (8 + 2 * code)]))
+/** A block must end with this many literal bytes, and its last match must begin this far from its end. */
+const LZ4_END_BYTES = { literals: 5, match: 12 }
 
 /** Decompresses Snappy: one raw block, as librdkafka sends it, or several blocks in the xerial framing of the Java client. */
-function unsnappy(input: Buffer, bytesMax: number): Buffer {
+export function unsnappy(input: Buffer, bytesMax: number): Decompressed {
   const decoder = new BlockDecoder(input, bytesMax)
   if (!input.subarray(0, XERIAL_MAGIC.length).equals(XERIAL_MAGIC)) snappyBlock(decoder, input.length)
-  else
-    for (decoder.skip(XERIAL_HEADER_BYTES); decoder.at < input.length;) {
+  else {
+    decoder.isPortable = input.subarray(0, XERIAL_HEADER.length).equals(XERIAL_HEADER)
+    for (decoder.skip(XERIAL_HEADER.length); decoder.at < input.length;) {
       const length = input.readUInt32BE(decoder.skip(4))
       snappyBlock(decoder, decoder.at + length)
     }
-  return decoder.output()
+  }
+  return decoder.result()
 }
 
 /** Decodes one raw Snappy block (https://github.com/google/snappy/blob/main/format_description.txt). */
 function snappyBlock(decoder: BlockDecoder, end: number): void {
-  let outputEnd = decoder.length
+  const start = decoder.at
+  let outputEnd = (decoder.blockStart = decoder.length)
   for (let shift = 0, byte = 0x80; byte >= 0x80; shift += 7) {
     byte = decoder.uint(1)
     outputEnd += (byte & 0x7f) * 2 ** shift
   }
+  decoder.isPortable &&= decoder.at - start <= SNAPPY_LENGTH_BYTES_MAX && outputEnd > decoder.length
   while (decoder.at < end) {
     const tag = decoder.uint(1)
     const size = tag >> 2
@@ -78,30 +53,55 @@ function snappyBlock(decoder: BlockDecoder, end: number): void {
   if (decoder.at !== end || decoder.length !== outputEnd) throw undecodable()
 }
 
-/** Decodes LZ4 frames (https://github.com/lz4/lz4/blob/dev/doc/lz4_Frame_format.md). Skips their checksums: the batch's covers them. */
-function unlz4(input: Buffer, bytesMax: number): Buffer {
+/** Decodes LZ4 frames (https://github.com/lz4/lz4/blob/dev/doc/lz4_Frame_format.md). Old clients send a wrong header checksum. */
+export function unlz4(input: Buffer, bytesMax: number): Decompressed {
   const decoder = new BlockDecoder(input, bytesMax)
   while (decoder.at < input.length) {
-    if (decoder.uint(4) !== LZ4_MAGIC) throw undecodable()
-    const flags = decoder.uint(1)
-    if (flags >> 6 !== 1 || flags & LZ4_FLAG.dictionary) throw undecodable()
-    decoder.skip(flags & LZ4_FLAG.contentSize ? 10 : 2)
-    for (let size = decoder.uint(4); size !== 0; size = decoder.uint(4)) {
-      if (size >= 2 ** 31) decoder.literal(size - 2 ** 31)
-      else lz4Block(decoder, decoder.at + size)
-      if (flags & LZ4_FLAG.blockChecksum) decoder.skip(4)
-    }
-    if (flags & LZ4_FLAG.contentChecksum) decoder.skip(4)
+    // The Java client reads only the first frame.
+    decoder.isPortable &&= decoder.at === 0
+    lz4Frame(decoder, input)
   }
-  return decoder.output()
+  return decoder.result()
+}
+
+function lz4Frame(decoder: BlockDecoder, input: Buffer): void {
+  if (decoder.uint(4) !== LZ4_MAGIC) throw undecodable()
+  const headerAt = decoder.at
+  const flags = decoder.uint(1)
+  if (flags >> 6 !== 1 || flags & LZ4_FLAG.dictionary) throw undecodable()
+  const blockBytesMax = LZ4_BLOCK_BYTES.get(decoder.uint(1)) ?? 0
+  const contentBytes = flags & LZ4_FLAG.contentSize ? decoder.uint(8) : undefined
+  const headerChecksum = (xxHash32(input.subarray(headerAt, decoder.at)) >> 8) & 0xff
+  if (decoder.uint(1) !== headerChecksum || flags & LZ4_FLAG.reserved || !(flags & LZ4_FLAG.independent))
+    decoder.isPortable = false
+  const verify = (bytes: Buffer): void => {
+    const checksum = decoder.uint(4)
+    decoder.isPortable &&= checksum === xxHash32(bytes)
+  }
+  for (let size = decoder.uint(4); size !== 0; size = decoder.uint(4)) {
+    const start = decoder.at
+    decoder.blockStart = decoder.length
+    if (size >= 2 ** 31) decoder.literal(size - 2 ** 31)
+    else lz4Block(decoder, start + size)
+    const outputBytes = decoder.length - decoder.blockStart
+    decoder.isPortable &&= outputBytes > 0 && Math.max(outputBytes, decoder.at - start) <= blockBytesMax
+    if (flags & LZ4_FLAG.blockChecksum) verify(input.subarray(start, decoder.at))
+  }
+  if (flags & LZ4_FLAG.contentChecksum) verify(decoder.result().bytes)
+  decoder.isPortable &&= (contentBytes ?? decoder.length) === decoder.length
 }
 
 function lz4Block(decoder: BlockDecoder, end: number): void {
-  for (;;) {
+  for (let matchAt = -Infinity, matchEnd = -Infinity; ; matchEnd = decoder.length) {
     const token = decoder.uint(1)
     decoder.literal(lz4Length(decoder, token >> 4))
-    if (decoder.at === end) return
     if (decoder.at > end) throw undecodable()
+    if (decoder.at === end) {
+      decoder.isPortable &&=
+        decoder.length - matchEnd >= LZ4_END_BYTES.literals && decoder.length - matchAt >= LZ4_END_BYTES.match
+      return
+    }
+    matchAt = decoder.length
     decoder.repeat(decoder.uint(2), 4 + lz4Length(decoder, token & 15))
   }
 }
@@ -118,6 +118,10 @@ class BlockDecoder {
   at = 0
   /** The length of the output so far, in bytes. */
   length = 0
+  /** See `Decompressed.isPortable`. */
+  isPortable = true
+  /** Where the output of the current block begins. */
+  blockStart = 0
   readonly #input: Buffer
   readonly #bytesMax: number
   #output: Buffer
@@ -151,6 +155,8 @@ class BlockDecoder {
   /** Copies a back-reference: `count` bytes that start `distance` before the end of the output. Source and copy may overlap. */
   repeat(distance: number, count: number): void {
     if (distance === 0 || distance > this.length) throw undecodable()
+    // Most clients decode each block alone, so they cannot follow a reference into an earlier one.
+    if (distance > this.length - this.blockStart) this.isPortable = false
     let to = this.#extend(count)
     const output = this.#output
     const from = to - distance
@@ -159,8 +165,8 @@ class BlockDecoder {
     else for (; to < end; to += to - from) output.copyWithin(to, from, from + Math.min(to - from, end - to))
   }
 
-  output(): Buffer {
-    return this.#output.subarray(0, this.length)
+  result(): Decompressed {
+    return { bytes: this.#output.subarray(0, this.length), isPortable: this.isPortable }
   }
 
   /** Grows the output by `count` bytes, and returns the position at which to write them. */
@@ -168,24 +174,10 @@ class BlockDecoder {
     const start = this.length
     this.length += count
     if (this.length <= this.#output.length) return start
-    if (this.length > this.#bytesMax) throw tooLarge(this.#bytesMax)
+    if (this.length > this.#bytesMax) throw inflatesTooFar(this.#bytesMax)
     const larger = Buffer.allocUnsafe(Math.min(this.#bytesMax, 2 * this.length))
     this.#output.copy(larger, 0, 0, start)
     this.#output = larger
     return start
   }
-}
-
-function tooLarge(bytesMax: number): KafkaError {
-  return new KafkaError(
-    'MESSAGE_TOO_LARGE',
-    `The batch does not decompress to at most ${bytesMax} bytes. Send smaller batches.`,
-  )
-}
-
-function undecodable(): KafkaError {
-  return new KafkaError(
-    'INVALID_RECORD',
-    'The records of the batch are not compressed as its attributes say.',
-  )
 }

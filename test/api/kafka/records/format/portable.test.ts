@@ -1,0 +1,126 @@
+import assert from 'node:assert/strict'
+import { gzipSync } from 'node:zlib'
+import fc from 'fast-check'
+import { readBatchHeader, readBatchRecords } from '../../../../../src/api/kafka/records/batch-reader.ts'
+import { CODEC } from '../../../../../src/base/codec/kafka/batch-format.ts'
+import { loadCodec } from '../../../../../src/base/codec/kafka/compression.ts'
+import { DEFAULT_TOPIC_CONFIG } from '../../../../../src/base/topic-settings.ts'
+import { readOffered } from '../../../../../src/services/log/records/duplicates.ts'
+import { encodeSent, gzipped, openBatch } from '../../../../../src/services/log/records/packing.ts'
+import { encodeSpans } from '../../../../../src/services/log/records/span-codec.ts'
+import { test } from '../../../../support/runner/tiers.ts'
+import { GZIPPED, recordBatch, withChecksum } from '../../support/record-batches.ts'
+import { JAVA_BATCHES } from '../samples.ts'
+
+await loadCodec(CODEC.zstd)
+
+const spansOf = (batch: Buffer) => readBatchRecords(readBatchHeader(Buffer.from(batch)))
+const isKept = (batch: Buffer) => spansOf(batch).kafkaBatch !== undefined
+const hex = (text: string) => Buffer.from(text.replaceAll(' ', ''), 'hex')
+const sent = (attributes: number, transform: (records: Buffer) => Buffer, value = 'a') =>
+  recordBatch([value], { attributes, transform })
+/** A gzipped batch of one record, which is given in hex without its length. */
+const withRecord = (record: string) =>
+  sent(CODEC.gzip, () => gzipSync(Buffer.concat([Buffer.from([2 * hex(record).length]), hex(record)])))
+const uint = (value: number, byteCount: number) => Buffer.from(new Uint32Array([value]).buffer, 0, byteCount)
+/** Frames whose only block is stored without compression. */
+const lz4 =
+  (header: string, trailer = '') =>
+  (records: Buffer) =>
+    Buffer.concat([
+      hex(`04224d18 ${header}`),
+      uint(2 ** 31 + records.length, 4),
+      records,
+      hex(`00000000 ${trailer}`),
+    ])
+const zstd = (header: string) => (records: Buffer) =>
+  Buffer.concat([hex(`28b52ffd ${header}`), uint(8 * records.length + 1, 3), records])
+const inHalves = (frame: (records: Buffer) => Buffer) => (records: Buffer) =>
+  Buffer.concat([frame(records.subarray(0, 3)), frame(records.subarray(3))])
+
+test('a batch that every client can read is kept, with the highest timestamp and without its producer', () => {
+  const java = Object.values(JAVA_BATCHES).map((text) => Buffer.from(text, 'base64'))
+  const made = [
+    withRecord('00 00 00 01 0261 00'),
+    sent(CODEC.lz4, lz4('604082')),
+    sent(CODEC.zstd, zstd('0058')),
+  ]
+  for (const batch of [...java, ...made, recordBatch(['a'.repeat(5_000)])]) assert.ok(isKept(batch))
+  const producer = { id: 7, epoch: 1, seq: 2 }
+  const batch = recordBatch([{ timestamp: 9 }, { timestamp: 5 }], {
+    ...GZIPPED,
+    producer,
+    attributes: 1 + 8 + 16 + 64,
+  })
+  const expected = recordBatch([{ timestamp: 9 }, { timestamp: 5 }], GZIPPED)
+  expected.writeBigInt64BE(9n, 35)
+  assert.deepEqual(spansOf(batch).kafkaBatch, withChecksum(expected))
+})
+
+test('a batch that some client could not read is translated', () => {
+  const cases = {
+    'an offset delta of 50': withRecord('00 00 64 01 0261 00'),
+    'a padded number': withRecord('00 00 00 01 820061 00'),
+    'attributes of a record': withRecord('01 00 00 01 0261 00'),
+    'a header name that is not UTF-8': withRecord('00 00 00 01 0261 02 02ff 01'),
+    'no timestamp': recordBatch([{ timestamp: -1 }], GZIPPED),
+    'junk after gzip': sent(CODEC.gzip, (records) => Buffer.concat([gzipSync(records), hex('00ff')])),
+    'two gzip members': sent(CODEC.gzip, inHalves(gzipSync)),
+    'an empty gzip member first': sent(CODEC.gzip, (records) =>
+      Buffer.concat([gzipSync(''), gzipSync(records)]),
+    ),
+    'a wrong LZ4 header checksum': sent(CODEC.lz4, lz4('60401a')),
+    'a wrong LZ4 content checksum': sent(CODEC.lz4, lz4('6440a7', '01020304')),
+    'linked LZ4 blocks': sent(CODEC.lz4, lz4('4040c0')),
+    'an LZ4 block above its declared size': sent(CODEC.lz4, lz4('604082'), 'a'.repeat(70_000)),
+    'two LZ4 frames': sent(CODEC.lz4, inHalves(lz4('604082'))),
+    'an unknown version of the snappy framing': sent(CODEC.snappy, (records) =>
+      Buffer.concat([hex('82534e4150505900 00000002 00000002 0000000a 081c'), records]),
+    ),
+    'two zstd frames': sent(CODEC.zstd, inHalves(zstd('0058'))),
+    'a zstd window of 16 MiB': sent(CODEC.zstd, zstd('0070')),
+  }
+  for (const [fault, batch] of Object.entries(cases)) assert.equal(isKept(batch), false, fault)
+})
+
+test('zstd gets a window that covers its content, and a block above the limit of the format is refused', () => {
+  const inBlocks = (records: Buffer) =>
+    Buffer.concat([
+      hex('28b52ffd 0000'),
+      uint(8 * 1_000, 3),
+      records.subarray(0, 1_000),
+      zstd('0000')(records.subarray(1_000)).subarray(6),
+    ])
+  assert.equal(spansOf(sent(CODEC.zstd, inBlocks, 'a'.repeat(1_500))).kafkaBatch![61 + 5], 4)
+  assert.throws(() => spansOf(sent(CODEC.zstd, zstd('0058'), 'a'.repeat(140_000))), {
+    code: 'INVALID_RECORD',
+  })
+})
+
+test('a packed batch opens to the same bytes as an unpacked one, and gives the state machine the same facts @long', () => {
+  const record = fc.record({
+    key: fc.option(fc.string()),
+    value: fc.string().map((text) => text.repeat(500)),
+    timestamp: fc.integer({ min: 0, max: 2 ** 52 - 1 }),
+    headers: fc.array(fc.tuple(fc.string({ unit: 'grapheme' }), fc.option(fc.string())), { maxLength: 2 }),
+  })
+  const producer = { kind: 'producer', id: 'p', epoch: 1, seq: 2 } as const
+  fc.assert(
+    fc.property(fc.array(record, { minLength: 1 }), fc.boolean(), (records, usesAppendTime) => {
+      const spans = readBatchRecords(readBatchHeader(recordBatch(records, GZIPPED)), usesAppendTime)
+      const fields = { appendedAtMs: 5, expectedOffset: 3, transaction: { producerId: 4, serial: 6 } }
+      const [ofKafka, ofHttp] = [
+        { ...fields, idempotency: { ...producer, isKafka: true } },
+        { ...fields, idempotency: producer },
+      ]
+      for (const [plain, packed] of [
+        [encodeSpans(ofKafka, spans), encodeSent(ofKafka, spans, DEFAULT_TOPIC_CONFIG)],
+        [encodeSpans(ofHttp, spans), gzipped(encodeSpans(ofHttp, spans))],
+      ] as const) {
+        assert.equal(packed[0], plain.length < 4_096 && packed.equals(plain) ? 1 : 2)
+        assert.deepEqual(openBatch(packed), [plain])
+        assert.deepEqual(readOffered(packed), readOffered(plain))
+      }
+    }),
+  )
+})
