@@ -2777,7 +2777,7 @@ components:
           type: integer
           minimum: 1
           maximum: 8388608
-          description: "The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB."
+          description: "The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB. Unless you lower it, a compressed Kafka batch may hold records of up to 8 MiB."
           format: int64
         compression:
           type: string
@@ -3142,7 +3142,7 @@ components:
           type: integer
           minimum: 1
           maximum: 8388608
-          description: "The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB."
+          description: "The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB. Unless you lower it, a compressed Kafka batch may hold records of up to 8 MiB."
           format: int64
         compression:
           type: string

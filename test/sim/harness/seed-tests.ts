@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
+import type { TestContext } from 'node:test'
 import { IS_QUICK_TIER, test } from '../../support/runner/tiers.ts'
 import type { SharedMutant } from './mutant.ts'
 import type { RunOptions, RunResult } from './runner.ts'
@@ -47,7 +48,33 @@ export function testDeterminism(simulate: Simulate, seedCount = 5): void {
   })
 }
 
-/** Any change to the code changes which seeds catch a mutant, so `seedsMax` must be far above the usual need. */
+interface SeedSearch<Violation> {
+  /** Any change to the code changes which seeds catch a mutant, so this must be far above the usual need. */
+  readonly seedsMax: number
+  /** Runs a seed with the mutant. */
+  run(seed: number): Promise<{ readonly violation?: Violation | undefined }>
+  /** Whether the violation is one that the mutant should cause. */
+  counts(violation: Violation): boolean
+  /** Runs the same seed without the bug, which must then pass. */
+  control?: SeedSearch<Violation>['run']
+}
+
+/** Fails unless some seed catches the mutant. */
+export async function findCatchingSeed<Violation extends { readonly message: string }>(
+  t: TestContext,
+  { name, firstSeed = 1 }: Pick<SharedMutant, 'name' | 'firstSeed'>,
+  search: SeedSearch<Violation>,
+): Promise<void> {
+  for (const seed of seedsFrom(firstSeed, search.seedsMax)) {
+    const { violation } = await search.run(seed)
+    if (violation === undefined || !search.counts(violation)) continue
+    const other = (await search.control?.(seed))?.violation
+    assert.equal(other?.message, undefined, `Seed ${seed} also fails without the bug: ${other?.message}`)
+    return t.diagnostic(`seed ${seed}, ${violation.message.slice(0, 120)}`)
+  }
+  assert.fail(`None of ${search.seedsMax} seeds catches ${name}.`)
+}
+
 export function testMutants(
   simulate: Simulate,
   mutants: readonly SharedMutant[],
@@ -55,15 +82,13 @@ export function testMutants(
   cleanCount = 20,
 ): void {
   for (const mutant of mutants) {
-    test(`catches ${mutant.name}: ${mutant.about} @long`, async (t) => {
-      for (const seed of seedsFrom(mutant.firstSeed ?? 1, seedsMax)) {
-        const { violation } = await simulate(seed, { mutant })
+    test(`catches ${mutant.name}: ${mutant.about} @long`, (t) =>
+      findCatchingSeed(t, mutant, {
+        seedsMax,
+        run: (seed) => simulate(seed, { mutant }),
         // An exception ends the run even if its rule is disabled, but then it does not count.
-        if (violation !== undefined && !mutant.ignored?.has(violation.rule))
-          return t.diagnostic(`seed ${seed}, rule '${violation.rule}'`)
-      }
-      assert.fail(`None of ${seedsMax} seeds catches ${mutant.name}.`)
-    })
+        counts: ({ rule }) => !mutant.ignored?.has(rule),
+      }))
   }
   test('the first seeds pass after the mutants are removed @long', () =>
     assertPasses(simulate, seedsFrom(1, cleanCount)))
