@@ -1,5 +1,5 @@
 // Three Apache Kafka brokers against three of Synod, with Kafka's own load generators. Each round starts new clusters, in turn.
-// Usage: npm run bench -- kafka [--rounds 3] [--records 200000] [--warm-up 200000] [--bytes 1024] [--partitions 6] [--no-kafka]
+// Usage: npm run bench -- kafka [--rounds 3] [--records 200000] [--warm-up 200000] [--partitions 6] [--zstd] [--no-kafka]
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -27,15 +27,19 @@ const ROWS: Readonly<Record<keyof Figures, string>> = {
   producedPerSecond: 'produced records/s',
   consumedPerSecond: 'consumed records/s',
   cpuMicrosPerRecord: 'broker CPU µs per produced record',
+  diskPercent: 'bytes on a disk, % of sent',
+  followerPercent: 'bytes to a follower, % of sent',
+  consumerPercent: 'bytes to a consumer, % of sent',
   ownMiB: 'MiB of three brokers',
   firstRecordMs: 'ms from start to first record',
   pauseMs: 'ms of pause after kill -9',
 }
 
 const { counts, switches } = benchOptions(
-  { rounds: 3, records: 200_000, 'warm-up': 200_000, bytes: 1_024, partitions: 6 },
-  ['no-kafka'],
+  { rounds: 3, records: 200_000, 'warm-up': 200_000, partitions: 6 },
+  ['zstd', 'no-kafka'],
 )
+const compression = switches.zstd ? 'zstd' : 'none'
 /** The rounds of each column. */
 const results: Record<string, Figures[]> = {}
 
@@ -49,7 +53,11 @@ async function measure({ start, columns }: System): Promise<void> {
       const topic = { name: `load-${loads.size}`, settings }
       loads.set(
         column,
-        await throughput(brokers, folder, topic, { ...counts, warmUpRecords: counts['warm-up'] }),
+        await throughput(brokers, folder, topic, {
+          ...counts,
+          warmUpRecords: counts['warm-up'],
+          compression,
+        }),
       )
     }
     const pause = await pauseMs(brokers, folder)
@@ -106,4 +114,4 @@ for (let round = 1; round <= counts.rounds; round++) {
   for (const system of round % 2 === 1 ? systems : systems.toReversed()) await measure(system)
 }
 console.log(`\n${report()}`)
-await saveResult('kafka.json', { options: counts, results })
+await saveResult(switches.zstd ? 'kafka-zstd.json' : 'kafka.json', { options: counts, results })

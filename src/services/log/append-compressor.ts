@@ -1,5 +1,5 @@
 import { turnOf } from '../../base/pools/holder.ts'
-import type { ReadPace } from './batches/opened-batches.ts'
+import type { WorkPace } from './batches/opened-batches.ts'
 import type { AppendRequest } from './port/log.ts'
 import { compressedAppend } from './records/packing.ts'
 
@@ -10,9 +10,9 @@ import { compressedAppend } from './records/packing.ts'
 export class AppendCompressor {
   /** The number of appends that wait, by topic id. Later appends must queue behind them, even if compression has been turned off since. */
   readonly waiting = new Map<string, number>()
-  readonly #pace: ReadPace | undefined
+  readonly #pace: WorkPace | undefined
 
-  constructor(pace: ReadPace | undefined) {
+  constructor(pace: WorkPace | undefined) {
     this.#pace = pace
   }
 

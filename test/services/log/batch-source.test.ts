@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { groupId, slot } from '../../../src/base/ids.ts'
 import { AHEAD, BatchSource, type ReadLimits } from '../../../src/services/log/batches/batch-source.ts'
 import { BATCH_OVERHEAD_BYTES } from '../../../src/services/log/batches/offsets.ts'
-import type { ReadPace } from '../../../src/services/log/batches/opened-batches.ts'
+import type { WorkPace } from '../../../src/services/log/batches/opened-batches.ts'
 import { FOREIGN_MS_MAX, PAGES_MAX } from '../../../src/services/log/batches/page-cache.ts'
 import type { CommittedBatch } from '../../../src/services/log/port/record.ts'
 import { committedBatch } from '../../../src/services/log/records/committed-batch.ts'
@@ -18,7 +18,7 @@ const entryFor = (offset: number) => dataAt(offset + 1, batch({}))
 const BATCH_BYTES = entryFor(0).body.length
 
 /** Two partitions with endless logs on disk. `loads` records the disk reads; a read-ahead returns ten batches. */
-function open(bytesMax: number, pace?: ReadPace) {
+function open(bytesMax: number, pace?: WorkPace) {
   const clock = { nowMs: 1_000 }
   const index = { offset: Infinity }
   const loads: ('piece' | 'ahead')[] = []

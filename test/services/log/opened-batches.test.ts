@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { WorkQueue } from '../../../src/base/pools/work-queue.ts'
-import { OpenedBatches, type Found, type ReadPace } from '../../../src/services/log/batches/opened-batches.ts'
+import { OpenedBatches, type Found, type WorkPace } from '../../../src/services/log/batches/opened-batches.ts'
 import { PageCache } from '../../../src/services/log/batches/page-cache.ts'
 import { committedBatch } from '../../../src/services/log/records/committed-batch.ts'
 import { gzipped } from '../../../src/services/log/records/packing.ts'
@@ -27,7 +27,7 @@ function stored(firstSlot = 1): Found {
   }
 }
 
-function open(pace: ReadPace) {
+function open(pace: WorkPace) {
   const openings = new WorkQueue({ name: 'openings', unit: 'places', capacity: 100, runningMax: 1 })
   return new OpenedBatches({ pages: new PageCache(1e6, () => 0), openings, pace }, () => holderOf('own'))
 }

@@ -3455,7 +3455,7 @@ export interface components {
             onFull: "trim" | "reject";
             /**
              * Format: int64
-             * @description The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB.
+             * @description The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB. Unless you lower it, a compressed Kafka batch may hold records of up to 8 MiB.
              */
             recordBytesMax: number;
             /**
@@ -3689,7 +3689,7 @@ export interface components {
             onFull?: "trim" | "reject";
             /**
              * Format: int64
-             * @description The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB.
+             * @description The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB. Unless you lower it, a compressed Kafka batch may hold records of up to 8 MiB.
              */
             recordBytesMax?: number;
             /**

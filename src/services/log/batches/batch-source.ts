@@ -11,7 +11,7 @@ import { isOversized, splitBatch } from '../records/batch-parts.ts'
 import { isCompactionStep, restoredSegmentOf } from '../records/compaction-steps.ts'
 import { batchesOfSegment } from '../records/segments.ts'
 import { takeUpTo, type SizeLimits } from './offsets.ts'
-import { OpenedBatches, type ReadPace } from './opened-batches.ts'
+import { OpenedBatches, type WorkPace } from './opened-batches.ts'
 import { PageCache } from './page-cache.ts'
 import { Tail, TailCache } from './tail-cache.ts'
 
@@ -46,10 +46,10 @@ interface SourceOptions {
   readonly store: Pick<LogStore, 'indexedOffset' | 'readLocations' | 'readEntries'>
   readonly bytesMax: number
   readonly nowMs: () => number
-  readonly pace?: ReadPace | undefined
+  readonly pace?: WorkPace | undefined
 }
 
-/** Where all reads at a broker get their batches (DESIGN.md#batches). It holds them in memory within one budget. */
+/** Where all reads at a broker get their batches (DESIGN.md). It holds them in memory within one budget. */
 export class BatchSource {
   /**
    * Limits concurrent disk reads. They share Node's thread pool with the journal's syncs, which would otherwise wait behind thousands of

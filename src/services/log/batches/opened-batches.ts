@@ -10,7 +10,7 @@ import { takesPacked, takeUpTo, type SizeLimits } from './offsets.ts'
 import type { PageCache } from './page-cache.ts'
 
 /** Throttles work for readers, to keep the event loop responsive. Returns a promise if the caller `turn` must wait. */
-export type ReadPace = (byteCount: number, turn: string) => Promise<void> | undefined
+export type WorkPace = (byteCount: number, turn: string) => Promise<void> | undefined
 
 export interface Found extends Pick<ReadResult, 'batches' | 'nextOffset'> {
   /** Some of the batches are stored compressed. */
@@ -23,7 +23,7 @@ type PartsOf = (packed: CommittedBatch) => readonly CommittedBatch[] | undefined
 interface Shared {
   readonly pages: PageCache
   readonly openings: WorkQueue
-  readonly pace?: ReadPace | undefined
+  readonly pace?: WorkPace | undefined
 }
 
 /** Opens the packed batches of one replica for its readers. The opened parts are pages of the cache, so readers share them. */

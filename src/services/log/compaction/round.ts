@@ -22,7 +22,7 @@ import { trustedInMs, type RecordTime } from '../retention/checkpoint-ages.ts'
 import { DroppedOffsets } from './dropped-offsets.ts'
 import { LatestOffsets } from './latest-offsets.ts'
 import type { RoundReservation } from './round-reservation.ts'
-import { survivorBatches, type RecordPage } from './survivor-batches.ts'
+import { survivorBatches, type ScannedPage } from './survivor-batches.ts'
 
 const STEP_TIMEOUT_MS = 10_000
 const RETRY_MS = 200
@@ -284,7 +284,7 @@ export class Round {
   }
 
   /** The records from `from` up to `below` that are neither trimmed nor aborted. */
-  async *#pages(from: number, below: number): AsyncGenerator<RecordPage> {
+  async *#pages(from: number, below: number): AsyncGenerator<ScannedPage> {
     const { records, bounds } = this.#parts
     for (let next = from; ;) {
       let start = next

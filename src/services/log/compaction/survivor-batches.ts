@@ -6,7 +6,7 @@ import { RECORDS_PER_BATCH_MAX } from '../records/record-batch.ts'
 /** The target size of a batch of survivors. It is small, because reading one record loads its whole batch. */
 const BATCH_BYTES = 128 * 1024
 
-export interface RecordPage {
+export interface ScannedPage {
   readonly records: readonly EncodedRecord[]
   /** Some of the records are stored compressed. */
   readonly hasCompressed: boolean
@@ -23,7 +23,7 @@ interface EncodedSurvivors {
  * settings are now. A round could otherwise multiply the size of the log, and retention would then remove most of it.
  */
 export async function* survivorBatches(
-  pages: AsyncIterable<RecordPage>,
+  pages: AsyncIterable<ScannedPage>,
   survives: (record: EncodedRecord) => boolean,
   config: TopicConfig,
 ): AsyncGenerator<EncodedSurvivors> {

@@ -75,7 +75,7 @@ export interface CommittedBatch extends SlotRef {
   appendedAtMsOf(index: number): number
 }
 
-/** How the records of a packed batch are stored (../DESIGN.md#packed-batches). */
+/** How the records of a packed batch are stored (../batches/DESIGN.md#packed-batches). */
 export interface Packing {
   /** One of Kafka's `CODEC` numbers. */
   readonly codec: number

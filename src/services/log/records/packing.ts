@@ -1,4 +1,4 @@
-// Decides which batches are stored packed, packs them, and opens them again (../DESIGN.md#packed-batches).
+// Decides which batches are stored packed, packs them, and opens them again (../batches/DESIGN.md#packed-batches).
 import { gunzipSync, gzipSync } from 'node:zlib'
 import { asBuffer } from '../../../base/codec/bytes.ts'
 import { BATCH_AT, BATCH_ATTRIBUTE } from '../../../base/codec/kafka/batch-format.ts'
@@ -9,7 +9,7 @@ import { isOversized, splitBatch } from './batch-parts.ts'
 import { committedBatch, encodedRecords, isKeysTombstone } from './committed-batch.ts'
 import { summaryOf } from './duplicates.ts'
 import { isPacked, PAYLOAD, payloadOf, readPacking, writePacked } from './packed-batch.ts'
-import { peekBatch, startBatch, SUMMARY_BYTES, VERSION, type BatchFields } from './record-batch.ts'
+import { peekBatch, startBatch, SUMMARY_BYTES, UNPACKED, type BatchFields } from './record-batch.ts'
 import { encodeSpans, spansLength } from './span-codec.ts'
 
 /** A smaller batch hardly shrinks, and stays able to share a slot with others. */
@@ -92,6 +92,6 @@ function unpacked(body: Buffer): Buffer {
     chunkSize: openedBytes,
   })
   const opened = Buffer.concat([body.subarray(0, header.contentStart), content])
-  opened[0] = VERSION
+  opened[0] = UNPACKED
   return opened
 }

@@ -46,7 +46,7 @@ const FINGERPRINT_BYTES = 32
  * |    | 4 each     | record lengths                                                                     |
  * |    |            | records (record-codec.ts)                                                          |
  */
-export const VERSION = 1
+export const UNPACKED = 1
 export const PACKED = 2
 /** The fields between the header and the payload of a packed batch. */
 export const SUMMARY_BYTES = 18
@@ -178,7 +178,7 @@ function writeHeader(
   { idempotency, expectedOffset, appendedAtMs, transaction }: BatchFields,
   recordCount: number,
 ): number {
-  body[0] = VERSION
+  body[0] = UNPACKED
   body[1] =
     (idempotency === undefined ? 0 : idempotency.kind === 'producer' ? BY_PRODUCER : BY_KEY) |
     (expectedOffset === undefined ? 0 : EXPECTS_OFFSET)
@@ -265,7 +265,7 @@ export function withExpectedOffset(body: Uint8Array, expectedOffset: number): Bu
 
 /** A plain batch has neither idempotency fields nor an expected offset. */
 export function isPlainBatch(body: Uint8Array): boolean {
-  return body[0] === VERSION && body[1] === 0
+  return body[0] === UNPACKED && body[1] === 0
 }
 
 /** The batch must come from `encodeBatch`, or have passed `peekBatch`. */
@@ -280,7 +280,7 @@ export function writeFixedHeader(
   appendedAtMs: number,
   recordCount: number,
 ): number {
-  body[0] = VERSION
+  body[0] = UNPACKED
   body[1] = flags
   setAppendedAt(body, appendedAtMs)
   return writeU16(body, recordCount, COUNT_AT)
@@ -289,7 +289,7 @@ export function writeFixedHeader(
 /** Writes the leader's time into an encoded batch, in place. Call it before computing the body's checksum. */
 export function setAppendedAt(body: Uint8Array, appendedAtMs: number): void {
   invariant(
-    body.length >= BATCH_FIXED_BYTES && (body[0] === VERSION || body[0] === PACKED),
+    body.length >= BATCH_FIXED_BYTES && (body[0] === UNPACKED || body[0] === PACKED),
     'Only an encoded batch gets a time.',
   )
   invariant(
@@ -303,9 +303,9 @@ export function setAppendedAt(body: Uint8Array, appendedAtMs: number): void {
 /** Whether a newer version wrote the batch. Every extension of the format takes a feature level. */
 export function hasUnknownFlag(body: Uint8Array): boolean {
   if (body.length < BATCH_FIXED_BYTES) return false
-  return body[0] === VERSION || body[0] === PACKED
+  return body[0] === UNPACKED || body[0] === PACKED
     ? (body[1]! & SPARSE) !== 0
-    : body[0]! > VERSION && body[0]! <= RESERVED_VERSION_MAX
+    : body[0]! > UNPACKED && body[0]! <= RESERVED_VERSION_MAX
 }
 
 /** Decodes the header and checks that the record lengths fill the body exactly. Throws `MalformedBatchError`. */
@@ -316,7 +316,7 @@ export function peekBatch(body: Uint8Array, mayBeSparse = false): BatchHeader {
       (bytes.length <= BATCH_BYTES_MAX || (mayBeSparse && bytes[1] === SPARSE)),
     'A batch has an invalid length.',
   )
-  requireForm(bytes[0] === VERSION || bytes[0] === PACKED, 'A batch has an unknown version.')
+  requireForm(bytes[0] === UNPACKED || bytes[0] === PACKED, 'A batch has an unknown version.')
   const flags = bytes[1]!
   requireForm(
     (mayBeSparse && flags === SPARSE) || (!hasUnknownFlag(bytes) && (flags & BOTH) !== BOTH),
@@ -367,7 +367,7 @@ export function peekBatch(body: Uint8Array, mayBeSparse = false): BatchHeader {
     expectedOffset = readUint53(bytes, at)
     at += 8
   }
-  if (bytes[0] === VERSION) checkLengths(bytes, at, recordCount)
+  if (bytes[0] === UNPACKED) checkLengths(bytes, at, recordCount)
   else requireForm(at + SUMMARY_BYTES < bytes.length, 'A packed batch has no payload.')
   return { appendedAtMs, recordCount, idempotency, expectedOffset, transaction, contentStart: at }
 }
@@ -417,7 +417,7 @@ export function checkBatch(body: Uint8Array): BatchHeader {
 /** Reads only the fixed header. Throws `MalformedBatchError` if that is invalid. */
 export function appendedAtOf(body: Buffer): number {
   requireForm(
-    body.length >= BATCH_FIXED_BYTES && (body[0] === VERSION || body[0] === PACKED),
+    body.length >= BATCH_FIXED_BYTES && (body[0] === UNPACKED || body[0] === PACKED),
     'A stored batch has an invalid header.',
   )
   return readUint53(body, APPENDED_AT)

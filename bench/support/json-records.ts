@@ -1,0 +1,40 @@
+import { Random } from '../../test/support/random.ts'
+
+const WORDS =
+  'steel garden lamp cable wool oak travel kettle shelf paper linen copper winter pocket ceramic bamboo'.split(
+    ' ',
+  )
+const CITIES = ['Lisbon', 'Oslo', 'Kraków', 'Nairobi', 'Osaka', 'Toronto', 'Recife', 'Perth', 'Lyon', 'Pune']
+const STATES = ['created', 'paid', 'packed', 'shipped', 'returned']
+
+/** Order events of about 700 bytes, the same in every run. Like real ones, they mix repeated names with ids and amounts that do not compress. */
+export function jsonRecords(count: number): string[] {
+  const random = new Random(1)
+  const hex = (length: number) => Array.from({ length }, () => random.integer(16).toString(16)).join('')
+  const words = (length: number) => Array.from({ length }, () => random.pick(WORDS)).join(' ')
+  return Array.from({ length: count }, (_, index) =>
+    JSON.stringify({
+      eventId: [8, 4, 4, 4, 12].map(hex).join('-'),
+      type: `order.${random.pick(STATES)}`,
+      occurredAt: new Date(Date.UTC(2026, 0, 1) + 250 * index).toISOString(),
+      orderId: 7_000_000 + index,
+      customer: {
+        id: random.integer(100_000),
+        tier: random.pick(['basic', 'plus']),
+        isNew: random.chance(0.1),
+      },
+      shipping: {
+        street: `${random.integer(200)} ${words(2)} road`,
+        city: random.pick(CITIES),
+        method: 'standard',
+      },
+      items: Array.from({ length: 1 + random.integer(5) }, () => ({
+        sku: `SKU-${random.integer(5_000)}`,
+        title: words(3),
+        quantity: 1 + random.integer(3),
+        unitPrice: { amount: random.integer(20_000) / 100, currency: 'EUR' },
+      })),
+      source: { service: 'checkout', version: '4.12.0', region: random.pick(['eu-west-1', 'us-east-2']) },
+    }),
+  )
+}
