@@ -1,4 +1,4 @@
-// The only file that may use undocumented parts of Node. Each function says why no public interface is enough, and has a test of
+// The only file that may use undocumented parts of Node or of a library. Each function says why no public interface is enough, and has a test of
 // its effect. Where a member can be checked, a version of Node without it causes an error, so that no limit is lost silently.
 import type { IncomingMessage, OutgoingMessage, Server, ServerResponse } from 'node:http'
 import { Socket } from 'node:net'
@@ -108,6 +108,24 @@ export function takeDataListener(socket: Duplex): (bytes: Buffer) => void {
   expectMember(listener !== undefined, 'the data listener of a WebSocket')
   socket.off('data', listener)
   return listener.bind(socket)
+}
+
+/**
+ * Initializes a decoder of `zstddec`, and returns the functions of its WebAssembly module. The package's own streaming loop never ends
+ * on invalid input, and leaks its buffers if it is abandoned.
+ */
+export async function zstdExportsOf(decoder: { init(): Promise<void> }): Promise<unknown> {
+  type Source = { readonly instance: { readonly exports: unknown } }
+  const hooked = decoder as { _init?: (source: Source) => void }
+  const { _init: finish } = hooked
+  let exports: unknown
+  hooked._init = (source) => {
+    finish?.(source)
+    exports = source.instance.exports
+  }
+  await decoder.init()
+  expectMember(exports !== undefined, 'ZSTDDecoder._init')
+  return exports
 }
 
 /** Makes an intermediate CA a trust anchor. `tls.createServer` drops the option `allowPartialTrustChain`. */

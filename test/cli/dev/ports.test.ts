@@ -15,7 +15,7 @@ describe('freePorts', () => {
     }
   })
 
-  test('never returns a port again, although nobody listens on it', async () => {
+  test('never returns a port again, although no process listens on it', async () => {
     const [port = 0] = await freePorts(1, '127.0.0.1', new Set())
     assert.equal(await reservePort(port, '127.0.0.1'), false)
   })

@@ -1,4 +1,4 @@
-import type { ZSTDDecoder } from 'zstddec/stream'
+import { zstdExportsOf } from '../../listener/node-internals.ts'
 import { inflatesTooFar, undecodable, type Decompressed } from './batch-format.ts'
 
 /** The functions of the reference library (https://facebook.github.io/zstd/zstd_manual.html). Pointers are positions in `memory`. */
@@ -27,16 +27,9 @@ let loading: Promise<void> | undefined
 /** Loads the library on first use, because few clusters need it. Returns a promise until `unzstd` may be called. */
 export function loadZstd(): Promise<void> | undefined {
   if (library !== undefined) return undefined
-  return (loading ??= import('zstddec/stream').then(({ ZSTDDecoder: Decoder }) => {
-    // The package's own loop never ends on invalid input, so this takes the library's functions from it.
-    class Loader extends Decoder {
-      override _init = (source: Parameters<ZSTDDecoder['_init']>[0]): void => {
-        super._init(source)
-        library = (source as { readonly instance: { readonly exports: unknown } }).instance.exports as Library
-      }
-    }
-    return new Loader().init()
-  }))
+  return (loading ??= import('zstddec/stream')
+    .then(({ ZSTDDecoder }) => zstdExportsOf(new ZSTDDecoder()))
+    .then((exports) => void (library = exports as Library)))
 }
 
 /** Decodes as a stream, like Kafka's Java client. The library then rejects oversized blocks, which it lets pass in a single call. */
