@@ -66,7 +66,7 @@ export class BatchSource {
     name: 'batch-openings',
     unit: 'places for reads that wait to decompress records',
     capacity: 50_000,
-    runningMax: 4,
+    runningMax: 2,
   })
   readonly #shared: SharedParts
   readonly #fetching = new Map<GroupId, Promise<unknown>>()

@@ -12,6 +12,9 @@ import type { PageCache } from './page-cache.ts'
 /** Throttles work for readers, to keep the event loop responsive. Returns a promise if the caller `turn` must wait. */
 export type WorkPace = (byteCount: number, turn: string) => Promise<void> | undefined
 
+/** A reader pays for a large batch over many turns. Opening cannot be interrupted, so the other callers must get their turns before it. */
+const TURN_BYTES = 128 * 1024
+
 export interface Found extends Pick<ReadResult, 'batches' | 'nextOffset'> {
   /** Some of the batches are stored compressed. */
   readonly hasCompressed?: boolean
@@ -76,7 +79,8 @@ export class OpenedBatches {
     )
     await Promise.all(closed.flatMap(({ packing }) => loadCodec(packing!.codec) ?? []))
     const byteCount = closed.reduce((sum, { packing }) => sum + packing!.openedBytes, 0)
-    if (byteCount > 0) await this.#shared.pace?.(byteCount, turnOf(holder))
+    for (let left = byteCount; left > 0; left -= TURN_BYTES)
+      await this.#shared.pace?.(Math.min(left, TURN_BYTES), turnOf(holder))
     const page: CommittedBatch[] = []
     const result = replaced(found, from, limits, (packed) => {
       const cached = this.#cachedParts(packed, from)
