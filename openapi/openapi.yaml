@@ -2731,6 +2731,12 @@ components:
           maximum: 9007199254740991
           description: "The age at which records are trimmed. null: no limit."
           format: int64
+        retentionFrom:
+          type: string
+          enum:
+            - append
+            - timestamp
+          description: Whether retentionMs counts from a record’s append, or from the timestamp that its producer gave it.
         retentionBytes:
           type:
             - integer
@@ -2853,6 +2859,7 @@ components:
           description: A closed topic takes no more records.
       required:
         - retentionMs
+        - retentionFrom
         - retentionBytes
         - cleanup
         - compactAfterMs
@@ -3096,6 +3103,12 @@ components:
           maximum: 9007199254740991
           description: "The age at which records are trimmed. null: no limit."
           format: int64
+        retentionFrom:
+          type: string
+          enum:
+            - append
+            - timestamp
+          description: Whether retentionMs counts from a record’s append, or from the timestamp that its producer gave it.
         retentionBytes:
           type:
             - integer
@@ -5603,7 +5616,7 @@ components:
           description: Where the group continues. Other partitions begin at offset 0.
         createdByKafka:
           type: boolean
-          description: A Kafka consumer has created the group.
+          description: A Kafka consumer has created the group, and it expires when unused.
         deadLettersStopped:
           type: boolean
           description: The caller that set `deadLetterTopic` has lost its rights. The restored group copies no dead letters until that is set again.

@@ -25,6 +25,12 @@ export const TOPIC_SETTINGS = {
     nullMeans: 'no limit',
     doc: 'The age at which records are trimmed.',
   },
+  retentionFrom: {
+    kind: 'word',
+    default: 'append',
+    words: ['append', 'timestamp'],
+    doc: 'Whether retentionMs counts from a record’s append, or from the timestamp that its producer gave it.',
+  },
   retentionBytes: {
     kind: 'number',
     default: null,

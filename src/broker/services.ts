@@ -3,6 +3,7 @@ import type { SynodError } from '../base/errors.ts'
 import type { Node, RunningService } from '../replication/node.ts'
 import { groupsService } from '../services/groups/service.ts'
 import { insightService } from '../services/insight/service.ts'
+import { producerExpiryService } from '../services/log/producer-expiry.ts'
 import { logService } from '../services/log/service.ts'
 import { accessService } from '../services/metadata/access/service.ts'
 import type { MetadataGroup } from '../services/metadata/machine/metadata-group.ts'
@@ -16,6 +17,7 @@ import { recoveryService } from './recovery/unsafe-recovery.ts'
 /** All services of a broker. Each may use those before it. They start in this order, and stop in reverse. */
 export const SERVICES = [
   logService,
+  producerExpiryService,
   metadataService,
   accessService,
   groupsService,

@@ -8,6 +8,7 @@ import type { DiskMonitor } from '../../src/broker/monitors/disk-monitor.ts'
 import type { Provided } from '../../src/broker/services.ts'
 import type { BrokerConfig } from '../../src/broker/config/config.ts'
 import { memoryShares } from '../../src/broker/config/memory.ts'
+import { SCHEMA } from '../../src/broker/config/schema.ts'
 import { InvariantError } from '../../src/base/invariant.ts'
 import type { LogFields, Logger } from '../../src/base/observability/logger.ts'
 import { NO_STAGES } from '../../src/base/observability/stages.ts'
@@ -227,7 +228,7 @@ export function testConfig(id: number, seeds: readonly number[]): BrokerConfig {
     public: { host: '127.0.0.1', port: 0, tls: {} },
     internal: { host: '127.0.0.1', port: 0, tls: { mode: 'require' } },
     management: { host: '127.0.0.1' },
-    kafka: { onlyAddress: false, partitions: 1 },
+    kafka: SCHEMA.shape.kafka.parse({}),
     publicUrl: undefined,
     seeds: seeds.map((seed) => ({ id: brokerId(seed), host: 'memory', port: portOf(seed) })),
     clusterSecrets: [],

@@ -1139,6 +1139,24 @@ func (e TopicConfigPartitioner) Valid() bool {
 	}
 }
 
+// Defines values for TopicConfigRetentionFrom.
+const (
+	TopicConfigRetentionFromAppend    TopicConfigRetentionFrom = "append"
+	TopicConfigRetentionFromTimestamp TopicConfigRetentionFrom = "timestamp"
+)
+
+// Valid indicates whether the value is a known member of the TopicConfigRetentionFrom enum.
+func (e TopicConfigRetentionFrom) Valid() bool {
+	switch e {
+	case TopicConfigRetentionFromAppend:
+		return true
+	case TopicConfigRetentionFromTimestamp:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for TopicConfigChangeCleanup.
 const (
 	TopicConfigChangeCleanupCompact       TopicConfigChangeCleanup = "compact"
@@ -1232,6 +1250,24 @@ func (e TopicConfigChangePartitioner) Valid() bool {
 	case TopicConfigChangePartitionerCrc32:
 		return true
 	case TopicConfigChangePartitionerMurmur2:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for TopicConfigChangeRetentionFrom.
+const (
+	TopicConfigChangeRetentionFromAppend    TopicConfigChangeRetentionFrom = "append"
+	TopicConfigChangeRetentionFromTimestamp TopicConfigChangeRetentionFrom = "timestamp"
+)
+
+// Valid indicates whether the value is a known member of the TopicConfigChangeRetentionFrom enum.
+func (e TopicConfigChangeRetentionFrom) Valid() bool {
+	switch e {
+	case TopicConfigChangeRetentionFromAppend:
+		return true
+	case TopicConfigChangeRetentionFromTimestamp:
 		return true
 	default:
 		return false
@@ -2754,7 +2790,7 @@ type GroupCopy struct {
 	// Config Omitted settings keep their values, or get their defaults in a new group.
 	Config *GroupConfigChange `json:"config,omitempty"`
 
-	// CreatedByKafka A Kafka consumer has created the group.
+	// CreatedByKafka A Kafka consumer has created the group, and it expires when unused.
 	CreatedByKafka *bool `json:"createdByKafka,omitempty"`
 
 	// DeadLettersStopped The caller that set `deadLetterTopic` has lost its rights. The restored group copies no dead letters until that is set again.
@@ -4796,6 +4832,9 @@ type TopicConfig struct {
 	// RetentionBytes The size of a partition at which its oldest records are trimmed. null: no limit.
 	RetentionBytes *int64 `json:"retentionBytes"`
 
+	// RetentionFrom Whether retentionMs counts from a record’s append, or from the timestamp that its producer gave it.
+	RetentionFrom TopicConfigRetentionFrom `json:"retentionFrom"`
+
 	// RetentionMs The age at which records are trimmed. null: no limit.
 	RetentionMs *int64 `json:"retentionMs"`
 
@@ -4820,6 +4859,9 @@ type TopicConfigOnFull string
 
 // TopicConfigPartitioner The hash that maps a key to a partition. `crc32` matches librdkafka, and `murmur2` matches Kafka’s Java client. Cannot be changed once the topic exists.
 type TopicConfigPartitioner string
+
+// TopicConfigRetentionFrom Whether retentionMs counts from a record’s append, or from the timestamp that its producer gave it.
+type TopicConfigRetentionFrom string
 
 // TopicConfigChange Omitted settings keep their values, or get their defaults in a new topic.
 type TopicConfigChange struct {
@@ -4877,6 +4919,9 @@ type TopicConfigChange struct {
 	// RetentionBytes The size of a partition at which its oldest records are trimmed. null: no limit.
 	RetentionBytes *int64 `json:"retentionBytes,omitempty"`
 
+	// RetentionFrom Whether retentionMs counts from a record’s append, or from the timestamp that its producer gave it.
+	RetentionFrom *TopicConfigChangeRetentionFrom `json:"retentionFrom,omitempty"`
+
 	// RetentionMs The age at which records are trimmed. null: no limit.
 	RetentionMs *int64 `json:"retentionMs,omitempty"`
 
@@ -4901,6 +4946,9 @@ type TopicConfigChangeOnFull string
 
 // TopicConfigChangePartitioner The hash that maps a key to a partition. `crc32` matches librdkafka, and `murmur2` matches Kafka’s Java client. Cannot be changed once the topic exists.
 type TopicConfigChangePartitioner string
+
+// TopicConfigChangeRetentionFrom Whether retentionMs counts from a record’s append, or from the timestamp that its producer gave it.
+type TopicConfigChangeRetentionFrom string
 
 // TopicList defines model for TopicList.
 type TopicList struct {

@@ -29,7 +29,7 @@ export interface Loss {
   /** The number of records before the change. */
   readonly total: number
   /** Set if `count` is an estimate, as for a retention limit, which deletes only whole batches. */
-  readonly precision?: 'about'
+  readonly precision?: 'about' | 'up to'
   /** Partitions whose records could not be counted. */
   readonly unknownCount: number
   /** The counts are of offsets, and compaction or an erasure may have removed some of their records. */
@@ -50,8 +50,10 @@ export function limitsOf({ cleanup, retentionMs, retentionBytes, onFull }: Topic
 /** The retention limits that are stricter in `after`, or undefined if none is. A topic that is being restored counts as unlimited. */
 export function loweredLimits(before: TopicConfig, after: TopicConfig) {
   const [old, { ageMs, bytes }] = [limitsOf(cleanupOf(before)), limitsOf(cleanupOf(after))]
-  if (ageMs >= old.ageMs && bytes >= old.bytes) return undefined
-  return { ageMs: ageMs < old.ageMs ? ageMs : Infinity, bytes: bytes < old.bytes ? bytes : Infinity }
+  // A record that is young by one measure of age can be old by the other.
+  const isSooner = ageMs < (before.retentionFrom === after.retentionFrom ? old.ageMs : Infinity)
+  if (!isSooner && bytes >= old.bytes) return undefined
+  return { ageMs: isSooner ? ageMs : Infinity, bytes: bytes < old.bytes ? bytes : Infinity }
 }
 
 export function recordsIn({ logStart, highWatermark }: Partition): number | undefined {
@@ -109,8 +111,12 @@ export async function countLoss(
     const trimmed = partitions.filter(({ partition }) => partition === deletion.partition)
     return { ...lossIn(trimmed, (_, { logStart = 0 }) => deletion.beforeOffset - logStart), hasGaps }
   }
-  const limits = loweredLimits(config, { ...config, ...deletion.config })
+  const after = { ...config, ...deletion.config }
+  const limits = loweredLimits(config, after)
   if (limits === undefined) return lossIn([])
+  // The histogram knows only append times, and any record may have an older timestamp.
+  if (limits.ageMs < Infinity && after.retentionFrom === 'timestamp')
+    return { ...lossIn(partitions), precision: 'up to', heldCount: heldCountIn(partitions) }
   const toMs = Math.floor(nowMs - limits.ageMs)
   const old =
     toMs > 0
@@ -137,10 +143,13 @@ export function lossText(loss: Loss): string {
 function readableLossText({ count, total, precision, unknownCount, hasGaps }: Loss): string {
   if (count + unknownCount === 0) return `This deletes no records${precision === 'about' ? ' now' : ''}.`
   if (unknownCount > 0) {
-    const known = count === 0 || hasGaps ? 'may delete records' : `deletes ${plural(count, 'record')} or more`
+    const known =
+      count === 0 || hasGaps || precision === 'up to'
+        ? 'may delete records'
+        : `deletes ${plural(count, 'record')} or more`
     return `This ${known}: ${plural(unknownCount, 'partition')} cannot be counted now.`
   }
-  if (hasGaps === true) return `This deletes up to ${plural(count, 'record')}.`
+  if (hasGaps === true || precision === 'up to') return `This deletes up to ${plural(count, 'record')}.`
   if (count === total)
     return `This deletes ${count === 1 ? 'the only record' : `all ${plural(count, 'record')}`}.`
   return `This deletes ${precision === undefined ? '' : `${precision} `}${withCommas(count)} of ${plural(total, 'record')}.`

@@ -16,6 +16,7 @@ import { checkEncryption, checkKafka, checkPortsDiffer, checkTls, checkWebhooks 
 import { configFields, SCHEMA, valueAt, valueOfText, type ValidSettings } from './schema.ts'
 import { firstOfEach, describeIssue, warningsOfVariable } from './messages.ts'
 import { isNetwork, parseSeed, readSecrets, type Seed } from './values.ts'
+import { newTopicConfig } from '../../api/kafka/admin/topic-config.ts'
 import { SynodError } from '../../base/errors.ts'
 import type { LevelRange } from '../../base/feature-level.ts'
 import { brokerId, type BrokerId } from '../../base/ids.ts'
@@ -155,6 +156,15 @@ function gather(input: ConfigInput) {
   return { raw, sources, problems, warnings }
 }
 
+function checkTopicDefaults(defaults: string, report: (problem: string) => void): void {
+  try {
+    newTopicConfig(defaults, 1)
+  } catch (error) {
+    if (!(error instanceof SynodError)) throw error
+    report(`kafka.topicDefaults is not valid. ${error.message} ${error.hint ?? ''}`.trimEnd())
+  }
+}
+
 /** Checks the rules that involve several settings. */
 function check(settings: ValidSettings, warnings: readonly string[]): BrokerConfig {
   const problems: string[] = []
@@ -204,6 +214,7 @@ function check(settings: ValidSettings, warnings: readonly string[]): BrokerConf
   checkEncryption(settings, secrets, report)
   checkPortsDiffer(settings, report)
   checkKafka(settings, report)
+  checkTopicDefaults(settings.kafka.topicDefaults, report)
   if (settings.suspectMs < 3 * settings.heartbeatMs) {
     report(
       `suspectMs ${settings.suspectMs} must be at least three times heartbeatMs ${settings.heartbeatMs}.`,

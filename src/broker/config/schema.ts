@@ -1,6 +1,7 @@
 import { z } from 'zod'
+import { DEFAULT_KAFKA_OPTIONS } from '../../api/kafka/options.ts'
 import { PROCESSES_MAX } from '../../base/ids.ts'
-import { PARTITIONS_PER_TOPIC_MAX } from '../../base/topic.ts'
+import { PARTITIONS_PER_TOPIC_MAX, REPLICATION_FACTOR_MAX } from '../../base/topic.ts'
 import { DEFAULT_MEMORY } from './memory.ts'
 
 /** One setting, with its names in a file, on the command line and in the environment. */
@@ -19,6 +20,12 @@ const SEEDS_MAX = 7
 const port = z.int().min(0).max(65_535)
 const host = z.string().min(1)
 const file = z.string().min(1).optional()
+const CENTURY_MS = 36_500 * 86_400_000
+/** Kafka's tools read these times as 32-bit integers. */
+const kafkaTimeMs = z
+  .int()
+  .min(1_000)
+  .max(2 ** 31 - 1)
 
 export const SCHEMA = z.strictObject({
   brokerId: z
@@ -111,6 +118,34 @@ export const SCHEMA = z.strictObject({
         .max(PARTITIONS_PER_TOPIC_MAX)
         .default(1)
         .describe('Partitions of a topic that a Kafka client creates without naming a number.'),
+      replicationFactor: z
+        .int()
+        .min(1)
+        .max(REPLICATION_FACTOR_MAX)
+        .optional()
+        .describe('Replicas of such a topic. Default: 3, or one on each broker of a smaller cluster.'),
+      topicDefaults: z
+        .string()
+        .max(1_024)
+        .default('')
+        .describe(
+          "Default settings of such a topic, in Kafka's names, such as 'retention.ms=604800000 min.insync.replicas=2'.",
+        ),
+      transactionTimeoutMsMax: kafkaTimeMs
+        .default(DEFAULT_KAFKA_OPTIONS.transactionTimeoutMsMax)
+        .describe('The longest transaction.timeout.ms that a producer may ask for.'),
+      transactionalIdExpiryMs: kafkaTimeMs
+        .default(DEFAULT_KAFKA_OPTIONS.transactionalIdExpiryMs)
+        .describe('A transactional id is forgotten after it has been idle for this long.'),
+      producerIdExpiryMs: kafkaTimeMs
+        .default(DEFAULT_KAFKA_OPTIONS.producerIdExpiryMs)
+        .describe("A partition forgets an idempotent producer this long after the producer's last batch."),
+      offsetsExpiryMs: z
+        .int()
+        .min(1_000)
+        .max(CENTURY_MS)
+        .default(DEFAULT_KAFKA_OPTIONS.offsetsExpiryMs)
+        .describe('A Kafka group loses its offsets after this long without members and commits.'),
     })
     .prefault({}),
   publicUrl: z

@@ -20,7 +20,8 @@ import { cycleCheck } from './dead-letter-cycles.ts'
 import { GroupCreator } from './group-creator.ts'
 import type { AlterCommand, CreateCommand, DeleteCommand } from './machine/commands.ts'
 import { encodeProgress } from './machine/copies/progress.ts'
-import { CREATE_REQUEST_PREFIX, isCreatedByKafka } from './machine/kafka/offsets.ts'
+import { mayExpire } from './machine/kafka/expiry.ts'
+import { CREATE_REQUEST_PREFIX } from './machine/state.ts'
 import { groupInfo } from './machine/queries.ts'
 import { groupKey, type ShardRouter } from './shard-router.ts'
 
@@ -48,7 +49,7 @@ function defineCalls(shards: ShardRouter) {
           config,
           paused,
           positions,
-          createdByKafka: isCreatedByKafka(group),
+          createdByKafka: mayExpire(group),
           ...(areDeadLettersStopped(leadership.host, group, key.topic) && { deadLettersStopped: true }),
           progress,
         }

@@ -2,6 +2,7 @@ import { ignoreExpected, overloaded, SynodError } from '../../base/errors.ts'
 import { GROUP_LIMITS } from './port/settings.ts'
 import type { PartitionPlacement } from '../../base/topic.ts'
 import type { CreateCommand, Results } from './machine/commands.ts'
+import { mayExpire } from './machine/kafka/expiry.ts'
 import { shardIndex, type ShardRouter } from './shard-router.ts'
 
 const ROUND_CREATES_MAX = 256
@@ -30,7 +31,9 @@ export class GroupCreator {
       count: shards.define(
         'groups.count',
         'read-only',
-        ({ leadership }, topicId: string) => leadership.machine.groups(topicId).length,
+        // Leave out Kafka's groups. Their creation ignores this limit, so their leftovers could use it up.
+        ({ leadership }, topicId: string) =>
+          leadership.machine.groups(topicId).filter((group) => !mayExpire(group)).length,
       ),
       create: shards.define('groups.create', 'idempotent', ({ leadership }, command: CreateCommand) =>
         leadership.submit(command),

@@ -4,10 +4,11 @@ import { waitAtMost, yieldTurn } from '../../base/time/clock.ts'
 import type { Topic } from '../../base/topic.ts'
 import type { Coordinator } from './coordinator/coordinator.ts'
 import { measure, partitionViews, totalLag } from './coordinator/reports/status.ts'
+import { isShortLived } from './machine/kafka/expiry.ts'
 import type { ConsumerGroup } from './machine/state.ts'
 import { CONCURRENT_CALLS_MAX } from './consumed/log-ends.ts'
 
-/** A broker reports only the groups with the most lag, because clients can create any number of groups. */
+/** A broker reports only so many groups, because clients can create any number. */
 const REPORTED_GROUPS_MAX = 1_000
 /** The time that a scrape may spend reading record ages from disk. It omits the remaining ages, and the next scrape continues. */
 const AGES_MS_MAX = 2_000
@@ -77,11 +78,25 @@ async function report(coordinators: readonly Coordinator[]): Promise<Reported[]>
     // Lets heartbeats through between two large shards.
     await yieldTurn(clock)
   }
-  // Among groups without lag, those with parked records need attention first.
-  ranked.sort((a, b) => b.lag - a.lag || b.group.parked - a.group.parked)
-  const reported = ranked.slice(0, REPORTED_GROUPS_MAX)
+  const reported = mostImportant(ranked)
   await addAges(reported)
   return reported
+}
+
+/** Gives half the places to the groups with the most lag, and half to those in use. By lag alone, abandoned groups would take them all. */
+function mostImportant(all: Reported[]): Reported[] {
+  const isLeftover = ({ coordinator, group }: Reported) =>
+    Number(isShortLived(group) && !hasMembers(coordinator, group))
+  const usedAtMs = ({ coordinator, group }: Reported) =>
+    hasMembers(coordinator, group) ? Number.MAX_SAFE_INTEGER : group.usedAtMs
+  // Among groups without lag, those with parked records need attention first.
+  all.sort((a, b) => isLeftover(a) - isLeftover(b) || b.lag - a.lag || b.group.parked - a.group.parked)
+  const rest = all.splice(REPORTED_GROUPS_MAX / 2).sort((a, b) => usedAtMs(b) - usedAtMs(a))
+  return all.concat(rest.slice(0, REPORTED_GROUPS_MAX / 2))
+}
+
+function hasMembers({ leadership }: Coordinator, group: ConsumerGroup): boolean {
+  return leadership.machine.memberCount(group) > 0
 }
 
 async function addAges(reported: readonly Reported[]): Promise<void> {

@@ -32,6 +32,7 @@ import { transactionAcks } from './transaction-acks.ts'
 interface Given {
   readonly config: {
     readonly groupShards: number
+    readonly kafka: { readonly offsetsExpiryMs: number }
     readonly overrides?: { readonly checkpointEntries?: number; readonly groupIdleMs?: number }
   }
   readonly requireWritable: () => void
@@ -60,7 +61,8 @@ export function groupsService(node: Node<Metadata>, { config, requireWritable }:
     const catchUp = () => controller.catchUp()
     const topics = new ConsumedTopics(metadata, catchUp)
     const ends = new LogEnds({ topics, sources: new RangeSources(node), log, clock })
-    const host = { ...node, self: node.self.broker, owners: access, log, topics, ends, idleMs }
+    const times = { idleMs, offsetsExpiryMs: config.kafka.offsetsExpiryMs }
+    const host = { ...node, ...times, self: node.self.broker, owners: access, log, topics, ends }
     const follower: LogFollower = new LogFollower(host, () => coordinators.all())
     const coordinators = new Coordinators(node, {
       topic: shardTopic.name,

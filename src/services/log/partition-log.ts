@@ -123,7 +123,7 @@ export class PartitionLog implements Log {
       if (!receipt.duplicate) this.#traffic.stored(topic.name, receipt.recordCount, batch.length)
       return receipt
     } catch (error) {
-      if (idempotency === undefined || !isChangeableRefusal(error))
+      if (idempotency === undefined || (error !== refusal && !isChangeableRefusal(error)))
         throw this.#explained(error, topic, placement)
       const retry = { batch, acks, timeoutMs, isIdempotent: true, isShared: true }
       const receipt = await this.atLeader(topic, partition, this.#calls.findReceipt, retry, timeoutMs, {

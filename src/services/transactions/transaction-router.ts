@@ -54,11 +54,19 @@ export class TransactionRouter implements Transactions {
     return this.#locationOf(shards[shardOfId(ID_PREFIX.kafka + id)]!)
   }
 
-  async init({ id, timeoutMs, previous, owner, mayTakeOver, holder }: InitRequest): Promise<ProducerEpoch> {
+  async init({
+    id,
+    timeoutMs,
+    expiryMs,
+    previous,
+    owner,
+    mayTakeOver,
+    holder,
+  }: InitRequest): Promise<ProducerEpoch> {
     const takesFrom = mayTakeOver === true ? ANY_OWNER : undefined
     const fields = { ...this.#withFreshId(ID_PREFIX.kafka + id), account: accountOf(holder), owner }
     const { producerId, epoch } = accept(
-      await this.#run({ kind: 'init', ...fields, takesFrom, timeoutMs, previous }, holder),
+      await this.#run({ kind: 'init', ...fields, takesFrom, timeoutMs, expiryMs, previous }, holder),
     )
     return { producerId, epoch }
   }

@@ -88,7 +88,12 @@ const CASES: Readonly<Record<string, Case>> = {
       const request = { id: topic.name, owner: CLUSTER_OWNER, holder }
       const producer = {
         ...request,
-        ...(await transactions.init({ ...request, timeoutMs: 60_000, previous: undefined })),
+        ...(await transactions.init({
+          ...request,
+          timeoutMs: 60_000,
+          expiryMs: 600_000,
+          previous: undefined,
+        })),
       }
       for (const isCommit of [false, true]) {
         const transaction = await transactions.enlist(producer, [topic.partitions[0]!.group])

@@ -51,6 +51,7 @@ test('synod topic @long', async (t) => {
       assert.rejects(run(`topic set ${name} ${settings}`), { exitCode: 64, message, hint: /--yes/ })
     await run(`topic set ${name} retentionMs=1d`)
     await asks('retentionMs=30s', /This deletes all 5 records\./)
+    await asks('retentionFrom=timestamp', /This deletes up to 5 records\./)
     await run(`topic set ${name} cleanup=none retentionMs=30s`)
     await asks('cleanup=delete', /This deletes all 5 records\./)
     await run(`topic set ${name} cleanup=compact compactAfterMs=1d --yes`)

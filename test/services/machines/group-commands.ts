@@ -52,6 +52,11 @@ export class GroupCommands {
       })),
       delete: () => (draw.chance(0.3) ? to(() => ({}))() : undefined),
       deleteTopic: () => draw.maybe({ topicId: draw.pick(TOPIC_IDS) }, 0.2),
+      expire: () => ({
+        groups: draw
+          .some(this.#machine.groups(), 0.3)
+          .map(({ id, usedAtMs }) => ({ id, usedAtMs: draw.near(usedAtMs) })),
+      }),
       grow: to(() => ({ partitions: 1 + draw.integer(3) })),
       trim: to(({ partitions }) => ({
         logs: this.#positions(partitions).map(({ partition, nextOffset }) => ({

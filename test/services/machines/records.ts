@@ -122,6 +122,7 @@ class RecordEntries {
       }),
       free: () => ({ throughSlot: draw.near(machine.appliedSlot) }),
       hide: () => ({ beforeOffset: this.#offset() }),
+      forget: () => ({ beforeMs: this.#time() }),
       restore: () => {
         const from = machine.nextOffset
         const first = Math.max(from, draw.near(from + draw.integer(3), COPY_OFFSET_MAX))
@@ -156,11 +157,14 @@ class RecordEntries {
 
   #producer(recordCount: number): Idempotency {
     const draw = this.#draw
-    const id = `p${draw.integer(3)}`
+    const kind = draw.integer(3)
+    const id = ['p0', 'p1', 'kafka:2'][kind]!
     const { epoch = 0, lastSeq = -1 } = this.#machine.producer(id) ?? {}
     const seqMax = Number.MAX_SAFE_INTEGER - (recordCount - 1)
     const seq = Math.min(seqMax, draw.near(Math.max(0, draw.pick([lastSeq + 1, lastSeq + 1, lastSeq, 0]))))
-    const rules = [{}, { gaps: true }, { isKafka: true }][draw.isWild() ? draw.integer(3) : Number(id[1])]
+    const rules = [{}, { gaps: true }, { isKafka: true, mayResume: draw.chance(0.3) }][
+      draw.isWild() ? draw.integer(3) : kind
+    ]
     return {
       kind: 'producer',
       id,

@@ -58,6 +58,7 @@ function makers(draw: Draw, machine: TransactionMachine): CommandMakers<Transact
         freshId: freshId(),
         takesFrom: draw.maybe(draw.pick([sender(), ANY_OWNER])),
         timeoutMs: draw.pick([1, 5_000, TRANSACTION_LIMITS.timeoutMs]),
+        expiryMs: draw.pick([1_000, 604_800_000]),
         previous: draw.maybe({ producerId, epoch }),
       }
     },

@@ -27,6 +27,7 @@ const ACCOUNT: Account = ['key', 'ada']
 const [owner, sender] = [CLUSTER_OWNER, ownerKey(CLUSTER_OWNER)]
 const participants = [groupId(5)]
 const MINUTE = 60_000
+const TIMES = { timeoutMs: 1_000, expiryMs: 7 * 24 * 60 * MINUTE }
 
 class TestShard {
   machine = new TransactionMachine()
@@ -44,7 +45,7 @@ class TestShard {
   }
 
   init(id = 'ka', previous?: ProducerEpoch, account = ACCOUNT): Verdict {
-    return this.apply({ kind: 'init', ...this.fresh(id), account, owner, timeoutMs: 1_000, previous })
+    return this.apply({ kind: 'init', ...this.fresh(id), account, owner, ...TIMES, previous })
   }
 
   enlist({ producerId, epoch }: ProducerEpoch, wanted = participants, id = 'ka'): Verdict {
@@ -113,7 +114,7 @@ test('after a timeout at the last epoch, no epoch of that producer id works, and
 
 test('a repeated init fences no producer, whether the router or the producer repeats it', () => {
   const shard = new TestShard()
-  const command = { kind: 'init', ...shard.fresh('ka'), account: ACCOUNT, owner, timeoutMs: 1_000 } as const
+  const command = { kind: 'init', ...shard.fresh('ka'), account: ACCOUNT, owner, ...TIMES } as const
   const first = accepted(shard.apply(command))
   assert.deepEqual(shard.apply(command), first)
   const second = accepted(shard.init('ka', first))
@@ -135,7 +136,7 @@ test('an id is forgotten after 7 idle days, and the receipts of a key after 10 m
   assert.equal(begin('other'), 'key-reused')
   shard.pass(1)
   assert.equal(shard.machine.idCount, 1)
-  shard.pass(TRANSACTION_LIMITS.idleIdMs - 10 * MINUTE)
+  shard.pass(TIMES.expiryMs - 10 * MINUTE)
   assert.equal(shard.enlist(producer), 'unknown-producer')
 })
 

@@ -19,7 +19,14 @@ export async function transactionScene(t: TestContext, options: ClusterOptions =
     participants: topic.partitions.map(({ group }) => group),
     async init(id: string, timeoutMs = 60_000): Promise<TransactionalProducer> {
       const epoch = await cluster.finish(
-        port().init({ id, timeoutMs, previous: undefined, owner: CLUSTER_OWNER, holder: HOLDER }),
+        port().init({
+          id,
+          timeoutMs,
+          expiryMs: 604_800_000,
+          previous: undefined,
+          owner: CLUSTER_OWNER,
+          holder: HOLDER,
+        }),
       )
       return { id, ...epoch, owner: CLUSTER_OWNER, holder: HOLDER }
     },

@@ -3424,6 +3424,11 @@ export interface components {
              */
             retentionMs: number | null;
             /**
+             * @description Whether retentionMs counts from a record’s append, or from the timestamp that its producer gave it.
+             * @enum {string}
+             */
+            retentionFrom: "append" | "timestamp";
+            /**
              * Format: int64
              * @description The size of a partition at which its oldest records are trimmed. null: no limit.
              */
@@ -3657,6 +3662,11 @@ export interface components {
              * @description The age at which records are trimmed. null: no limit.
              */
             retentionMs?: number | null;
+            /**
+             * @description Whether retentionMs counts from a record’s append, or from the timestamp that its producer gave it.
+             * @enum {string}
+             */
+            retentionFrom?: "append" | "timestamp";
             /**
              * Format: int64
              * @description The size of a partition at which its oldest records are trimmed. null: no limit.
@@ -5283,7 +5293,7 @@ export interface components {
                  */
                 nextOffset: number;
             }[];
-            /** @description A Kafka consumer has created the group. */
+            /** @description A Kafka consumer has created the group, and it expires when unused. */
             createdByKafka?: boolean;
             /** @description The caller that set `deadLetterTopic` has lost its rights. The restored group copies no dead letters until that is set again. */
             deadLettersStopped?: boolean;

@@ -1,17 +1,20 @@
 import { DEFAULT_TOPIC_CONFIG } from '../../../base/topic-settings.ts'
-import { REPLICATION_FACTOR_DEFAULT } from '../../../base/topic.ts'
 import { KafkaNodes } from '../brokers.ts'
 import type { KafkaCall } from '../handler.ts'
 import { KafkaError } from '../wire/errors.ts'
 import { CONFIG_SOURCE, type ConfigEntry, type ConfigResource } from './config-resource.ts'
 import { CONFIG_OPERATION } from './config-values.ts'
-import { TOPIC_CONFIGS } from './topic-config-table.ts'
+import { defaultReplicas } from './replica-counts.ts'
+import { newTopicConfig } from './topic-config.ts'
+import { topicConfigEntries } from './topic-resource.ts'
 
 /** Maps Kafka's broker configs to the topic configs whose defaults they hold. Tools read them to see what a new topic would get. */
 const TOPIC_DEFAULTS = {
   'compression.type': 'compression.type',
   'log.cleaner.delete.retention.ms': 'delete.retention.ms',
   'log.cleanup.policy': 'cleanup.policy',
+  'log.message.timestamp.after.max.ms': 'message.timestamp.after.max.ms',
+  'log.message.timestamp.before.max.ms': 'message.timestamp.before.max.ms',
   'log.message.timestamp.type': 'message.timestamp.type',
   'log.retention.bytes': 'retention.bytes',
   'log.retention.ms': 'retention.ms',
@@ -45,8 +48,10 @@ export const BROKER_RESOURCE: ConfigResource = {
 
 function brokerEntries(call: KafkaCall): ConfigEntry[] {
   const { ports, options } = call.caller
-  const replicationFactor = Math.min(REPLICATION_FACTOR_DEFAULT, ports.cluster.brokers().length)
-  const newTopic = { config: DEFAULT_TOPIC_CONFIG, replicationFactor }
+  const { topicDefaults, offsetsExpiryMs, producerIdExpiryMs } = call.options
+  const replicationFactor = defaultReplicas(call)
+  const config = { ...DEFAULT_TOPIC_CONFIG, ...newTopicConfig(topicDefaults, replicationFactor) }
+  const ofNewTopic = topicConfigEntries({ config, replicationFactor })
   const own = {
     'auto.create.topics.enable': options.autoCreateTopics,
     'broker.id': ports.cluster.broker,
@@ -54,6 +59,10 @@ function brokerEntries(call: KafkaCall): ConfigEntry[] {
     'delete.topic.enable': true,
     'node.id': ports.cluster.broker,
     'num.partitions': call.options.partitions,
+    'offsets.retention.minutes': Math.ceil(offsetsExpiryMs / 60_000),
+    'producer.id.expiration.ms': producerIdExpiryMs,
+    'transaction.max.timeout.ms': call.options.transactionTimeoutMsMax,
+    'transactional.id.expiration.ms': call.options.transactionalIdExpiryMs,
   }
   return [
     ...Object.entries(own).map(([name, value]) => ({
@@ -64,14 +73,8 @@ function brokerEntries(call: KafkaCall): ConfigEntry[] {
       readOnly: true,
     })),
     ...Object.entries(TOPIC_DEFAULTS).map(([name, ofTopic]) => {
-      const row = TOPIC_CONFIGS.get(ofTopic)!
-      return {
-        name,
-        value: row.read(newTopic),
-        type: row.kind.type,
-        configSource: CONFIG_SOURCE.default,
-        readOnly: true,
-      }
+      const { value, type, configSource } = ofNewTopic.find((each) => each.name === ofTopic)!
+      return { name, value, type, configSource, readOnly: true }
     }),
   ]
 }

@@ -5,6 +5,7 @@ import { findPartition, visibleTopics } from '../../service/topics.ts'
 import { kafkaApi, type KafkaCall } from '../handler.ts'
 import { KafkaError } from '../wire/errors.ts'
 import { eachItem, type ItemResult } from './each-item.ts'
+import { grantedReplicas } from './replica-counts.ts'
 import { assignedBrokersOf } from './topics.ts'
 
 const PREFERRED_ELECTION = 0
@@ -97,6 +98,12 @@ const alterReassignments = kafkaApi('AlterPartitionReassignments', {
         )
       // Skip an unchanged assignment, because tools resend their whole plan.
       if (target.join() === (placement.change?.target ?? placement.replicas).join()) return undefined
+      // Refuse instead of adding a replica. The operator may be emptying the very broker that would get it.
+      if (target.length === 2 && grantedReplicas(call, 2) > 2)
+        throw new KafkaError(
+          'INVALID_REPLICA_ASSIGNMENT',
+          'A write needs a majority of the replicas, so a partition with two would survive the loss of neither. Name three brokers.',
+        )
       return admin.moveReplicas(topic, placement.partition, target)
     })
     const responses = results.map(([name, partitions]) => ({

@@ -58,6 +58,12 @@ const ignored = (kind: ConfigKind, byDefault: string | number): TopicConfigRow =
   isIgnored: true,
 })
 
+/** Defines a setting that only `produceRulesOf` reads. */
+const produceRule = (kind: ConfigKind, byDefault: string | number): TopicConfigRow => ({
+  kind,
+  read: () => String(byDefault),
+})
+
 function within(value: number, { min, max }: { readonly min: number; readonly max: number }): number {
   return Math.min(max, Math.max(min, value))
 }
@@ -81,7 +87,7 @@ function duration(field: 'compactAfterMs' | 'tombstoneMs'): TopicConfigRow {
   }
 }
 
-/** Every topic setting of Kafka 4.4. docs/kafka-admin.md explains those that have an effect. */
+/** Every topic setting of Kafka 4.4. docs/kafka-admin.md lists each with its effect. */
 export const TOPIC_CONFIGS: ReadonlyMap<string, TopicConfigRow> = new Map(
   Object.entries<TopicConfigRow>({
     'retention.ms': limit('retentionMs'),
@@ -137,6 +143,10 @@ export const TOPIC_CONFIGS: ReadonlyMap<string, TopicConfigRow> = new Map(
       kind: enumConfig('string', 'CreateTime', 'LogAppendTime'),
       read: () => 'CreateTime',
     },
+    'message.timestamp.after.max.ms': produceRule(long(0), 3_600_000),
+    'message.timestamp.before.max.ms': produceRule(long(0), LONG_MAX),
+    'message.timestamp.difference.max.ms': { ...produceRule(long(0), LONG_MAX), isRetired: true },
+    'max.decompressed.message.bytes': produceRule(int(1), 2_147_483_639),
 
     'compression.gzip.level': ignored(int(-1), -1),
     'compression.lz4.level': ignored(int(1), 9),
@@ -150,16 +160,17 @@ export const TOPIC_CONFIGS: ReadonlyMap<string, TopicConfigRow> = new Map(
     'leader.replication.throttled.replicas': ignored(replicaList, ''),
     'local.retention.bytes': ignored(long(-2), -2),
     'local.retention.ms': ignored(long(-2), -2),
-    'max.decompressed.message.bytes': ignored(int(1), 2_147_483_639),
-    'message.timestamp.after.max.ms': ignored(long(0), 3_600_000),
-    'message.timestamp.before.max.ms': ignored(long(0), LONG_MAX),
     'min.cleanable.dirty.ratio': ignored(ratio, 0.5),
     preallocate: ignored(flag, 'false'),
     'remote.copy.lag.bytes': ignored(long(-1), -1),
     'remote.copy.lag.ms': ignored(long(-1), 0),
     'remote.log.copy.disable': ignored(flag, 'false'),
     'remote.log.delete.on.disable': ignored(flag, 'false'),
-    'remote.storage.enable': ignored(flag, 'false'),
+    // Refuse `true`: its owner would rely on `local.retention.*` to keep the disks from filling.
+    'remote.storage.enable': ignored(
+      { ...enumConfig('boolean', 'false'), allowed: 'false, because Synod has no tiered storage' },
+      'false',
+    ),
     'segment.bytes': ignored(int(14), 1_073_741_824),
     'segment.index.bytes': ignored(int(4), 10_485_760),
     'segment.jitter.ms': ignored(long(0), 0),
@@ -168,6 +179,5 @@ export const TOPIC_CONFIGS: ReadonlyMap<string, TopicConfigRow> = new Map(
 
     'message.downconversion.enable': { ...ignored(flag, 'true'), isRetired: true },
     'message.format.version': { ...ignored(release, '3.0-IV1'), isRetired: true },
-    'message.timestamp.difference.max.ms': { ...ignored(long(0), LONG_MAX), isRetired: true },
   }),
 )

@@ -3,7 +3,7 @@ import { visibleTopics } from '../../service/topics.ts'
 import { KafkaError } from '../wire/errors.ts'
 import { CONFIG_SOURCE, type ConfigEntry, type ConfigResource } from './config-resource.ts'
 import { TOPIC_CONFIGS, type TopicShape } from './topic-config-table.ts'
-import { editTopicConfig, topicConfigValues } from './topic-config.ts'
+import { editTopicConfig, inheritedValues, topicConfigValues } from './topic-config.ts'
 
 /** The most resources whose configs one response lists. Each topic has about 40, and the response is encoded in one step. */
 const DESCRIBED_MAX = 5_000
@@ -28,14 +28,16 @@ export function checkDescribedCount(count: number): void {
 }
 
 export function topicConfigEntries(topic: TopicShape): ConfigEntry[] {
-  const values = topicConfigValues(topic)
+  const [values, inherited] = [topicConfigValues(topic), inheritedValues(topic.config)]
+  const sourceOf = (name: string) =>
+    values.has(name) ? 'topic' : inherited.has(name) ? 'brokerFile' : 'default'
   return [...TOPIC_CONFIGS]
-    .filter(([name, { isRetired }]) => isRetired !== true || values.has(name))
+    .filter(([name, { isRetired }]) => isRetired !== true || sourceOf(name) !== 'default')
     .map(([name, row]) => ({
       name,
-      value: values.get(name) ?? row.read(topic),
+      value: values.get(name) ?? inherited.get(name) ?? row.read(topic),
       type: row.kind.type,
-      configSource: values.has(name) ? CONFIG_SOURCE.topic : CONFIG_SOURCE.default,
+      configSource: CONFIG_SOURCE[sourceOf(name)],
       documentation: row.isIgnored ? 'Synod stores this setting, but it has no effect.' : undefined,
     }))
 }

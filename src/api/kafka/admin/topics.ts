@@ -3,7 +3,6 @@ import { DEFAULT_TOPIC_CONFIG, topicSettings } from '../../../base/topic-setting
 import {
   isInternalTopic,
   PARTITIONS_PER_TOPIC_MAX,
-  REPLICATION_FACTOR_DEFAULT,
   REPLICATION_FACTOR_MAX,
   replicationFactorOf,
   RESERVED_TOPIC_PREFIX,
@@ -18,7 +17,13 @@ import { NO_UUID } from '../wire/codec.ts'
 import { KafkaError } from '../wire/errors.ts'
 import type { Request } from '../wire/messages.ts'
 import { eachItem } from './each-item.ts'
-import { editTopicConfig, KAFKA_TOPIC } from './topic-config.ts'
+import {
+  completedAssignments,
+  configuredReplicas,
+  defaultReplicas,
+  grantedReplicas,
+} from './replica-counts.ts'
+import { editTopicConfig, newTopicConfig } from './topic-config.ts'
 import { checkDescribedCount, topicConfigEntries } from './topic-resource.ts'
 
 type RequestedTopic = Request<'CreateTopics'>['topics'][number]
@@ -49,10 +54,10 @@ async function create(asked: RequestedTopic, admin: AdminRequest, call: KafkaCal
       `Names that begin with '${RESERVED_TOPIC_PREFIX}' are reserved.`,
     )
   const layout = asked.assignments.length > 0 ? assignedLayout(asked, call) : countedLayout(asked, call)
-  const replicationFactor =
-    layout.replicationFactor ?? Math.min(REPLICATION_FACTOR_DEFAULT, caller.ports.cluster.brokers().length)
-  const edited = editTopicConfig({ config: DEFAULT_TOPIC_CONFIG, replicationFactor }, asked.configs)
-  const config = { ...KAFKA_TOPIC, ...edited }
+  const replicationFactor = layout.replicationFactor ?? defaultReplicas(call)
+  const defaults = newTopicConfig(call.options.topicDefaults, replicationFactor)
+  const plain = { config: { ...DEFAULT_TOPIC_CONFIG, ...defaults }, replicationFactor }
+  const config = { ...defaults, ...editTopicConfig(plain, asked.configs) }
   const topic = await admin.createTopic(name, { ...layout, config })
   const shape = {
     config: topic?.config ?? topicSettings.merge(DEFAULT_TOPIC_CONFIG, config),
@@ -66,15 +71,16 @@ async function create(asked: RequestedTopic, admin: AdminRequest, call: KafkaCal
   }
 }
 
-function countedLayout({ numPartitions, replicationFactor }: RequestedTopic, { options }: KafkaCall) {
+function countedLayout({ numPartitions, replicationFactor }: RequestedTopic, call: KafkaCall) {
   if (replicationFactor !== UNSET && (replicationFactor < 1 || replicationFactor > REPLICATION_FACTOR_MAX))
     throw new KafkaError(
       'INVALID_REPLICATION_FACTOR',
       `The replication factor must be 1 to ${REPLICATION_FACTOR_MAX}, or -1 for the default, not ${replicationFactor}.`,
     )
   return {
-    partitions: checkedCount(numPartitions === UNSET ? options.partitions : numPartitions),
-    replicationFactor: replicationFactor === UNSET ? undefined : replicationFactor,
+    partitions: checkedCount(numPartitions === UNSET ? call.options.partitions : numPartitions),
+    replicationFactor:
+      replicationFactor === UNSET ? configuredReplicas(call) : grantedReplicas(call, replicationFactor),
   }
 }
 
@@ -92,8 +98,11 @@ function assignedLayout({ numPartitions, replicationFactor, assignments }: Reque
       'Number the partitions from 0, without gaps or repetitions.',
     )
   const factor = sorted[0]!.brokerIds.length
-  const replicas = sorted.map(({ brokerIds }) => assignedBrokersOf(call, brokerIds, factor))
-  return { partitions, replicationFactor: factor, replicas }
+  const replicas = completedAssignments(
+    call,
+    sorted.map(({ brokerIds }) => assignedBrokersOf(call, brokerIds, factor)),
+  )
+  return { partitions, replicationFactor: replicas[0]!.length, replicas }
 }
 
 function checkedCount(count: number): number {
@@ -153,7 +162,13 @@ async function grow(
       `The request adds ${added} partitions, but assigns ${assignments.length}.`,
     )
   const factor = replicationFactorOf(partitions[0]!)
-  const replicas = assignments?.map(({ brokerIds }) => assignedBrokersOf(call, brokerIds, factor))
+  // The topic's creator may have asked for one replica less than it got, and now assigns that number again.
+  const assignedCount = assignments?.[0]?.brokerIds.length ?? factor
+  const isShort = assignedCount !== factor && grantedReplicas(call, assignedCount) === factor
+  const assigned = assignments?.map(({ brokerIds }) =>
+    assignedBrokersOf(call, brokerIds, isShort ? assignedCount : factor),
+  )
+  const replicas = isShort ? completedAssignments(call, assigned!) : assigned
   await admin.alterTopic(name, () => ({ partitions: count, replicas, config: {} }))
 }
 

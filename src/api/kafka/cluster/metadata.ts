@@ -3,7 +3,8 @@ import { isInternalTopic, type Topic } from '../../../base/topic.ts'
 import { permits } from '../../../services/access/requirements.ts'
 import { ELEMENTS_PER_TURN } from '../../service/caller.ts'
 import { findTopics, visibleTopics } from '../../service/topics.ts'
-import { KAFKA_TOPIC } from '../admin/topic-config.ts'
+import { configuredReplicas, defaultReplicas } from '../admin/replica-counts.ts'
+import { newTopicConfig } from '../admin/topic-config.ts'
 import { KafkaNodes } from '../brokers.ts'
 import { kafkaApi, type KafkaCall } from '../handler.ts'
 import { kafkaTopicId, topicOfKafkaId } from '../topic-ids.ts'
@@ -74,12 +75,13 @@ async function askedTopics(
   }
   if (caller.ports.topics.known(OFFSETS_TOPIC) === undefined && names.delete(OFFSETS_TOPIC))
     entries.push({ name: OFFSETS_TOPIC, isInternal: true })
-  const spec = {
+  const spec = () => ({
     partitions: options.partitions,
-    replicationFactor: undefined,
-    config: KAFKA_TOPIC,
-  } as const
-  const found = await findTopics(caller, names, request.allowAutoTopicCreation ? spec : undefined)
+    replicationFactor: configuredReplicas(call),
+    config: newTopicConfig(options.topicDefaults, defaultReplicas(call)),
+  })
+  const mayCreate = request.allowAutoTopicCreation && caller.options.autoCreateTopics
+  const found = await findTopics(caller, names, mayCreate ? spec() : undefined)
   return [
     ...[...found].map(([name, topic]) =>
       topic instanceof Error ? { name, ...topicFailure(call, topic) } : topic,

@@ -2,6 +2,7 @@ import { loadCodec } from '../../../base/codec/kafka/compression.ts'
 import { hasCode, SynodError } from '../../../base/errors.ts'
 import type { Topic } from '../../../base/topic.ts'
 import { BATCH_BYTES_MAX, kafkaIdempotency } from '../../../services/log/port/record.ts'
+import type { RecordSpans } from '../../../services/log/port/record-spans.ts'
 import { BatchProducer, type AdmitBatch } from '../../service/produce/batch-producer.ts'
 import { produceRulesOf } from '../admin/topic-config.ts'
 import { kafkaApi, type KafkaCall } from '../handler.ts'
@@ -9,8 +10,9 @@ import { ProduceTransaction } from '../transactions/partitions.ts'
 import { KafkaError } from '../wire/errors.ts'
 import type { Request, Response } from '../wire/messages.ts'
 import { BatchOutcomes, type PartitionOutcome, type StartedBatch } from './batch-outcomes.ts'
-import { readBatchHeader, readBatchRecords } from './batch-reader.ts'
+import { readBatchHeader, readBatchRecords, type SentBatch } from './batch-reader.ts'
 import { findPartitions, partitionTurn } from './named-partitions.ts'
+import { BrokenRule, brokenRuleOf } from './record-rules.ts'
 
 const TOPIC_IDS_FROM = 13
 /** The valid values of `acks`. All of them replicate to a majority; with 0, the client just does not wait for the result. */
@@ -58,12 +60,17 @@ async function startAll(write: Write): Promise<StartedBatch[]> {
   const started: StartedBatch[] = []
   for (const { topic, partition, entry, failure } of found) {
     const group = topic?.partitions[partition]?.group
+    let producer: SentBatch['producer']
     try {
-      const outcome =
-        failure ?? (await start(write, { topic, partition, bytes: entry.records }, transactions)).outcome
-      started.push({ group, outcome })
+      if (failure !== undefined) {
+        started.push({ group, outcome: failure })
+        continue
+      }
+      const sent = readBatchHeader(entry.records)
+      producer = sent.producer
+      started.push({ group, producer, ...(await start(write, { topic, partition, sent }, transactions)) })
     } catch (error) {
-      started.push({ group, outcome: call.failure(error) })
+      started.push({ group, producer, outcome: call.failure(error) })
       await partitionTurn(call)
     }
   }
@@ -73,12 +80,13 @@ async function startAll(write: Write): Promise<StartedBatch[]> {
 /** Validates one partition's batch, and resolves as soon as its append has begun. `outcome` gives the eventual result. */
 async function start(
   { call, admit }: Write,
-  { topic, partition, bytes }: { topic: Topic; partition: number; bytes: Buffer | null },
+  { topic, partition, sent }: { topic: Topic; partition: number; sent: SentBatch },
   transactions: ProduceTransaction | undefined,
 ): Promise<{ readonly outcome: PartitionOutcome | Promise<PartitionOutcome> }> {
-  const sent = readBatchHeader(bytes)
   const { codec, producer } = sent
-  const { batchBytesMax, usesAppendTime } = produceRulesOf(topic.config)
+  const mayResume = call.connection.state(BatchOutcomes).begin(topic.partitions[partition]!.group, producer)
+  const rules = produceRulesOf(topic.config)
+  const { batchBytesMax, usesAppendTime } = rules
   const byteCount = sent.bytes.length
   const refusal = byteCount > batchBytesMax ? batchTooLarge(topic, byteCount, batchBytesMax) : undefined
   // Reject a batch over the topic's size limit, unless it could be an idempotent retry of one stored before that limit was lowered.
@@ -92,8 +100,10 @@ async function start(
   if (transaction !== undefined && 'errorCode' in transaction) return { outcome: transaction }
   await loadCodec(codec)
   const unpack = () => readBatchRecords(sent, usesAppendTime)
-  const batch = await admit({ topic, partition, byteCount, isCompressed: codec !== 0, refusal, unpack })
-  const idempotency = producer && kafkaIdempotency(producer.id, producer.epoch, producer.seq)
+  const isCompressed = codec !== 0
+  const check = (records: RecordSpans) => refusal ?? brokenRuleOf(records, rules, isCompressed)
+  const batch = await admit({ topic, partition, byteCount, isCompressed, check, unpack })
+  const idempotency = producer && kafkaIdempotency(producer.id, producer.epoch, producer.seq, mayResume)
   const outcome = batch
     .append(idempotency, transaction)
     .finally(batch.end)
@@ -105,9 +115,16 @@ async function start(
       (error: unknown) =>
         hasCode(error, 'key-required')
           ? keylessRecords(call, error)
-          : (transactions?.appendFailure ?? call.failure)(error),
+          : (transactions?.appendFailure ?? call.failure)(withOwnCode(error)),
     )
   return { outcome }
+}
+
+/** Singles out the errors for which Kafka has a more specific code than Synod. */
+function withOwnCode(error: unknown): unknown {
+  if (error instanceof BrokenRule) return new KafkaError(error.kafkaCode, error.message)
+  const isUnknown = hasCode(error, 'sequence-gap') && error.facts['isUnknown'] === true
+  return isUnknown ? new KafkaError('UNKNOWN_PRODUCER_ID', error.message) : error
 }
 
 function batchTooLarge({ name }: Topic, byteCount: number, bytesMax: number): SynodError {

@@ -1,8 +1,7 @@
 import { hasCode } from '../../../base/errors.ts'
-import {
-  TRANSACTION_LIMITS,
-  type ProducerEpoch,
-  type TransactionalProducer,
+import type {
+  ProducerEpoch,
+  TransactionalProducer,
 } from '../../../services/transactions/port/transactions.ts'
 import { ProducerSession } from '../../service/transactions/producer-session.ts'
 import {
@@ -68,12 +67,16 @@ export const initProducerId = kafkaApi('InitProducerId', {
     const { transactions } = caller.ports
     if (id === null) return responseWith({ producerId: transactions.newProducerId(), epoch: 0 })
     authorizeTransactionalId(caller, id)
-    if (timeoutMs <= 0 || timeoutMs > TRANSACTION_LIMITS.timeoutMs)
-      throw new KafkaError('INVALID_TRANSACTION_TIMEOUT', `The limit is ${TRANSACTION_LIMITS.timeoutMs} ms.`)
+    const { transactionTimeoutMsMax, transactionalIdExpiryMs: expiryMs } = call.options
+    if (timeoutMs <= 0 || timeoutMs > transactionTimeoutMsMax)
+      throw new KafkaError(
+        'INVALID_TRANSACTION_TIMEOUT',
+        `The broker's kafka.transactionTimeoutMsMax is ${transactionTimeoutMsMax}.`,
+      )
     if (producerId < 0 !== epoch < 0)
       throw new KafkaError('INVALID_REQUEST', 'The request has only one of producer id and epoch.')
     const previous = producerId < 0 ? undefined : { producerId, epoch }
-    return initProducer(caller, { id, timeoutMs, previous }).then(responseWith, (error) => ({
+    return initProducer(caller, { id, timeoutMs, expiryMs, previous }).then(responseWith, (error) => ({
       ...NO_PRODUCER,
       ...coordinatorFailure(call, error, FENCED_FROM.init),
     }))

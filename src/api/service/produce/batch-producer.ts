@@ -1,4 +1,5 @@
 import { hasCode, rejectInternalTopic, SynodError } from '../../../base/errors.ts'
+import { majority } from '../../../base/majority.ts'
 import { SerialQueue } from '../../../base/time/serial-queue.ts'
 import { isCompacted, TOPIC_SETTINGS } from '../../../base/topic-settings.ts'
 import type { Topic } from '../../../base/topic.ts'
@@ -34,8 +35,8 @@ export interface SentRecords {
   readonly byteCount: number
   /** A compressed batch may expand to as much as `BATCH_BYTES_MAX` when it is unpacked. */
   readonly isCompressed: boolean
-  /** Set if the batch breaks a Kafka topic config. It then fails with this error, unless it is a retry of a batch already stored. */
-  readonly refusal: SynodError | undefined
+  /** Returns an error if the batch breaks a Kafka topic config. It then fails, unless it is a retry of a batch already stored. */
+  check(records: RecordSpans): SynodError | undefined
   unpack(): RecordSpans
 }
 
@@ -87,7 +88,7 @@ export class BatchProducer {
     let byteCount = batch.byteCount
     const attempt = async (): Promise<AdmittedBatch> => {
       const records = await unpackInTurn(request, batch, byteCount)
-      const refusal = batch.refusal ?? refusalOf(batch, records)
+      const refusal = batch.check(records) ?? refusalOf(batch, records)
       byteCount = memoryOf(records)
       const leave = caller.service.admission.enter(caller.meter.writer, byteCount)
       this.#storingBytes += byteCount
@@ -101,7 +102,7 @@ export class BatchProducer {
             transaction,
             refusal,
             expectedOffset: undefined,
-            acks: 'majority',
+            acks: acksOf(topic, partition),
             holder: caller.meter.holder,
           }),
         end: () => {
@@ -159,6 +160,13 @@ async function unpackInTurn(
     })
   // Decompress one batch at a time. The cost is known only afterwards, so a thousand small batches could otherwise block the event loop.
   return service.queues.decompressions.run(meter.holder, unpack)
+}
+
+/** Kafka's `min.insync.replicas` promises that many copies of each acknowledged record. Above a majority, that takes `acks=all`. */
+function acksOf({ config: { minInSync }, partitions }: Topic, partition: number): AppendRequest['acks'] {
+  return minInSync !== null && minInSync > majority(partitions[partition]!.replicas.length)
+    ? 'all'
+    : 'majority'
 }
 
 /** Checks the records against the topic's settings. Returns 'record-too-large', or 'key-required' with the offenders' `indexes`. */

@@ -26,7 +26,7 @@ export function authorizeTransactionalId(caller: Caller, id: string): void {
 /** Gives a transactional producer its id and epoch. The caller must already have passed `authorizeTransactionalId`. */
 export async function initProducer(
   { ports, principal, meter }: Caller,
-  request: Pick<InitRequest, 'id' | 'timeoutMs' | 'previous'>,
+  request: Pick<InitRequest, 'id' | 'timeoutMs' | 'expiryMs' | 'previous'>,
 ): Promise<ProducerEpoch> {
   const mayTakeOver = permits(principal.grants, 'transact', { group: request.id })
   const owner = ports.access.ownerOf(principal)

@@ -3,6 +3,7 @@ import { refillBacklogs } from './backlog-refills.ts'
 import { DeadLetters } from './dead-letters.ts'
 import { Fetches } from './fetches.ts'
 import { ClassicRequests } from './kafka/classic-requests.ts'
+import { expireKafkaGroups } from './kafka/expiry.ts'
 import { KafkaSessions } from './kafka/sessions.ts'
 import { Lookahead } from './lookahead.ts'
 import { LagSamples } from './reports/lag-samples.ts'
@@ -42,6 +43,7 @@ export class Coordinator {
     this.lagSamples = new LagSamples(leadership, this.lookahead)
     new DeadLetters(leadership).start()
     refillBacklogs(leadership)
+    expireKafkaGroups(leadership)
     proposeTicks(leadership)
   }
 }

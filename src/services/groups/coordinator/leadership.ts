@@ -8,6 +8,7 @@ import { sharedRun } from '../../../base/time/shared-run.ts'
 import type { BrokerId, GroupId } from '../../../base/ids.ts'
 import type { Owners } from '../../access/owner.ts'
 import type { PartitionLog } from '../../log/partition-log.ts'
+import type { RecordTime } from '../../log/retention/checkpoint-ages.ts'
 import type { Metadata } from '../../metadata/machine/metadata.ts'
 import type { Topic } from '../../../base/topic.ts'
 import type { ConsumedTopics, TopicKey } from '../consumed/consumed-topics.ts'
@@ -29,6 +30,7 @@ export interface CoordinatorHost {
   readonly clock: Clock
   /** The cluster's time, in epoch milliseconds. */
   readonly wallMs: () => number
+  readonly time: RecordTime
   readonly newId: () => string
   readonly logger: Logger
   readonly tasks: TaskRunner
@@ -37,6 +39,7 @@ export interface CoordinatorHost {
   readonly log: PartitionLog
   readonly topics: ConsumedTopics
   readonly ends: LogEnds
+  readonly offsetsExpiryMs: number
   /** Tests let groups become idle after this time, instead of 15 minutes. */
   readonly idleMs: number | undefined
 }

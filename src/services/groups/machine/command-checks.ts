@@ -136,6 +136,7 @@ export const COMMAND_SHAPES: {
   },
   delete: { ifRevision: optional(Number.isFinite) },
   deleteTopic: { topicId: text(NAME_BYTES_MAX) },
+  expire: { groups: list(object({ id: natural, usedAtMs: Number.isFinite })) },
   grow: { partitions: partitionCount },
   trim: { logs: list(object(LOG)) },
   tick: { level: optional(natural) },

@@ -201,12 +201,19 @@ export type GroupCommand =
   | (ToGroup<'grow'> & { readonly partitions: number })
   | (ToGroup<'trim'> & { readonly logs: readonly Pick<LogRange, 'partition' | 'start'>[] })
 
+/** Removes groups that Kafka's consumers have abandoned. It spares each one that has been used since `usedAtMs`. */
+export interface ExpireCommand {
+  readonly kind: 'expire'
+  readonly groups: readonly { readonly id: number; readonly usedAtMs: number }[]
+}
+
 export type ShardCommand =
   | GroupCommand
   | CreateCommand
   | MarkerCommand
   | RecoverCommand
   | { readonly kind: 'deleteTopic'; readonly topicId: string }
+  | ExpireCommand
   | TickCommand
   | KafkaCommand
 
@@ -234,6 +241,7 @@ export interface Results extends KafkaResults {
   alter: AlteredGroup
   delete: Empty
   deleteTopic: Empty
+  expire: Empty
   grow: Empty
   trim: Empty
   refill: Empty

@@ -15,7 +15,13 @@ import { groupInfo } from './queries.ts'
 import type { QueueRecords } from './queue-records.ts'
 import { openOffsetsIn } from './runs.ts'
 import type { ShardState } from './shard-state.ts'
-import { newGroup, REQUESTS_REMEMBERED, type ConsumerGroup, type GroupPartition } from './state.ts'
+import {
+  isCreatedByKafka,
+  newGroup,
+  REQUESTS_REMEMBERED,
+  type ConsumerGroup,
+  type GroupPartition,
+} from './state.ts'
 
 const TOMBSTONES_MAX = 100
 
@@ -60,6 +66,8 @@ export class ConsumerGroupAdmin {
       createRequest: request,
       usedAtMs: state.wallMs,
     })
+    // A copy does not say how long its group was in use, so a restored group never counts as short-lived.
+    if (isCreatedByKafka(group)) group.kafkaSinceMs = restored === undefined ? state.wallMs : 0
     setDeadLetterOwner(group, command)
     state.addGroup(group)
     state.addPartitions(group, partitions)
@@ -177,7 +185,7 @@ export class ConsumerGroupAdmin {
     group.paused = paused
     group.revision++
     group.alterRequests = [...group.alterRequests, request].slice(-REQUESTS_REMEMBERED)
-    state.save(group)
+    state.keep(group)
     state.reassigned.add(group)
     for (const { partition: index, nextOffset } of seek) {
       const partition = group.partitions[index]!

@@ -98,7 +98,7 @@ export class ShardMachine extends RowMachine<AppliedEntry> {
     return firstAt === Infinity ? undefined : firstAt
   }
 
-  get kafka(): Pick<KafkaState, 'groups' | 'holds'> {
+  get kafka(): Pick<KafkaState, 'groups' | 'holds' | 'totals'> {
     return this.#parts.state.kafka
   }
 
@@ -238,6 +238,10 @@ export class ShardMachine extends RowMachine<AppliedEntry> {
       admin.deleteTopic(command.topicId)
       return {}
     }
+    if (command.kind === 'expire') {
+      kafka.expire(command)
+      return {}
+    }
     if (command.kind === 'marker') {
       this.#parts.staging.mark(command)
       membership.rebalancePending()
@@ -260,7 +264,9 @@ export class ShardMachine extends RowMachine<AppliedEntry> {
     if (group === undefined) return { error: 'group-not-found', detail: 'The group was deleted.' }
     const result = this.#executeIn(group, command)
     membership.rebalancePending()
-    if (COMMANDS_OF_CONSUMERS.has(command.kind) && !isRefusal(result)) state.markUsed(group)
+    if (!COMMANDS_OF_CONSUMERS.has(command.kind) || isRefusal(result)) return result
+    state.markUsed(group)
+    if (group.kafkaSinceMs !== undefined) state.keep(group)
     return result
   }
 

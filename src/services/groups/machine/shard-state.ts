@@ -281,6 +281,12 @@ export class ShardState {
     this.save(group)
   }
 
+  /** Exempts the group from the expiry of Kafka's groups. */
+  keep(group: ConsumerGroup): void {
+    group.kafkaSinceMs = undefined
+    this.save(group)
+  }
+
   /** Counts ended attempts. The group's row is rewritten only for a failure, or the first success after failures or lost records. */
   countOutcome(group: ConsumerGroup, as: RecordOutcome['as'], count = 1): void {
     group.counters[as === 'abandoned' ? 'silent' : as] += count

@@ -11,6 +11,8 @@ import type { FenceCause, GroupCounters } from './views.ts'
 
 /** How many request ids a group remembers. A retry arrives within seconds, so a few are enough. */
 export const REQUESTS_REMEMBERED = 8
+/** The start of `createRequest` in a group that a Kafka consumer has created. */
+export const CREATE_REQUEST_PREFIX = 'kafka '
 
 export interface ConsumerGroup {
   readonly kind: 'group'
@@ -44,6 +46,8 @@ export interface ConsumerGroup {
   isLosing: boolean
   /** The caller that has last set `config.deadLetterTopic`. */
   deadLetterOwner: Owner | undefined
+  /** When a Kafka consumer created the group. Undefined once another worker or an operator has used it: only Kafka's groups expire. */
+  kafkaSinceMs: number | undefined
 
   // The remaining fields are not part of the group's row.
   partitions: readonly GroupPartition[]
@@ -201,6 +205,7 @@ export function newGroup(
     failedInARow: 0,
     isLosing: false,
     deadLetterOwner: undefined,
+    kafkaSinceMs: undefined,
     partitions: [],
     members: new Map(),
     deliveries: new Map(),
@@ -211,6 +216,10 @@ export function newGroup(
     isDeleted: false,
     counters: { done: 0, failed: 0, silent: 0, released: 0, skipped: 0, moves: 0 },
   }
+}
+
+export function isCreatedByKafka({ createRequest }: ConsumerGroup): boolean {
+  return createRequest.startsWith(CREATE_REQUEST_PREFIX)
 }
 
 export function newPartition(group: ConsumerGroup, index: number): GroupPartition {

@@ -104,6 +104,8 @@ export type Idempotency =
        * that the partition has forgotten may continue at any `seq`. Never set together with `gaps`.
        */
       readonly isKafka?: boolean | undefined
+      /** With `isKafka`: no earlier batch of the producer is on its way, so a partition that does not know it accepts any `seq`. */
+      readonly mayResume?: boolean | undefined
     }
 
 /**
@@ -116,8 +118,14 @@ export function isFieldGiven(record: Readonly<Record<string, unknown>>, field: s
 }
 
 /** The idempotency fields of a batch of a Kafka producer. */
-export function kafkaIdempotency(producerId: number, epoch: number, seq: number): Idempotency {
-  return { kind: 'producer', id: `kafka:${producerId}`, epoch, seq, isKafka: true }
+export function kafkaIdempotency(
+  producerId: number,
+  epoch: number,
+  seq: number,
+  mayResume = false,
+): Idempotency {
+  const id = `kafka:${producerId}`
+  return { kind: 'producer', id, epoch, seq, isKafka: true, ...(mayResume && { mayResume }) }
 }
 
 /** Extracts the number from a producer id of the form `kafka:N`. Undefined for any other id. */

@@ -35,7 +35,8 @@ export function outcomeOf(result: AppliedBatch, leader: BrokerId): AppendReceipt
       )
     case 'unknown-producer':
       throw new SynodError('sequence-gap', 'This partition has no records of this producer.', {
-        hint: 'Begin a new epoch, from sequence number 0.',
+        hint: 'Send its oldest unacknowledged batch again.',
+        facts: { isUnknown: true },
       })
     case 'sequence-passed':
       throw new SynodError(

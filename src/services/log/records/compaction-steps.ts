@@ -58,6 +58,8 @@ interface StepFields {
   readonly hide: { readonly beforeOffset: number }
   /** Appends records with given offsets and times (../copies/DESIGN.md). It belongs to no round, and is the only step that takes offsets. */
   readonly restore: { readonly segment: Uint8Array }
+  /** Forgets the Kafka producers whose last batch is older than this epoch time. It is not part of a round. */
+  readonly forget: { readonly beforeMs: number }
 }
 
 export type CompactionStep = {
@@ -67,7 +69,7 @@ export type CompactionStep = {
 /** The first byte of a step's DATA entry. A batch begins with its version instead. */
 const TAG = 0xc0
 /** A step's second byte is the index of its kind in this list. That byte is stored on disk, so only add to the end. */
-export const STEP_KINDS = ['begin', 'copy', 'activate', 'free', 'hide', 'restore'] as const
+export const STEP_KINDS = ['begin', 'copy', 'activate', 'free', 'hide', 'restore', 'forget'] as const
 const HEAD_BYTES = 2
 const LAYOUTS: { readonly [Kind in keyof StepFields]: Layout<StepFields[Kind]> } = {
   begin: ROUND_PLAN,
@@ -76,6 +78,7 @@ const LAYOUTS: { readonly [Kind in keyof StepFields]: Layout<StepFields[Kind]> }
   free: struct({ throughSlot: u64 }),
   hide: struct({ beforeOffset: u64 }),
   restore: struct({ segment: remainingBytes }),
+  forget: struct({ beforeMs: u64 }),
 }
 
 export function isCompactionStep(body: Uint8Array): boolean {

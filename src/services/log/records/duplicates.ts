@@ -137,7 +137,11 @@ export function decide(view: DuplicateView, batch: OfferedBatch, atMs: number): 
       { epoch, seq, gaps, isKafka, recordCount, checksum },
     ]
     return isKafka === true
-      ? decideKafkaProducer(state, claim, view.producerCount >= PRODUCERS_MAX)
+      ? decideKafkaProducer(
+          state,
+          claim,
+          idempotency.mayResume === true || view.producerCount >= PRODUCERS_MAX,
+        )
       : decideProducer(state, claim)
   }
   return decideKey(view.key(idempotency.key, atMs), {

@@ -92,14 +92,14 @@ export function decideProducer(state: ProducerState | undefined, claim: Producer
 /**
  * Checks a Kafka producer's batch for duplicates. An old batch that is not remembered is an error, because Kafka's clients never resend a
  * batch once a later one is acknowledged. Bytes are not compared, because a retry may rebuild the batch. An unknown producer may continue
- * at any sequence number if it may have been evicted.
+ * at any sequence number with `mayResume`.
  */
 export function decideKafkaProducer(
   state: ProducerState | undefined,
   claim: ProducerClaim,
-  mayBeEvicted: boolean,
+  mayResume: boolean,
 ): Decision {
-  if (state === undefined) return claim.seq === 0 || mayBeEvicted ? APPEND : { kind: 'unknown-producer' }
+  if (state === undefined) return claim.seq === 0 || mayResume ? APPEND : { kind: 'unknown-producer' }
   if (state.storedSeq !== undefined) return { kind: 'gaps-differ', hadGaps: true }
   if (claim.epoch < state.epoch) return { kind: 'fenced', currentEpoch: state.epoch }
   const isSameEpoch = claim.epoch === state.epoch

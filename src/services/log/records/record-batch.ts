@@ -53,7 +53,7 @@ export const SUMMARY_BYTES = 18
 const BY_PRODUCER = 1
 const BY_KEY = 2
 const EXPECTS_OFFSET = 4
-/** Flag: the producer may skip sequence numbers. Valid only together with `BY_PRODUCER`. */
+/** Flag: the producer may skip sequence numbers. Valid only together with `BY_PRODUCER`. Under Kafka's rules, it means `mayResume`. */
 const WITH_GAPS = 8
 /** Flag: each record has its own offset and append time. Such a batch holds copies of stored records; producers never send one. */
 export const SPARSE = 16
@@ -199,7 +199,7 @@ function writeHeader(
       : 0
   }
   if (idempotency?.kind === 'producer') {
-    if (idempotency.gaps === true) body[1] |= WITH_GAPS
+    if (idempotency.gaps === true || idempotency.mayResume === true) body[1] |= WITH_GAPS
     if (idempotency.isKafka === true) body[1] |= BY_KAFKA_RULES
     const length = body.write(idempotency.id, at + 1)
     body[at] = length
@@ -325,7 +325,7 @@ export function peekBatch(body: Uint8Array, mayBeSparse = false): BatchHeader {
   requireForm((flags & (BY_PRODUCER | WITH_GAPS)) !== WITH_GAPS, 'A batch has gaps but no producer.')
   const appendedAtMs = readUint53(bytes, APPENDED_AT)
   requireForm(
-    (flags & BY_KAFKA_RULES) === 0 || (flags & (BY_PRODUCER | WITH_GAPS)) === BY_PRODUCER,
+    (flags & BY_KAFKA_RULES) === 0 || (flags & BY_PRODUCER) !== 0,
     "A batch has Kafka's rules but no such producer.",
   )
   const isLong = (flags & LONG) !== 0
@@ -351,7 +351,8 @@ export function peekBatch(body: Uint8Array, mayBeSparse = false): BatchHeader {
     const seq = readUint53(bytes, at + 9 + length)
     requireForm(seq <= Number.MAX_SAFE_INTEGER - (recordCount - 1), 'A sequence exceeds 2^53-1.')
     idempotency = { kind: 'producer', id, epoch, seq }
-    if (flags & WITH_GAPS) idempotency = { ...idempotency, gaps: true }
+    if (flags & WITH_GAPS)
+      idempotency = { ...idempotency, [flags & BY_KAFKA_RULES ? 'mayResume' : 'gaps']: true }
     if (flags & BY_KAFKA_RULES) idempotency = { ...idempotency, isKafka: true }
     at += 17 + length
   } else if (flags & BY_KEY) {

@@ -144,6 +144,15 @@ export class RecordMachine extends RowMachine<AppliedBatch> implements Duplicate
     })
   }
 
+  /** The Kafka producers without an open transaction that have appended nothing since this time, longest idle first. */
+  *idleProducers(beforeMs: number): Generator<string> {
+    for (const [id, { batches }] of this.#producers.all()) {
+      if (kafkaProducerIdOf(id) === undefined) continue
+      if (batches.at(-1)!.appendedAtMs >= beforeMs) return
+      if (!this.hasOpenTransaction(id)) yield id
+    }
+  }
+
   key(key: string, atMs: number): KeyState | undefined {
     return this.#keys.find(key, atMs)
   }
@@ -229,6 +238,8 @@ export class RecordMachine extends RowMachine<AppliedBatch> implements Duplicate
     const step = decodeStep(body)
     if (step.kind === 'restore') return this.#applySegment(step.segment, slot)
     if (step.kind === 'hide') this.#hiddenBelow.raise(Math.min(step.beforeOffset, this.stableOffset))
+    else if (step.kind === 'forget')
+      for (const id of this.idleProducers(step.beforeMs)) this.#producers.delete(id)
     else this.rounds.apply(step, { slot, below: this.#nextOffset, lastAppendedAtMs: this.#lastAppendedAtMs })
     if (step.kind === 'activate') this.transactions.forgetBelow(this.rounds.state.active.below)
     return CONTROL

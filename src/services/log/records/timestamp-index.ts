@@ -75,6 +75,10 @@ export class TimestampIndex {
   /** Drops the ranges below `offset`, except for the last range: its end shows where the records without timestamps begin. */
   forgetBelow(offset: number): void {
     while (this.#list.length > 1 && this.#list[0]!.end <= offset) this.#table.delete(this.#list.shift()!.from)
+    // Let no new batch join a range whose records are all gone. A timestamp far in the future would otherwise still hold back retention.
+    const [last] = this.#list
+    if (last !== undefined && last.end <= offset && last.bytes < TIMESTAMP_BLOCK_BYTES.min)
+      this.#put(0, { ...last, bytes: TIMESTAMP_BLOCK_BYTES.min })
   }
 
   /** A range for the records after the last stored range. They have no producer timestamps, so their append times are used. */

@@ -63,6 +63,7 @@ export class Cleanup {
     }
     const search = {
       offsetAt: (timeMs: number) => records.offsetAt(timeMs),
+      appendStartOf: (offset: number) => records.appendStartOf(offset),
       offsetAfter: async (bytes: number) =>
         (await host.store.findBytes(replica.group, bytes))?.baseOffset ?? 0,
     }

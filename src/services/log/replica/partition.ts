@@ -31,7 +31,7 @@ import type { BatchSource, ReplicaBatches } from '../batches/batch-source.ts'
 import { Replica } from '../../../replication/replica/replica.ts'
 import { nextAppendTime } from '../records/time-steps.ts'
 import type { Erased, Erasure } from '../compaction/round.ts'
-import { isCompactionStep, type DroppedRange } from '../records/compaction-steps.ts'
+import { encodeStep, isCompactionStep, type DroppedRange } from '../records/compaction-steps.ts'
 import { CommittedRecords } from './committed-records.ts'
 import type { TimestampBlock } from '../records/timestamp-index.ts'
 import { WaitingReaders } from './waiting-readers.ts'
@@ -285,6 +285,13 @@ export class Partition implements HostedGroup, Participant {
 
   kafkaProducers(): readonly KafkaProducer[] {
     return this.#machine.kafkaProducers()
+  }
+
+  /** Leader only. Forgets the Kafka producers that have been idle since this time. Returns a promise only if there are any. */
+  forgetProducers(beforeMs: number, timeoutMs: number): Promise<unknown> | undefined {
+    if (this.#machine.idleProducers(beforeMs).next().done === true) return undefined
+    const body = encodeStep({ kind: 'forget', beforeMs })
+    return this.replica.propose({ kind: ENTRY_KIND.DATA, recordCount: 0, body, timeoutMs })
   }
 
   /** Whether duplicate detection would now drop or reject this batch, based on its idempotency key or producer sequence number. */

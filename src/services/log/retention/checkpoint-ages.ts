@@ -3,6 +3,9 @@ import { CLOCK_SETTLE_MS } from '../../../consensus/detector/steady-clock.ts'
 import type { Checkpoint } from '../../../consensus/paxos/state.ts'
 import type { Clock } from '../../../base/time/clock.ts'
 import type { TimeSteps } from '../records/time-steps.ts'
+import type { TimestampBlock } from '../records/timestamp-index.ts'
+import type { AgedCheckpoint } from './retention.ts'
+import { leadBelow } from './timestamp-ages.ts'
 
 export type RecordTime = Pick<ClusterTime, 'nowMs' | 'settlesInMs'>
 
@@ -24,6 +27,7 @@ export class CheckpointAges {
   readonly #clock: Clock
   readonly #steps: TimeSteps
   readonly #seenAtMs = new WeakMap<Checkpoint, number>()
+  #leadsMs: WeakMap<Checkpoint, number> | undefined
 
   constructor(clock: Clock, steps: TimeSteps) {
     this.#clock = clock
@@ -42,6 +46,26 @@ export class CheckpointAges {
       logStart: this.#dated(logStart, nowMs, true),
       checkpoints: checkpoints.map((checkpoint) => this.#dated(checkpoint, nowMs, isSettled)),
     }
+  }
+
+  /** Like `dated`, for a topic whose records age from their producers' timestamps. `blocks` is called only for a new checkpoint. */
+  datedByTimestamps(
+    all: Checkpoints,
+    nowMs: number,
+    isSettled: boolean,
+    blocks: () => readonly TimestampBlock[],
+  ): Checkpoints {
+    const { logStart, checkpoints } = this.dated(all, nowMs, isSettled)
+    const leadsMs = (this.#leadsMs ??= new WeakMap())
+    const aged = all.checkpoints.map((stored, index): AgedCheckpoint => {
+      const [dated, leadMs] = [checkpoints[index]!, leadsMs.get(stored) ?? leadBelow(blocks(), stored)]
+      leadsMs.set(stored, leadMs)
+      // Without a lead, the records have only append times, and those need their correction for wrong clocks.
+      if (leadMs === 0) return dated
+      const latestMs = stored.lastAppendedAtMs + leadMs
+      return { ...dated, agesFromMs: isSettled ? latestMs : Math.max(latestMs, dated.lastAppendedAtMs) }
+    })
+    return { logStart, checkpoints: aged }
   }
 
   #dated(checkpoint: Checkpoint, nowMs: number, usesDate: boolean): Checkpoint {

@@ -9,10 +9,15 @@ const SEGMENT_BYTES_MIN = 1024 * 1024
 /** The log between two checkpoints is at least this many times the size of the state machine, which each checkpoint stores. */
 const LOG_PER_TABLE_BYTES = 4
 
+export interface AgedCheckpoint extends Checkpoint {
+  /** The time from which the age of the records below it counts, if that is not `lastAppendedAtMs`. */
+  readonly agesFromMs?: number
+}
+
 /** The extent of a partition's log at its leader. */
 export interface RetainedExtent {
   readonly logStart: Checkpoint
-  readonly checkpoints: readonly Checkpoint[]
+  readonly checkpoints: readonly AgedCheckpoint[]
   /** The end of the applied log. */
   readonly end: { readonly offset: number; readonly logBytes: number }
   /** Records below this offset are trimmed, but may still be on disk. */
@@ -93,8 +98,8 @@ export function ageLimit(rules: Rules): { readonly ms: number; readonly segmentM
   return ms === null ? undefined : { ms, segmentMs: Math.ceil(ms / SEGMENTS) }
 }
 
-export function isSameRetention(one: Rules, other: Rules): boolean {
-  return (['retentionMs', 'retentionBytes', 'cleanup', 'onFull'] as const).every(
+export function isSameRetention(one: TopicConfig, other: TopicConfig): boolean {
+  return (['retentionMs', 'retentionFrom', 'retentionBytes', 'cleanup', 'onFull'] as const).every(
     (name) => one[name] === other[name],
   )
 }
@@ -136,7 +141,7 @@ function boundsOf(
 function newestToDrop({ ms, bytes }: Bounds, extent: RetainedExtent, nowMs: number): Checkpoint | undefined {
   const { checkpoints, end, shownFrom } = extent
   return checkpoints.findLast((checkpoint) => {
-    const isTooOld = ms !== null && nowMs - checkpoint.lastAppendedAtMs >= ms
+    const isTooOld = ms !== null && nowMs - agesFrom(checkpoint) >= ms
     const isTooMuch = bytes !== null && end.logBytes - checkpoint.logBytes >= bytes
     return isTooOld || isTooMuch || checkpoint.offset <= shownFrom
   })
@@ -168,5 +173,9 @@ function nextTimeMs({ ms }: Bounds, extent: RetainedExtent): number {
   const isGrowing = extent.end.offset > newest.offset && !hasAllMarks(extent)
   const markAtMs = isGrowing ? newest.lastAppendedAtMs + Math.ceil(ms / SEGMENTS) : Infinity
   const [oldest] = extent.checkpoints
-  return Math.min(markAtMs, oldest === undefined ? Infinity : oldest.lastAppendedAtMs + ms)
+  return Math.min(markAtMs, oldest === undefined ? Infinity : agesFrom(oldest) + ms)
+}
+
+function agesFrom({ agesFromMs, lastAppendedAtMs }: AgedCheckpoint): number {
+  return agesFromMs ?? lastAppendedAtMs
 }

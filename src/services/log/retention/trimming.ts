@@ -8,6 +8,7 @@ import type { LogBounds } from '../records/log-bounds.ts'
 import { CheckpointAges, trustedInMs, type RecordTime } from './checkpoint-ages.ts'
 import { onlyDeletes } from '../records/packing.ts'
 import type { AppliedBatch, RecordMachine } from '../records/record-machine.ts'
+import type { TimestampBlock } from '../records/timestamp-index.ts'
 import type { Replica } from '../../../replication/replica/replica.ts'
 import { HELD_BACK_HINT, heldBackText } from '../port/transaction.ts'
 import {
@@ -19,9 +20,11 @@ import {
   surplusSurvivorBytes,
   type RetainedExtent,
 } from './retention.ts'
+import { offsetAtTimestamp } from './timestamp-ages.ts'
 
 const PROPOSE_TIMEOUT_MS = 5_000
 const RETRY_MS = 1_000
+const TIMESTAMP_CHECK_MS = 5 * 60_000
 /** A full partition takes tombstones up to this share of its limit. */
 const DELETIONS_SHARE = 1 / 4
 /** The appends that filled a partition may have taken it this far beyond its limit. */
@@ -41,6 +44,8 @@ export type AddTask = (
 /** Finds the offset to trim the log to, by append time or by the number of bytes to remove. */
 interface Search {
   offsetAt(timeMs: number): Promise<number>
+  /** The first offset of the batch that contains this one. */
+  appendStartOf(offset: number): Promise<number>
   offsetAfter(bytes: number): Promise<number>
 }
 
@@ -175,7 +180,9 @@ export class Trimming {
     const { settlesInMs } = this.#time
     const extent = {
       ...this.#extent(),
-      ...this.#ages.dated(this.#replica.paxos, wallMs, settlesInMs === 0),
+      ...(this.#config.retentionFrom === 'append'
+        ? this.#ages.dated(this.#replica.paxos, wallMs, settlesInMs === 0)
+        : this.#ages.datedByTimestamps(this.#replica.paxos, wallMs, settlesInMs === 0, () => this.#blocks())),
     }
     const step = nextRetentionStep(this.#config, extent, wallMs, () => this.#reached())
     if (step.kind === 'trim') return this.#propose(step.trim, PROPOSE_TIMEOUT_MS)
@@ -229,10 +236,30 @@ export class Trimming {
     const waitMs = trustedInMs(this.#time, limit.ms)
     if (!this.#isDue(Math.max(this.#cutAtMs.age, this.#clock.nowMs() + Math.ceil(waitMs)))) return undefined
     const allowanceMs = this.#isExact.age ? 0 : 2 * limit.segmentMs
-    return this.#cut('age', limit.segmentMs, async () => {
-      const overdue = await this.#search.offsetAt(wallMs - limit.ms - allowanceMs)
-      return overdue > first ? this.#search.offsetAt(wallMs - limit.ms) : 0
+    // By its timestamp, a record can be overdue as soon as it arrives.
+    const pauseMs = Math.min(
+      limit.segmentMs,
+      this.#config.retentionFrom === 'append' ? Infinity : TIMESTAMP_CHECK_MS,
+    )
+    return this.#cut('age', pauseMs, async () => {
+      const overdue = await this.#olderThan(wallMs - limit.ms - allowanceMs)
+      return overdue > first ? this.#olderThan(wallMs - limit.ms) : 0
     })
+  }
+
+  /** An offset below which all records count as older than this time. */
+  async #olderThan(timeMs: number): Promise<number> {
+    const search = this.#search
+    if (this.#config.retentionFrom === 'append') return search.offsetAt(timeMs)
+    return search.appendStartOf(
+      await offsetAtTimestamp(this.#blocks(), timeMs, (atMs) => search.offsetAt(atMs)),
+    )
+  }
+
+  /** The bounds of the timestamps of the records that are not trimmed. */
+  #blocks(): TimestampBlock[] {
+    const { timestampIndex, nextOffset, lastAppendedAtMs } = this.#machine
+    return timestampIndex.upTo(nextOffset, lastAppendedAtMs).filter(({ end }) => end > this.#bounds.logStart)
   }
 
   /** Whether `atMs` has been reached. If not, schedules the replica to wake up then. */

@@ -21,6 +21,7 @@ export interface InitCommand extends WithFreshId {
   /** The `ownerKey` of another owner from whom the caller may take the id, or `ANY_OWNER`. */
   readonly takesFrom?: string | undefined
   readonly timeoutMs: number
+  readonly expiryMs: number
   readonly previous?: ProducerEpoch | undefined
 }
 
@@ -81,6 +82,7 @@ export const TRANSACTION_COMMANDS: { readonly [Kind in TransactionCommand['kind'
     owner: true,
     takesFrom: true,
     timeoutMs: true,
+    expiryMs: true,
     previous: true,
   },
   begin: { id: true, freshId: true, account: true, owner: true, participants: true, fingerprint: true },

@@ -4,7 +4,7 @@ import { DeadlineHeap } from '../../../base/time/deadline-heap.ts'
 import type { StoredState } from '../../../replication/replica/row-machine.ts'
 import { Table } from '../../../replication/replica/table.ts'
 import type { Owner } from '../../access/owner.ts'
-import { TRANSACTION_LIMITS, type ProducerEpoch } from '../port/transactions.ts'
+import type { ProducerEpoch } from '../port/transactions.ts'
 import { accountName, Quota, type Account } from './quota.ts'
 
 /** The first letter of each stored id. It separates Kafka's transactional ids from the ids of single-call transactions. */
@@ -35,6 +35,8 @@ export interface IdState extends ProducerEpoch {
   readonly request: number
   readonly timeoutMs: number
   readonly usedAtMs: number
+  /** How long after `usedAtMs` the id is forgotten, unless it has a transaction. */
+  readonly expiryMs: number
   /** The serial of the latest transaction, or 0. */
   readonly serial: number
   readonly unfinished?: Unfinished | undefined
@@ -51,7 +53,7 @@ export interface IdState extends ProducerEpoch {
 export const ID_FIELDS = Object.keys({
   id: 0, account: 0, request: 0, timeoutMs: 0, usedAtMs: 0, producerId: 0, epoch: 0, serial: 0, unfinished: 0, participants: 0,
   startedAtMs: 0, deadline: 0, isCommit: 0, last: 0, by: 0, previous: 0, fingerprint: 0, receipts: 0,
-  owner: 0, group: 0, subject: 0, matched: 0, names: 0, issuedAtMs: 0, groups: 0,
+  owner: 0, group: 0, subject: 0, matched: 0, names: 0, issuedAtMs: 0, groups: 0, expiryMs: 0,
 } satisfies Record<keyof IdState | keyof Owner | keyof Unfinished | keyof NonNullable<IdState['last']>, 0>)
 
 export function isSingle({ id }: Pick<IdState, 'id'>): boolean {
@@ -131,8 +133,8 @@ export class IdTable extends Table<string, IdState> {
     this.quota.add(account, stateBytes(state))
     if (isOpen(state)) this.timeouts.set(id, state.unfinished.deadline)
     if (state.unfinished !== undefined) return void this.unfinished.set(state.serial, state)
-    if (isSingle(state)) return this.expiries.set(id, usedAtMs + TRANSACTION_LIMITS.receiptsMs)
-    this.expiries.set(id, usedAtMs + TRANSACTION_LIMITS.idleIdMs)
+    this.expiries.set(id, usedAtMs + state.expiryMs)
+    if (isSingle(state)) return
     const idle = this.#idle.get(accountName(account)) ?? byTime()
     idle.set(id, usedAtMs)
     this.#idle.set(accountName(account), idle)

@@ -164,9 +164,10 @@ export class TransactionMachine extends RowMachine<AppliedCommands> {
     }
   }
 
-  #init({ id, account, owner, takesFrom, timeoutMs, freshId, previous }: InitCommand): Verdict {
+  #init({ id, account, owner, takesFrom, timeoutMs, expiryMs, freshId, previous }: InitCommand): Verdict {
     const state = this.get(id)
-    const fields = { id, account, owner, timeoutMs, request: freshId, usedAtMs: 0, previous, last: undefined }
+    const times = { timeoutMs, expiryMs, usedAtMs: 0 }
+    const fields = { id, account, owner, ...times, request: freshId, previous, last: undefined }
     if (state === undefined) {
       const created = { ...fields, producerId: freshId, epoch: 0, serial: 0 }
       return this.#freeQuota(created) ? this.#save(created) : 'no-room'
@@ -196,10 +197,10 @@ export class TransactionMachine extends RowMachine<AppliedCommands> {
       if (isOpen(state)) this.#save({ ...this.#decide(state, 'aborted'), last: { isCommit: false } })
       if (state.unfinished !== undefined) return 'busy'
     }
-    const timeoutMs = TRANSACTION_LIMITS.singleTimeoutMs
+    const { singleTimeoutMs: timeoutMs, receiptsMs: expiryMs } = TRANSACTION_LIMITS
     const producer = { producerId: freshId, epoch: 0, request: freshId }
     return this.#add(
-      { id, account, owner, ...producer, timeoutMs, usedAtMs: 0, serial: 0, fingerprint },
+      { id, account, owner, ...producer, timeoutMs, expiryMs, usedAtMs: 0, serial: 0, fingerprint },
       participants,
     )
   }

@@ -11,12 +11,11 @@ export const TRANSACTION_SHARDS = 6
 export const TRANSACTION_LIMITS = {
   /** The longest transactional id. It is generous because Flink's ids can contain the names of all chained operators. */
   idBytes: 2_048,
-  timeoutMs: 15 * 60_000,
+  /** The default of `kafka.transactionTimeoutMsMax`. Flink asks for this much. */
+  timeoutMs: 3_600_000,
   participants: 5_000,
   /** The total size of the group names that a transaction sends offsets for. A name counts once for each topic. */
   groupsBytes: 64 * 1024,
-  /** A transactional id that is not used for this long is forgotten. */
-  idleIdMs: 7 * 24 * 3_600_000,
   /** The timeout of a single-call transaction. */
   singleTimeoutMs: 5_000,
   singleParticipants: 100,
@@ -110,6 +109,8 @@ export interface TransactionalProducer extends ProducerEpoch {
 export interface InitRequest {
   readonly id: string
   readonly timeoutMs: number
+  /** The id is forgotten after it has been idle for this long. */
+  readonly expiryMs: number
   /** The id and epoch of a producer that is recovering from an error. They keep it from fencing its own successor (KIP-360). */
   readonly previous: ProducerEpoch | undefined
   readonly owner: Owner

@@ -1,8 +1,12 @@
 import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
+import { TOPIC_CONFIGS } from '../../../../src/api/kafka/admin/topic-config-table.ts'
 import { produceRulesOf } from '../../../../src/api/kafka/admin/topic-config.ts'
 import { KAFKA_ERROR } from '../../../../src/api/kafka/wire/errors.ts'
 import type { TopicConfig } from '../../../../src/base/topic-settings.ts'
+import { eventually } from '../../../support/eventually.ts'
 import { BY_OPERATOR } from '../../../support/operator.ts'
+import { produceTo, recordBatch } from '../support/record-batches.ts'
 import { client, cluster, other } from './cluster.ts'
 import { test } from '../../../support/runner/tiers.ts'
 
@@ -35,11 +39,12 @@ async function described(resourceName: string, which: 'set' | 'all' = 'set') {
 
 test('a setting takes effect within Synod’s bounds, and is reported back as it was set @long', async () => {
   const { config: defaults } = await cluster.topic('mapped')
+  const retentionFrom = 'timestamp'
   const cases: [string, string, Partial<TopicConfig>][] = [
-    ['retention.ms', '60000', { retentionMs: 60_000 }],
-    ['retention.ms', '1', { retentionMs: 1_000 }],
+    ['retention.ms', '60000', { retentionMs: 60_000, retentionFrom }],
+    ['retention.ms', '1', { retentionMs: 1_000, retentionFrom }],
     ['retention.ms', '-1', {}],
-    ['retention.ms', '9223372036854775807', { retentionMs: Number.MAX_SAFE_INTEGER }],
+    ['retention.ms', '9223372036854775807', { retentionMs: Number.MAX_SAFE_INTEGER, retentionFrom }],
     ['retention.bytes', '5', { retentionBytes: MIB }],
     ['cleanup.policy', 'compact', { cleanup: 'compact' }],
     ['cleanup.policy', 'delete,compact', { cleanup: 'compact-delete' }],
@@ -88,7 +93,8 @@ test('Kafka clients see what HTTP clients have set, and leave alone what they ca
   await overHttp('shared', {
     kafkaSettings: 'x max.message.bytes=NaN constructor=1 message.timestamp.type=LogAppendTime',
   })
-  assert.deepEqual(produceRulesOf(configOf('shared')), { batchBytesMax: 1_048_588, usesAppendTime: true })
+  const { batchBytesMax, usesAppendTime } = produceRulesOf(configOf('shared'))
+  assert.deepEqual([batchBytesMax, usesAppendTime], [1_048_588, true])
 })
 
 test('lists grow and shrink, and an invalid edit changes nothing @long', async () => {
@@ -106,6 +112,7 @@ test('lists grow and shrink, and an invalid edit changes nothing @long', async (
     ['retention.ms', '1 day', SET],
     ['retention.ms', '9223372036854775808', SET],
     ['cleanup.policy', 'none', SET],
+    ['remote.storage.enable', 'true', SET],
     ['__proto__', '1', SET],
     ['no.such', null, DELETE],
   ] as const)
@@ -164,4 +171,30 @@ test('a broker shows its settings, and changes none', async () => {
   const { configResources } = await client.call('ListConfigResources', { resourceTypes: [TOPIC, BROKER, 16] })
   const names = configResources.map(({ resourceType, resourceName }) => `${resourceType}/${resourceName}`)
   assert.ok(['2/listed', '4/1', '4/3'].every((name) => names.includes(name)))
+})
+
+test('min.insync.replicas above a majority makes a producer wait for all replicas @long', async (t) => {
+  const topic = await cluster.topic('strict')
+  const append = t.mock.method(cluster.ports.log, 'append')
+  for (const value of ['2', '3']) {
+    await edit('strict', 'min.insync.replicas', value)
+    await eventually(async () =>
+      assert.equal((await produceTo(client, topic, recordBatch(['a']))).errorCode, 0),
+    )
+    assert.equal(append.mock.calls.at(-1)!.arguments[0].acks, value === '3' ? 'all' : 'majority')
+  }
+})
+
+test('the manual lists each topic setting, either with its effect or as having none', () => {
+  const page = readFileSync('docs/kafka-admin.md', 'utf8')
+  const [, effective = '', ignored = ''] = page.split(
+    /^#+ (?:Settings|Settings without meaning|Defaults of new topics)$/m,
+  )
+  for (const [name, { isIgnored }] of TOPIC_CONFIGS) {
+    const rows = (isIgnored ? ignored : effective).match(/^\|[^|]+/gm)!
+    assert.ok(
+      rows.some((cell) => cell.includes(`\`${name}\``)),
+      name,
+    )
+  }
 })

@@ -28,7 +28,7 @@ test('kafkajs creates, grows and deletes a topic @long', async (t) => {
   await admin.createPartitions({ topicPartitions: [{ topic: 'orders', count: 3 }] })
   assert.deepEqual(
     replicasOf('orders')!.map(({ length }) => length),
-    [2, 2, 2],
+    [3, 3, 3],
   )
   await admin.deleteTopics({ topics: ['orders'] })
   assert.ok(!(await admin.listTopics()).includes('orders'))
@@ -67,7 +67,7 @@ test('the names that Kafka’s tools choose are valid @long', async () => {
     assert.equal((await create({ name, numPartitions: 1, replicationFactor: 1 })).errorCode, 0, name)
 })
 
-test('a client may choose the brokers, also of added partitions', async () => {
+test('a client may choose the brokers, also of added partitions, and two replicas get a third', async () => {
   assert.equal(
     (await create({ name: 'placed', assignments: assigned([3, 1], [2, 3]).toReversed() })).errorCode,
     0,
@@ -76,9 +76,9 @@ test('a client may choose the brokers, also of added partitions', async () => {
     topics: [{ name: 'placed', count: 3, assignments: assigned([1, 2]) }],
   })
   assert.deepEqual(replicasOf('placed'), [
-    [3, 1],
-    [2, 3],
-    [1, 2],
+    [3, 1, 2],
+    [2, 3, 1],
+    [1, 2, 3],
   ])
 })
 
@@ -220,7 +220,8 @@ test('a reassignment moves replicas, is listed while it waits, and can be cancel
   }
   const listed = async () => (await at.call('ListPartitionReassignments', {})).topics
   assert.equal(await reassign([1, 2], false), KAFKA_ERROR.INVALID_REPLICATION_FACTOR)
-  assert.equal(await reassign([9]), KAFKA_ERROR.INVALID_REPLICA_ASSIGNMENT)
+  for (const target of [[9], [1, 2]])
+    assert.equal(await reassign(target), KAFKA_ERROR.INVALID_REPLICA_ASSIGNMENT)
   assert.equal(await reassign(null), KAFKA_ERROR.NO_REASSIGNMENT_IN_PROGRESS)
   assert.equal(await reassign([2]), 0)
   await eventually(async () => assert.deepEqual(await listed(), []))

@@ -218,3 +218,32 @@ test('the batches in flight behind a failed one are to be sent again, and only a
   ])
   assert.deepEqual(pluck(await Promise.all([1, 2].map(send)), 'baseOffset'), [1, 2])
 })
+
+test('a producer that a partition does not know goes on when it repeats its oldest batch, and no batch overtakes another @long', async (t) => {
+  const { log, topic, connect } = await open(t)
+  const client = await connect()
+  const send = async (id: number, ...seqs: number[]) => {
+    const sent = seqs.map((seq) =>
+      produceTo(client, topic, recordBatch(['a'], { producer: { id, epoch: 0, seq } })),
+    )
+    return (await Promise.all(sent)).map(({ errorCode, baseOffset }) =>
+      errorCode === 0 ? baseOffset : -errorCode,
+    )
+  }
+  const again = -KAFKA_ERROR.NOT_LEADER_OR_FOLLOWER
+  assert.deepEqual(await send(1, 40, 41, 42), [again, again, again])
+  assert.deepEqual(await send(1, 40, 41, 42), [0, 1, 2])
+
+  // The first batch of a new producer went to another broker, and then keeps failing here.
+  assert.deepEqual(await send(2, 1), [again])
+  for (let attempt = 0; attempt < 2; attempt++) {
+    let isFirst = true
+    log.beforeAppend = async () => {
+      if (!isFirst) return
+      isFirst = false
+      throw new SynodError('no-leader', 'An election is under way.')
+    }
+    assert.deepEqual(await send(2, 0, 1), [again, again])
+  }
+  assert.deepEqual(await send(2, 0, 1), [3, 4])
+})

@@ -55,7 +55,9 @@ test('ListOffsets finds a record inside its batch by its own timestamp, and no m
 })
 
 test('with read_committed, ListOffsets never goes beyond the stable offset @long', async () => {
-  const topic = await cluster.topic('unstable')
+  const topic = await cluster.topic('unstable', 1, {
+    kafkaSettings: `message.timestamp.after.max.ms=${2 ** 50}`,
+  })
   await produceTo(client, topic, timed(100))
   const open = await appendUndecided(topic, ['x'])
   await produceTo(client, topic, timed(2 ** 50))

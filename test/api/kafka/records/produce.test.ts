@@ -124,8 +124,8 @@ test('a retried batch gets its original offset, and a wrong sequence or epoch st
     return [errorCode, baseOffset]
   }
   const outOfOrder = [KAFKA_ERROR.OUT_OF_ORDER_SEQUENCE_NUMBER, -1]
-  // Its first batch may still be on its way, and librdkafka would take UNKNOWN_PRODUCER_ID as fatal.
-  assert.deepEqual(await send(0, 2), outOfOrder)
+  // Its first batch may still be on its way.
+  assert.deepEqual(await send(0, 2), [KAFKA_ERROR.NOT_LEADER_OR_FOLLOWER, -1])
   for (let seq = 0; seq < 12; seq += 2) assert.deepEqual(await send(0, seq), [0, seq])
   assert.deepEqual(await send(0, 2), [0, 2])
   assert.deepEqual(await send(0, 0), outOfOrder)
@@ -133,6 +133,29 @@ test('a retried batch gets its original offset, and a wrong sequence or epoch st
   assert.deepEqual(await send(1, 0), [0, 12])
   assert.deepEqual(await send(0, 12), [KAFKA_ERROR.INVALID_PRODUCER_EPOCH, -1])
   assert.equal((await fetchFrom(client, topic, [0]))[0]!.highWatermark, 14)
+})
+
+test('timestamps beyond the bounds of a topic are refused, and so are records that decompress to too much @long', async () => {
+  const HOUR_MS = 3_600_000
+  let count = 0
+  const codesWith = async (kafkaSettings: string | null, batches: Buffer[]) => {
+    const topic = await cluster.topic(`guarded-${count++}`, 1, { kafkaSettings })
+    const outcomes = await Promise.all(batches.map((batch) => produceTo(client, topic, batch)))
+    return outcomes.map(({ errorCode }) => errorCode)
+  }
+  const timed = [-3, 0, 3].map((hours) =>
+    recordBatch([{ timestamp: Date.now() }, { timestamp: Date.now() + hours * HOUR_MS }]),
+  )
+  const bad = KAFKA_ERROR.INVALID_TIMESTAMP
+  assert.deepEqual(await codesWith(null, timed), [0, 0, bad])
+  assert.deepEqual(await codesWith('message.timestamp.type=LogAppendTime', timed), [0, 0, 0])
+  const bounds = `message.timestamp.difference.max.ms=${HOUR_MS} message.timestamp.after.max.ms=${4 * HOUR_MS}`
+  assert.deepEqual(await codesWith(bounds, timed), [bad, 0, 0])
+  const large = [recordBatch(['x'.repeat(101)], GZIPPED), recordBatch(['x'.repeat(100), 'y'], GZIPPED)]
+  assert.deepEqual(await codesWith('max.decompressed.message.bytes=100', large), [
+    KAFKA_ERROR.INVALID_RECORD,
+    0,
+  ])
 })
 
 test('each partition of a request has its own outcome, and an error has the offset -1', async () => {
@@ -192,6 +215,7 @@ test('the retry of a stored batch gets its offset, although the topic now refuse
   const changes = [
     ['smaller-records', { recordBytesMax: 10 }, 1, KAFKA_ERROR.MESSAGE_TOO_LARGE],
     ['smaller-batches', { recordBytesMax: 2 ** 20 }, 2, KAFKA_ERROR.MESSAGE_TOO_LARGE],
+    ['too-old', { kafkaSettings: 'message.timestamp.before.max.ms=1' }, 1, KAFKA_ERROR.INVALID_TIMESTAMP],
     ['now-compacted', { cleanup: 'compact' }, 1, KAFKA_ERROR.INVALID_RECORD],
   ] as const
   for (const [name, config, count, refusal] of changes) {

@@ -68,5 +68,7 @@ test('the audit log has each change under the name of its HTTP route, and no dry
       'deleteTopic done /v1/topics/audited',
     ],
   )
-  assert.deepEqual(events[2]!.changes, { config: { retentionMs: 5_000, kafkaSettings: 'retention.ms=5000' } })
+  assert.deepEqual(events[2]!.changes, {
+    config: { retentionMs: 5_000, retentionFrom: 'timestamp', kafkaSettings: 'retention.ms=5000' },
+  })
 })

@@ -24,11 +24,11 @@ test('a producer without a transactional id gets a new producer id each time', a
   assert.notEqual(one.producerId, other.producerId)
 })
 
-test('InitProducerId rejects a timeout above 15 minutes, and an id that is empty or too long', async () => {
+test('InitProducerId rejects a timeout above an hour, and an id that is empty or too long', async () => {
   const client = await cluster.connect()
   const init = async (transactionalId: string, transactionTimeoutMs = 1_000) =>
     (await client.call('InitProducerId', { transactionalId, transactionTimeoutMs })).errorCode
-  assert.equal(await init('slow', 900_001), KAFKA_ERROR.INVALID_TRANSACTION_TIMEOUT)
+  assert.equal(await init('slow', 3_600_001), KAFKA_ERROR.INVALID_TRANSACTION_TIMEOUT)
   for (const id of ['', 'x'.repeat(2_049), 'a\n']) assert.equal(await init(id), KAFKA_ERROR.INVALID_REQUEST)
 })
 
@@ -187,4 +187,16 @@ test('tools see transactions and producers, and all brokers together list each i
   assert.deepEqual(await list({ durationFilter: 3_600_000 }), [])
   const invalid = await client.call('ListTransactions', { transactionalIdPattern: '(' })
   assert.equal(invalid.errorCode, KAFKA_ERROR.INVALID_REGULAR_EXPRESSION)
+})
+
+test('a producer goes on with its sequence numbers after its topic was deleted and created again @long', async () => {
+  const producer = await WireProducer.start(await cluster.connect(), 'outlives', 1)
+  for (const value of ['old', 'new']) {
+    const topic = await cluster.topic('recreated')
+    await eventually(async () => assert.deepEqual(await producer.add(['recreated', 0]), [0]))
+    await eventually(async () => assert.equal(await producer.send(topic, value), 0))
+    assert.equal(await producer.end(true), 0)
+    await expectCommitted(producer.client, topic, [value])
+    await producer.client.call('DeleteTopics', { topicNames: ['recreated'] }, 5)
+  }
 })

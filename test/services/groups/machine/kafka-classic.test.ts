@@ -287,3 +287,23 @@ test('large groups fill neither their own limit nor the shard’s reserve, and f
   accepted(shard.send({ kind: 'deleteTopic', topicId: 't' }))
   assert.equal(groups[8]!.join('m0', large), undefined)
 })
+
+test('an expiry spares a group that was used, joined or written by a transaction since the coordinator chose it', () => {
+  const offsets = [{ partition: 0, offset: 1 }]
+  const uses: Record<string, (group: TestKafkaGroup) => unknown> = {
+    nothing: () => {},
+    commit: (group) => group.store(offsets),
+    join: (group) => group.join('a'),
+    transaction: (group) => group.store(offsets, { transaction: { producerId: 1, serial: 1 } }),
+  }
+  for (const [name, use] of Object.entries(uses)) {
+    const group = new TestKafkaGroup()
+    const { shard } = group
+    group.store(offsets)
+    const groups = shard.machine.groups().map(({ id, usedAtMs }) => ({ id, usedAtMs }))
+    shard.advance(10_000)
+    use(group)
+    shard.send({ kind: 'expire', groups })
+    assert.equal(shard.machine.groups().length, name === 'nothing' ? 0 : 1, name)
+  }
+})

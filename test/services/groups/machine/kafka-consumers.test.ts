@@ -236,3 +236,15 @@ test('a group is full at 50,000 partitions', () => {
   assert.equal(new Consumer(shard, 'x', topics).beat(), 'GROUP_MAX_SIZE_REACHED')
   assert.equal(shard.machine.groups().length, 0)
 })
+
+test('a group whose members have left without a commit goes away after a minute', () => {
+  const shard = new TestShard()
+  new Consumer(shard, 'x', { a: 2, b: 1 }).beat()
+  const topics = [{ topicId: 'b', partitions: 1, offsets: [{ partition: 0, offset: 3 }] }]
+  shard.send({ kind: 'consumerLeave', name: 'g', member: 'x' })
+  shard.send({ kind: 'store', name: 'g', member: '', generation: -1, topics, mayCreate: true })
+  shard.advance(59_999)
+  assert.deepEqual(shard.machine.topicIds(), ['a', 'b'])
+  shard.advance(1)
+  assert.deepEqual(shard.machine.topicIds(), ['b'])
+})

@@ -36,7 +36,10 @@ const groupCopySchema = z
     positions: bounded(z.array(z.strictObject(positionShape)).max(PARTITIONS_PER_TOPIC_MAX)).describe(
       'Where the group continues. Other partitions begin at offset 0.',
     ),
-    createdByKafka: z.boolean().optional().describe('A Kafka consumer has created the group.'),
+    createdByKafka: z
+      .boolean()
+      .optional()
+      .describe('A Kafka consumer has created the group, and it expires when unused.'),
     deadLettersStopped: z
       .boolean()
       .optional()

@@ -1,8 +1,7 @@
 // What the status of a consumer group says about the Kafka consumers that use it.
 import type { GroupMemberStatus } from '../../port/status.ts'
-import { isCreatedByKafka } from '../../machine/kafka/offsets.ts'
 import { includesKafkaConsumer } from '../../machine/membership.ts'
-import { sortedById, type ConsumerGroup } from '../../machine/state.ts'
+import { isCreatedByKafka, sortedById, type ConsumerGroup } from '../../machine/state.ts'
 import type { Coordinator } from '../coordinator.ts'
 import type { ShardLeadership } from '../leadership.ts'
 

@@ -1,4 +1,4 @@
-import type { ResultOf } from '../commands.ts'
+import type { ExpireCommand, ResultOf } from '../commands.ts'
 import type { ConsumerGroupAdmin } from '../group-admin.ts'
 import type { GroupMembership } from '../membership.ts'
 import type { OrderedPartitions } from '../ordered-partitions.ts'
@@ -7,6 +7,7 @@ import { sortedById, type ConsumerGroup } from '../state.ts'
 import { ClassicGroups } from './classic.ts'
 import type { KafkaCommand } from './commands.ts'
 import { KafkaConsumerRules } from './consumers.ts'
+import { isAbandoned } from './expiry.ts'
 import { KafkaOffsets } from './offsets.ts'
 import { KafkaRegistry } from './registry.ts'
 import { hasKafkaMembers, type KafkaGroup } from './state.ts'
@@ -70,8 +71,18 @@ export class KafkaMachine {
   deadlinePassed(group: KafkaGroup): void {
     group.dueAt = undefined
     this.#state.kafka.save(group)
-    if (group.members.size > 0) this.#classic.deadlinePassed(group)
-    else this.#state.kafka.removeIfUnused(group.name, this.#state.named)
+    if (group.members.size > 0) return this.#classic.deadlinePassed(group)
+    // A member of KIP-848 creates the groups of its topics by joining, and may have left without a commit.
+    for (const each of this.#state.groupsNamed(group.name)) this.offsets.removeIfUnset(each)
+    this.#state.kafka.removeIfUnused(group.name, this.#state.named)
+  }
+
+  expire({ groups }: ExpireCommand): void {
+    const state = this.#state
+    for (const { id, usedAtMs } of groups) {
+      const group = state.groups.get(id)
+      if (group?.usedAtMs === usedAtMs && isAbandoned(group, state.kafka)) state.removeGroup(group)
+    }
   }
 
   /** After a seek, evicts the classic-protocol members that read the topic, because they reload committed offsets only on rejoining. */

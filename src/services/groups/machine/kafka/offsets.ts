@@ -8,12 +8,11 @@ import { isRefusal, type ResultOf, type ShardRefusal } from '../commands.ts'
 import type { ConsumerGroupAdmin } from '../group-admin.ts'
 import type { OrderedPartitions } from '../ordered-partitions.ts'
 import type { ShardState } from '../shard-state.ts'
-import type { ConsumerGroup, GroupPartition } from '../state.ts'
+import { CREATE_REQUEST_PREFIX, type ConsumerGroup, type GroupPartition } from '../state.ts'
 import { checkCommitter } from './claims.ts'
 import type { StoreCommand, StoredTopic, UnstoreCommand } from './commands.ts'
+import { mayExpire } from './expiry.ts'
 import { hasKafkaMembers } from './state.ts'
-
-export const CREATE_REQUEST_PREFIX = 'kafka '
 
 type Store = Omit<StoreCommand, 'kind'>
 
@@ -99,13 +98,18 @@ export class KafkaOffsets {
     return { subscribed }
   }
 
+  /** Removes a group that only Kafka's consumers have used, if it has no offsets and no transaction is about to store any. */
+  removeIfUnset(group: ConsumerGroup): void {
+    const isUnset = group.partitions.every((each) => each.isUnset && each.stagedCount === 0)
+    if (mayExpire(group) && isUnset) this.#state.removeGroup(group)
+  }
+
   #unset(group: ConsumerGroup, indexes: readonly number[]): void {
     for (const index of indexes) {
       const partition = group.partitions[index]
       if (partition !== undefined) this.#put(partition, { partition: index, offset: -1 }, false)
     }
-    const isAsCreated = group.revision === 1 && isCreatedByKafka(group)
-    if (isAsCreated && group.partitions.every(({ isUnset }) => isUnset)) this.#state.removeGroup(group)
+    this.removeIfUnset(group)
   }
 
   #put(partition: GroupPartition, { offset, metadata, leaderEpoch }: KafkaOffset, isByOwner: boolean): void {
@@ -126,10 +130,6 @@ export class KafkaOffsets {
     const hasSpace = this.#state.kafka.hasSpace(0, addedBytes, count * KAFKA_GROUP_LIMITS.smallMetadataBytes)
     return hasSpace ? undefined : { rejected: 'INVALID_COMMIT_OFFSET_SIZE' }
   }
-}
-
-export function isCreatedByKafka({ createRequest }: ConsumerGroup): boolean {
-  return createRequest.startsWith(CREATE_REQUEST_PREFIX)
 }
 
 /** Why the positions of a group cannot serve as the offsets of a Kafka consumer. */

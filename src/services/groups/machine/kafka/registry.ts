@@ -41,5 +41,7 @@ export class KafkaRegistry {
   retire(group: KafkaGroup): void {
     group.dueAt = this.#state.now + EMPTY_MS
     this.#state.kafka.save(group)
+    // The offsets age from now on. A consumer of a quiet topic may have committed nothing for weeks.
+    for (const each of this.#state.groupsNamed(group.name)) this.#state.markUsed(each)
   }
 }

@@ -10,7 +10,7 @@ import {
 } from '../../port/kafka.ts'
 
 /** The part of a shard's byte budget that large groups may fill. The rest is reserved, so that they cannot block small groups. */
-const BYTES_UNRESERVED = KAFKA_GROUP_LIMITS.shardBytes * 0.75
+export const BYTES_UNRESERVED = KAFKA_GROUP_LIMITS.shardBytes * 0.75
 const BYTES_OF_SMALL_GROUP = 64 * 1024
 /** The overhead that each stored string adds to the byte budget, besides its characters. */
 const STRING_BYTES = 16
