@@ -22,7 +22,9 @@ x-settings: &settings
   # The brokers encrypt their own traffic with the cluster secret.
   SYNOD_INTERNAL_HOST: 0.0.0.0
   SYNOD_MANAGEMENT_PORT: 9090
+  # Kafka clients in other containers use the first port, and those on the host the second.
   SYNOD_KAFKA_PORT: 9092
+  SYNOD_KAFKA_SECOND_PORT: 9094
 
 x-broker: &broker
   <<: *container
@@ -58,8 +60,9 @@ services:
       <<: *settings
       SYNOD_BROKER_ID: 1
       SYNOD_PUBLIC_URL: https://localhost:8080
-      SYNOD_KAFKA_ADVERTISED: localhost:19092
-    ports: ['127.0.0.1:8080:8080', '127.0.0.1:19092:9092']
+      SYNOD_KAFKA_ADVERTISED: broker-1:9092
+      SYNOD_KAFKA_SECOND_ADVERTISED: localhost:19092
+    ports: ['127.0.0.1:8080:8080', '127.0.0.1:19092:9094']
     volumes: ['data-1:/data', 'secrets:/etc/synod:ro']
 
   broker-2:
@@ -68,8 +71,9 @@ services:
       <<: *settings
       SYNOD_BROKER_ID: 2
       SYNOD_PUBLIC_URL: https://localhost:8081
-      SYNOD_KAFKA_ADVERTISED: localhost:19093
-    ports: ['127.0.0.1:8081:8080', '127.0.0.1:19093:9092']
+      SYNOD_KAFKA_ADVERTISED: broker-2:9092
+      SYNOD_KAFKA_SECOND_ADVERTISED: localhost:19093
+    ports: ['127.0.0.1:8081:8080', '127.0.0.1:19093:9094']
     volumes: ['data-2:/data', 'secrets:/etc/synod:ro']
 
   broker-3:
@@ -78,8 +82,9 @@ services:
       <<: *settings
       SYNOD_BROKER_ID: 3
       SYNOD_PUBLIC_URL: https://localhost:8082
-      SYNOD_KAFKA_ADVERTISED: localhost:19094
-    ports: ['127.0.0.1:8082:8080', '127.0.0.1:19094:9092']
+      SYNOD_KAFKA_ADVERTISED: broker-3:9092
+      SYNOD_KAFKA_SECOND_ADVERTISED: localhost:19094
+    ports: ['127.0.0.1:8082:8080', '127.0.0.1:19094:9094']
     volumes: ['data-3:/data', 'secrets:/etc/synod:ro']
 
   # Runs only on request. It keeps no log, so the key appears only on your terminal.

@@ -6001,6 +6001,9 @@ components:
         kafka:
           type: string
           description: The `host:port` for Kafka clients, if the broker serves them.
+        kafkaSecond:
+          type: string
+          description: The `host:port` of its second listener for Kafka clients.
         state:
           type: string
           enum:

@@ -101,15 +101,20 @@ export interface KafkaAddress {
   readonly port: number
 }
 
+/** A broker's address for each of its Kafka listeners. A client learns only the addresses of the listener through which it came. */
+export interface KafkaAddresses {
+  readonly kafka?: KafkaAddress | undefined
+  readonly kafkaSecond?: KafkaAddress | undefined
+}
+
 /** Puts an IPv6 address in brackets (RFC 3986 section 3.2.2). */
 export function hostAndPort({ host, port }: KafkaAddress): string {
   return `${host.includes(':') ? `[${host}]` : host}:${port}`
 }
 
 /** A broker in the metadata. A 'draining' broker gets no new replicas. A 'removed' one is kept only as a record. */
-export interface Member extends BrokerInfo {
+export interface Member extends BrokerInfo, KafkaAddresses {
   readonly membership: 'active' | 'draining' | 'removed'
-  readonly kafka?: KafkaAddress | undefined
 }
 
 /** A request to create a topic. Omitted values take their defaults. */

@@ -212,7 +212,7 @@ class Broker implements RunningBroker {
       metrics,
       stages,
       publicUrl: () => this.publicUrl,
-      kafkaAddress: () => this.#gateways.kafkaAddress,
+      kafkaAddresses: () => this.#gateways.kafkaAddresses,
       onRemoved: () => this.#removed(),
       onFatal: (error) => this.#failed(error),
     })
@@ -224,6 +224,7 @@ class Broker implements RunningBroker {
     this.#gateways = new Gateways(config, this.#composition.ports, {
       ...parent,
       tls: secrets.tls.public,
+      secondKafkaTls: secrets.tls['kafka.second'],
       metrics: () => metrics.render(),
       stages,
       traffic: node.traffic,
@@ -282,7 +283,7 @@ class Broker implements RunningBroker {
   }
 
   get kafkaAddress(): string | undefined {
-    const address = this.#gateways.kafkaAddress
+    const address = this.#gateways.kafkaAddresses.kafka
     return address && hostAndPort(address)
   }
 

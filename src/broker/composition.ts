@@ -8,7 +8,7 @@ import type { Logger } from '../base/observability/logger.ts'
 import type { Metrics } from '../base/observability/metrics.ts'
 import type { Health } from '../base/status.ts'
 import { sleep } from '../base/time/clock.ts'
-import type { KafkaAddress } from '../base/topic.ts'
+import type { KafkaAddresses } from '../base/topic.ts'
 import type { Message } from '../consensus/paxos/messages.ts'
 import { buildNode, type Node, type NodeEnvironment } from '../replication/node.ts'
 import { DamagedStoreError } from '../replication/storage/storage-errors.ts'
@@ -51,7 +51,7 @@ export interface CompositionOptions extends NodeEnvironment {
   /** Where clients reach this broker. It is known only once the gateway listens. */
   readonly publicUrl: () => string
   /** Where Kafka clients reach this broker, if it has a Kafka port. */
-  readonly kafkaAddress?: () => KafkaAddress | undefined
+  readonly kafkaAddresses?: () => KafkaAddresses
   /** Called when the cluster has removed this broker. Its process must stop and not restart. */
   readonly onRemoved: () => void
   /** Called at most once, after a fatal error. The broker no longer acknowledges anything, and its process must exit. */
@@ -231,7 +231,7 @@ export class Composition {
       group: control.group,
       controller: provided.controller,
       publicUrl,
-      kafkaAddress: () => this.#options.kafkaAddress?.(),
+      kafkaAddresses: () => this.#options.kafkaAddresses?.() ?? {},
       onRemoved: () => this.#removedBefore(),
       isStopped: () => this.#isStopped,
     })

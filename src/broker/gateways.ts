@@ -3,7 +3,7 @@ import { DEFAULT_GATEWAY_OPTIONS } from '../api/http/options.ts'
 import type { KafkaGateway } from '../api/kafka/gateway.ts'
 import type { Ports } from '../api/service/ports.ts'
 import type { Traffic } from '../base/observability/traffic.ts'
-import { hostAndPort, type KafkaAddress } from '../base/topic.ts'
+import { hostAndPort, type KafkaAddress, type KafkaAddresses } from '../base/topic.ts'
 import { VERSION } from '../base/version.ts'
 import type { BrokerConfig } from './config/config.ts'
 import { connectionsInMemory, connectionsWithin, openFilesMax } from './config/open-files.ts'
@@ -12,7 +12,14 @@ import { parseAddress } from './config/values.ts'
 type Parts = Pick<GatewaySettings, 'dev' | 'machine' | 'metrics' | 'stages' | 'log'> & {
   readonly traffic: Traffic
   readonly tls: GatewaySettings['tls']
+  /** Set if the second Kafka listener has certificates of its own. */
+  readonly secondKafkaTls: GatewaySettings['tls']
 }
+
+type KafkaListenerConfig = Pick<
+  BrokerConfig['kafka']['second'],
+  'host' | 'port' | 'advertised' | 'onlyAddress'
+>
 
 const DRAIN_MS = 1_000
 const WRITES_MS = 3_000
@@ -23,9 +30,11 @@ export class Gateways {
   /** The bound HTTP port. It is 0 until the gateway is listening. */
   publicPort = 0
   kafkaPort: number | undefined
+  /** The advertised addresses of the Kafka listeners that are open. */
+  readonly kafkaAddresses: Partial<Record<keyof KafkaAddresses, KafkaAddress>> = {}
   readonly #config: BrokerConfig
   readonly #parts: Parts
-  #kafka: KafkaGateway | undefined
+  readonly #kafka: KafkaGateway[] = []
 
   constructor(config: BrokerConfig, ports: Ports, parts: Parts) {
     this.#config = config
@@ -64,22 +73,32 @@ export class Gateways {
     return this.#config.publicUrl ?? `${this.#parts.tls === undefined ? 'http' : 'https'}://${address}`
   }
 
-  get kafkaAddress(): KafkaAddress | undefined {
-    if (this.kafkaPort === undefined) return undefined
-    const host = new URL(this.publicUrl).hostname.replaceAll(/[[\]]/g, '')
-    return parseAddress(this.#config.kafka.advertised ?? '') ?? { host, port: this.kafkaPort }
-  }
-
   async listen(): Promise<void> {
     const { public: address, kafka } = this.#config
+    const { tls, secondKafkaTls = tls } = this.#parts
     this.publicPort = (await this.http.listen(address)).port
-    if (kafka.port === undefined) return
+    this.kafkaPort = await this.#listenForKafka('kafka', kafka, tls)
+    await this.#listenForKafka(
+      'kafkaSecond',
+      kafka.second,
+      kafka.second.plaintext ? undefined : secondKafkaTls,
+    )
+  }
+
+  /** Opens a Kafka listener if it has a port, and returns the bound port. */
+  async #listenForKafka(
+    listener: keyof KafkaAddresses,
+    { host = this.#config.public.host, port, advertised = '', onlyAddress }: KafkaListenerConfig,
+    tls: Parts['tls'],
+  ): Promise<number | undefined> {
+    if (port === undefined) return undefined
+    const { kafka } = this.#config
     // Imported late, so that a broker without this port does not pay for the code.
     const { KafkaGateway } = await import('../api/kafka/gateway.ts')
-    let advertised: KafkaAddress | undefined
-    this.#kafka = new KafkaGateway(this.http.service, this.http.connections, {
-      address: () => (advertised ??= this.kafkaAddress!),
-      isOnlyAddress: kafka.onlyAddress,
+    const settings = {
+      listener,
+      address: () => this.kafkaAddresses[listener]!,
+      isOnlyAddress: onlyAddress,
       partitions: kafka.partitions,
       replicationFactor: kafka.replicationFactor,
       topicDefaults: kafka.topicDefaults,
@@ -87,16 +106,21 @@ export class Gateways {
       transactionalIdExpiryMs: kafka.transactionalIdExpiryMs,
       producerIdExpiryMs: kafka.producerIdExpiryMs,
       offsetsExpiryMs: kafka.offsetsExpiryMs,
-      tls: this.#parts.tls,
+      tls,
       traffic: this.#parts.traffic,
       log: this.#parts.log,
-    })
-    this.kafkaPort = await this.#kafka.listen({ host: address.host, port: kafka.port })
+    }
+    const gateway = new KafkaGateway(this.http.service, this.http.connections, settings, this.#kafka[0])
+    this.#kafka.push(gateway)
+    const bound = await gateway.listen({ host, port })
+    const publicHost = new URL(this.publicUrl).hostname.replaceAll(/[[\]]/g, '')
+    this.kafkaAddresses[listener] = parseAddress(advertised) ?? { host: publicHost, port: bound }
+    return bound
   }
 
   async close(): Promise<void> {
     await Promise.all([
-      this.#kafka?.close(WRITES_MS),
+      ...this.#kafka.map((gateway) => gateway.close(WRITES_MS)),
       this.http.close({ drainMs: DRAIN_MS, writesMs: WRITES_MS }),
     ])
   }

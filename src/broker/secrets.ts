@@ -3,14 +3,9 @@ import { EventEmitter } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import type { BrokerConfig } from './config/config.ts'
-import { internalNetwork, type InternalNetwork } from './config/network-rules.ts'
+import { internalNetwork, tlsFilesOf, type InternalNetwork } from './config/network-rules.ts'
 import { readSecrets } from './config/values.ts'
-import {
-  loadCertificates,
-  type Certificates,
-  type TlsFiles,
-  EXPIRY_WARNING_MS,
-} from '../base/listener/certificates.ts'
+import { loadCertificates, type Certificates, EXPIRY_WARNING_MS } from '../base/listener/certificates.ts'
 import type { Port } from '../base/listener/tls-options.ts'
 import type { LogFields, Logger } from '../base/observability/logger.ts'
 import { SYSTEM_CLOCK } from '../base/time/clock.ts'
@@ -35,7 +30,7 @@ export interface SecretChange {
 export class BrokerSecrets extends EventEmitter<{ change: [SecretChange] }> {
   readonly cluster: ClusterSecrets
   readonly network: InternalNetwork
-  /** The TLS state of the public and the internal listener. Undefined for one without TLS. */
+  /** The TLS state of each listener. Undefined for one that has no TLS settings of its own. */
   readonly tls: Readonly<Record<Port, PortTls | undefined>>
   readonly #logger: Logger
   readonly #watched: WatchedFiles<unknown>[] = []
@@ -52,12 +47,14 @@ export class BrokerSecrets extends EventEmitter<{ change: [SecretChange] }> {
     const { accepts, dialledHost } = this.network
     const publicFiles = this.#watchCertificates('public', config)
     const internalFiles = this.#watchCertificates('internal', config, dialledHost)
+    const kafkaFiles = this.#watchCertificates('kafka.second', config)
     const secrets = accepts.includes('secret') ? this.cluster : undefined
     this.tls = {
       public: publicFiles && new PortTls('public', publicFiles, config.insecurePlaintext),
       internal:
         (internalFiles ?? secrets) &&
         new PortTls('internal', internalFiles, accepts.includes('plaintext'), secrets),
+      'kafka.second': kafkaFiles && new PortTls('kafka.second', kafkaFiles, false),
     }
   }
 
@@ -97,14 +94,15 @@ export class BrokerSecrets extends EventEmitter<{ change: [SecretChange] }> {
     config: BrokerConfig,
     dialledHost?: string,
   ): WatchedFiles<Certificates> | undefined {
-    const { certFile, keyFile, caFile, clientCaFile }: TlsFiles = config[port].tls
+    const tls = tlsFilesOf(config, port)
+    const { certFile, keyFile, caFile, clientCaFile } = tls
     if (certFile === undefined) return undefined
     return this.#watch({
       event: 'certificates-changed',
       target: `${port}.tls`,
       noun: 'certificates',
       files: [certFile, keyFile, caFile, clientCaFile].filter((file) => file !== undefined),
-      load: () => loadCertificates(port, config[port].tls, dialledHost),
+      load: () => loadCertificates(port, tls, dialledHost),
       describe: ({ own, expiresAtMs }) => ({
         fingerprint: own.fingerprint256,
         expiresAt: new Date(expiresAtMs).toISOString(),

@@ -9,6 +9,12 @@ import { cleanUpAfter, type Scope } from './runner/scope.ts'
 /** Settings by their dotted names, as on the command line. */
 export type BrokerFlags = Readonly<Record<string, string | boolean>>
 
+/** The same settings for all brokers, or those of each id. */
+export type ClusterFlags = BrokerFlags | ((id: number) => BrokerFlags)
+
+export const flagsOf = (flags: ClusterFlags, id: number): BrokerFlags =>
+  typeof flags === 'function' ? flags(id) : flags
+
 /** A ready broker in this process, with LevelDB in a temporary folder. It costs about 40 ms of CPU time. */
 export async function startLocalBroker(t: Scope, flags: BrokerFlags = {}): Promise<RunningBroker> {
   const dataFolder = mkdtempSync(join(tmpdir(), 'synod-test-'))
@@ -29,14 +35,19 @@ export async function startLocalBroker(t: Scope, flags: BrokerFlags = {}): Promi
 export async function startLocalCluster(
   t: Scope,
   size: number,
-  flags: BrokerFlags = {},
+  flags: ClusterFlags = {},
 ): Promise<RunningBroker[]> {
-  if (size === 1) return [await startLocalBroker(t, flags)]
+  if (size === 1) return [await startLocalBroker(t, flagsOf(flags, 1))]
   const ports = await freePorts(size, '127.0.0.1', new Set())
   const seeds = ports.map((port, index) => `${index + 1}=127.0.0.1:${port}`).join()
   return Promise.all(
     ports.map((port, index) =>
-      startLocalBroker(t, { brokerId: String(index + 1), 'internal.port': String(port), seeds, ...flags }),
+      startLocalBroker(t, {
+        brokerId: String(index + 1),
+        'internal.port': String(port),
+        seeds,
+        ...flagsOf(flags, index + 1),
+      }),
     ),
   )
 }

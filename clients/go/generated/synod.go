@@ -2345,6 +2345,9 @@ type Broker struct {
 	// Kafka The `host:port` for Kafka clients, if the broker serves them.
 	Kafka *string `json:"kafka,omitempty"`
 
+	// KafkaSecond The `host:port` of its second listener for Kafka clients.
+	KafkaSecond *string `json:"kafkaSecond,omitempty"`
+
 	// Lag The lag of this broker’s slowest replica, among the partitions that the responding broker leads. Omitted if there are no such replicas.
 	Lag *struct {
 		// Ms In milliseconds.

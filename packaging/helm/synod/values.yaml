@@ -80,6 +80,16 @@ kafka:
   enabled: false
   # The host:port at which they reach one broker, such as log$(SYNOD_BROKER_ID).example.org:9092. Default: the host of publicUrl.
   advertised: ''
+  # Port 9094, for Kafka clients in another network (docs/kafka-networks.md). Its TLS is set in settings.kafka.second.
+  second:
+    enabled: false
+    # Like kafka.advertised, for these clients.
+    advertised: ''
+    # With a type such as LoadBalancer, each broker gets a Service for this port, named RELEASE-kafka-ID.
+    service:
+      type: ''
+      annotations: {}
+      loadBalancerSourceRanges: []
 
 # Lets the Prometheus Operator collect the brokers' metrics.
 podMonitor:

@@ -13,7 +13,7 @@ export interface KafkaNode {
 /** The brokers that a client should use now. Any of them serves any request, so a leader or a coordinator is only a hint. */
 export class KafkaNodes {
   readonly self: KafkaNode
-  /** The live brokers that have a Kafka port. This broker is always included. */
+  /** The live brokers that have the client's listener. This broker is always included. */
   readonly all: readonly KafkaNode[]
   /**
    * The brokers that Metadata lists, including those that died a moment ago. A transactional librdkafka producer hangs forever if its
@@ -34,7 +34,7 @@ export class KafkaNodes {
     const alive = members.filter(({ state }) => state === 'alive')
     this.#alive = new Set(alive.map(({ id }) => id))
     const nowMs = performance.now()
-    const others = members.flatMap(({ id, kafka, membership }) => {
+    const others = members.flatMap(({ id, [options.listener]: kafka, membership }) => {
       // If this broker has never seen the other one alive, count the downtime from this process's start (time 0).
       const aliveAtMs = membership === 'removed' ? -Infinity : (options.aliveAtMs.get(id) ?? 0)
       const isRecent = this.#alive.has(id) || nowMs - aliveAtMs < LISTED_AFTER_DEATH_MS

@@ -15,7 +15,7 @@ const WARNING_PAUSE_MS = 10_000
 const BROKER_CHECK_MS = 1_000
 const NEEDS_TLS = 'This port requires TLS. Set the client’s security.protocol to SASL_SSL or SSL.'
 
-/** The broker's server for Kafka clients. It shares its pools, and its limit on connections, with the HTTP gateway. */
+/** One listener for Kafka clients. It shares its pools, and its limit on connections, with the HTTP gateway. */
 export class KafkaGateway {
   readonly #parts: ConnectionParts
   readonly #listener: Listener
@@ -24,13 +24,14 @@ export class KafkaGateway {
   #watchingBrokers: NodeJS.Timeout | undefined
   #warnedAtMs = -Infinity
 
-  constructor(service: ApiService, connections: Pool, settings: KafkaSettings) {
+  /** A second listener is given the `first`, so that a caller's limit on reports covers both. */
+  constructor(service: ApiService, connections: Pool, settings: KafkaSettings, first?: KafkaGateway) {
     const options = { ...DEFAULT_KAFKA_OPTIONS, ...settings, aliveAtMs: this.#aliveAtMs }
     this.#parts = {
       service,
       options,
       apis: new Map(KAFKA_APIS.map((api) => [LAYOUTS[api.name].key, api])),
-      reports: new ReportQueues(),
+      reports: first === undefined ? new ReportQueues() : first.#parts.reports,
       onViolation: (address, reason) => this.#warn({ address }, `A Kafka client was disconnected. ${reason}`),
     }
     this.#listener = new Listener({

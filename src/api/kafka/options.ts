@@ -1,12 +1,14 @@
 import type { ListenerTls } from '../../base/listener/tls-front.ts'
 import type { Logger } from '../../base/observability/logger.ts'
 import { Traffic } from '../../base/observability/traffic.ts'
-import type { KafkaAddress } from '../../base/topic.ts'
+import type { KafkaAddress, KafkaAddresses } from '../../base/topic.ts'
 import { TRANSACTION_LIMITS } from '../../services/transactions/port/transactions.ts'
 
 const DAY_MS = 86_400_000
 
 export const DEFAULT_KAFKA_OPTIONS = {
+  /** Which of the other brokers' addresses this listener's clients get. */
+  listener: 'kafka' as keyof KafkaAddresses,
   /** If true, this broker advertises only itself to Kafka clients, and forwards their requests to the other brokers. */
   isOnlyAddress: false,
   /** The default partition count of a topic that a Kafka client creates. */

@@ -10,7 +10,9 @@ import {
 import { allowPartialTrustChain } from './node-internals.ts'
 import type { TrustAnchors } from './trust-anchors.ts'
 
-export type Port = 'public' | 'internal'
+/** The ports that can have certificates, by the names of their settings. */
+export const TLS_PORTS = ['public', 'internal', 'kafka.second'] as const
+export type Port = (typeof TLS_PORTS)[number]
 
 export interface Pems {
   readonly cert: string
@@ -49,7 +51,7 @@ const SECURE_OPTIONS = constants.SSL_OP_NO_RENEGOTIATION | constants.SSL_OP_NO_T
 /** The TLS options that all connections of a port share, however they are authenticated. */
 export function protocolOptions(port: Port): SecureContextOptions & Pick<TlsOptions, 'ALPNProtocols'> {
   return {
-    minVersion: port === 'public' ? 'TLSv1.2' : 'TLSv1.3',
+    minVersion: port === 'internal' ? 'TLSv1.3' : 'TLSv1.2',
     ciphers: CIPHERS,
     ecdhCurve: curves(),
     secureOptions: SECURE_OPTIONS,
@@ -60,7 +62,7 @@ export function protocolOptions(port: Port): SecureContextOptions & Pick<TlsOpti
 export function listenOptions(port: Port, { cert, key, clientCa }: Pems): TlsOptions {
   return {
     ...protocolOptions(port),
-    ...(port === 'public' &&
+    ...(port !== 'internal' &&
       clientCa !== undefined && { ecdhCurve: `${curves()}:${CLIENT_CERTIFICATE_CURVES}` }),
     cert,
     key,

@@ -199,9 +199,11 @@ function check(settings: ValidSettings, warnings: readonly string[]): BrokerConf
   if (isWild(settings.public.host) && settings.publicUrl === undefined) {
     report(`With public.host ${settings.public.host} clients cannot know the address: set publicUrl.`)
   }
-  if (!isLoopback(settings.public.host) && secrets.length === 0 && !settings.insecure) {
+  const clientHosts = { public: settings.public.host, 'kafka.second': settings.kafka.second.host }
+  for (const [name, host] of Object.entries(clientHosts)) {
+    if (host === undefined || isLoopback(host) || secrets.length > 0 || settings.insecure) continue
     report(
-      `public.host ${settings.public.host} is open to other machines, so the broker needs a key, and only the cluster secret can create the first one: set clusterSecretFile.`,
+      `${name}.host ${host} is open to other machines, so the broker needs a key, and only the cluster secret can create the first one: set clusterSecretFile.`,
     )
   }
   if (!isLoopback(settings.internal.host) && secrets.length === 0 && !settings.insecureInternal) {

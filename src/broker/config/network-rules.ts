@@ -1,3 +1,5 @@
+import type { TlsFiles } from '../../base/listener/certificates.ts'
+import { TLS_PORTS, type Port } from '../../base/listener/tls-options.ts'
 import { isLoopback } from '../../base/loopback.ts'
 import type { ValidSettings } from './schema.ts'
 import { isNetwork, parseAddress, type ReportProblem, type Seed } from './values.ts'
@@ -55,11 +57,19 @@ export function checkEncryption(
     )
 }
 
+type WithTls = { readonly tls: TlsFiles }
+export type TlsSettings = Record<'public' | 'internal', WithTls> & {
+  readonly kafka: { readonly second: WithTls }
+}
+
+export function tlsFilesOf(settings: TlsSettings, port: Port): TlsFiles {
+  return (port === 'kafka.second' ? settings.kafka.second : settings[port]).tls
+}
+
 /** Checks that the TLS settings belong together. The broker checks the files when it starts. */
 export function checkTls(settings: ValidSettings, report: ReportProblem): void {
-  for (const port of ['public', 'internal'] as const) {
-    const { tls } = settings[port]
-    const given = Object.keys(tls).filter((name) => name.endsWith('File'))
+  for (const port of TLS_PORTS) {
+    const given = Object.keys(tlsFilesOf(settings, port)).filter((name) => name.endsWith('File'))
     const missing = ['certFile', 'keyFile'].filter((name) => !given.includes(name))
     if (given.length > 0 && missing.length > 0)
       report(
@@ -74,10 +84,20 @@ export function checkTls(settings: ValidSettings, report: ReportProblem): void {
 }
 
 export function listenersOf(settings: Pick<ValidSettings, 'public' | 'internal' | 'management' | 'kafka'>) {
-  return (['public', 'internal', 'management', 'kafka'] as const).flatMap((name) => {
-    const { host, port } = { host: settings.public.host, ...settings[name] }
-    return port === undefined ? [] : [{ name, host, port }]
-  })
+  const { public: shared, internal, management, kafka } = settings
+  const listeners: Record<
+    string,
+    { readonly host?: string | undefined; readonly port?: number | undefined }
+  > = {
+    public: shared,
+    internal,
+    management,
+    kafka,
+    'kafka.second': kafka.second,
+  }
+  return Object.entries(listeners).flatMap(([name, { host = shared.host, port }]) =>
+    port === undefined ? [] : [{ name, host, port }],
+  )
 }
 
 export function checkPortsDiffer(settings: ValidSettings, report: ReportProblem): void {
@@ -88,12 +108,25 @@ export function checkPortsDiffer(settings: ValidSettings, report: ReportProblem)
   }
 }
 
-export function checkKafka({ kafka: { port, advertised } }: ValidSettings, report: ReportProblem): void {
-  if (advertised === undefined) return
-  if (port === undefined) report('kafka.advertised also needs kafka.port.')
-  if (parseAddress(advertised) === undefined)
+export function checkKafka(settings: ValidSettings, report: ReportProblem): void {
+  const { kafka } = settings
+  const { second } = kafka
+  for (const [name, { port, advertised }] of Object.entries({ kafka, 'kafka.second': second })) {
+    if (advertised === undefined) continue
+    if (port === undefined) report(`${name}.advertised also needs ${name}.port.`)
+    if (parseAddress(advertised) === undefined)
+      report(
+        `${name}.advertised '${advertised}' is not of the form host:port, for example synod-1.example.com:9092.`,
+      )
+  }
+  if (second.port === undefined) return
+  if (kafka.port === undefined) report('kafka.second.port also needs kafka.port.')
+  if (second.plaintext && second.tls.certFile !== undefined)
+    report('kafka.second has both plaintext and tls. Remove one of them.')
+  const hasTls = (second.tls.certFile ?? settings.public.tls.certFile) !== undefined
+  if (second.host !== undefined && !isLoopback(second.host) && !hasTls && !second.plaintext)
     report(
-      `kafka.advertised '${advertised}' is not of the form host:port, for example synod-1.example.com:9092.`,
+      `kafka.second.host ${second.host} is open to other machines without encryption: set kafka.second.tls, or kafka.second.plaintext if that network is private.`,
     )
 }
 

@@ -104,13 +104,22 @@ export function processConfig(machine: BrokerConfig, index: number, count: numbe
     publicUrl: urlWithPort(machine, port),
     internal: { ...internal, port: internal.port + index },
     management: { ...management, port: management.port && management.port + index },
-    kafka: {
-      ...kafka,
-      port: kafka.port && kafka.port + index,
-      advertised: kafka.advertised?.replace(/\d+$/, (first) => String(Number(first) + index)),
-    },
+    kafka: { ...shifted(kafka, index), second: shifted(kafka.second, index) },
     seeds: seedsOf(machine, index, count),
     memory: memoryShares(Math.floor(machine.memory.budgetBytes / count)),
+  }
+}
+
+/** Adds the index of a process to both ports of a Kafka listener. */
+function shifted<Listener extends Pick<BrokerConfig['kafka'], 'port' | 'advertised'>>(
+  listener: Listener,
+  index: number,
+): Listener {
+  const { port, advertised } = listener
+  return {
+    ...listener,
+    port: port && port + index,
+    advertised: advertised?.replace(/\d+$/, (first) => String(Number(first) + index)),
   }
 }
 

@@ -112,6 +112,34 @@ export const SCHEMA = z.strictObject({
         .boolean()
         .default(false)
         .describe('Name no other broker to Kafka clients, so that one port is enough behind a tunnel.'),
+      second: z
+        .strictObject({
+          port: port
+            .optional()
+            .describe('A second port for Kafka clients, for those in another network. Default: none.'),
+          host: host.optional().describe('Address on which that port listens. Default: public.host.'),
+          advertised: z
+            .string()
+            .optional()
+            .describe(
+              'The host:port at which those clients reach this broker. Default: the host of publicUrl, and that port.',
+            ),
+          onlyAddress: z.boolean().default(false).describe('Like kafka.onlyAddress, for that port.'),
+          plaintext: z
+            .boolean()
+            .default(false)
+            .describe('Serve that port without TLS, even if `public` has it.'),
+          tls: z
+            .strictObject({
+              certFile: file.describe(
+                'Certificate chain (PEM) for that port. Default: the files of public.tls.',
+              ),
+              keyFile: file.describe('Private key (PEM) of that certificate.'),
+              clientCaFile: file.describe('CAs (PEM) of client certificates on that port.'),
+            })
+            .prefault({}),
+        })
+        .prefault({}),
       partitions: z
         .int()
         .min(1)

@@ -4,7 +4,7 @@ import { sleep } from '../../base/time/clock.ts'
 import { Ticker } from '../../base/time/ticker.ts'
 import type { PeerAddress } from '../../replication/transport/transport.ts'
 import { IncompatibleVersionError } from '../../base/feature-level.ts'
-import type { BrokerInfo, KafkaAddress } from '../../base/topic.ts'
+import type { BrokerInfo, KafkaAddresses } from '../../base/topic.ts'
 import { VERSION } from '../../base/version.ts'
 import type { Metadata } from '../../services/metadata/machine/metadata.ts'
 import type { MetadataGroup } from '../../services/metadata/machine/metadata-group.ts'
@@ -20,7 +20,7 @@ interface RegistrationOptions extends Node<Metadata> {
   readonly controller: ControllerCalls
   /** Where clients reach this broker. */
   readonly publicUrl: () => string
-  readonly kafkaAddress: () => KafkaAddress | undefined
+  readonly kafkaAddresses: () => KafkaAddresses
   /** Called if the controller says that it has removed this broker, for example while the broker was down. */
   readonly onRemoved: () => void
   readonly isStopped: () => boolean
@@ -102,11 +102,20 @@ export class Registration {
   }
 
   async #advertiseKafka(): Promise<void> {
-    const { self, metadata, controller, clock, kafkaAddress, isStopped } = this.#options
-    const address = kafkaAddress()
-    while (!isStopped() && !isDeepStrictEqual(metadata.broker(self.broker)?.kafka, address))
+    const { self, metadata, controller, clock, kafkaAddresses, isStopped } = this.#options
+    const { kafka: address, kafkaSecond: second } = kafkaAddresses()
+    const isPublished = (): boolean => {
+      const member = metadata.broker(self.broker)
+      return isDeepStrictEqual([member?.kafka, member?.kafkaSecond], [address, second])
+    }
+    while (!isStopped() && !isPublished())
       try {
-        await controller.change({ kind: 'advertiseKafka', broker: self.broker, ...(address && { address }) })
+        await controller.change({
+          kind: 'advertiseKafka',
+          broker: self.broker,
+          ...(address && { address }),
+          ...(second && { second }),
+        })
         return
       } catch (error) {
         if (!(error instanceof SynodError)) throw error

@@ -53,7 +53,7 @@ async function list(options: ClientOptions, output: Output): Promise<void> {
   const rows = items.map((broker) => [
     broker.id,
     broker.url,
-    ...(hasKafka ? [broker.kafka ?? ''] : []),
+    ...(hasKafka ? [[broker.kafka, broker.kafkaSecond].filter(Boolean).join(', ')] : []),
     broker.state,
     broker.membership,
     broker.failureDomain,

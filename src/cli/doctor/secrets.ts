@@ -1,8 +1,10 @@
 import { messageOf } from '../../base/errors.ts'
 import { sh } from '../../base/codec/shell-word.ts'
 import type { Schemas } from 'synod-client/api'
-import { EXPIRY_WARNING_MS, loadCertificates, type TlsFiles } from '../../base/listener/certificates.ts'
+import { EXPIRY_WARNING_MS, loadCertificates } from '../../base/listener/certificates.ts'
+import { TLS_PORTS } from '../../base/listener/tls-options.ts'
 import { durationText } from '../../base/time/duration.ts'
+import { tlsFilesOf, type TlsSettings } from '../../broker/config/network-rules.ts'
 import { may } from '../../services/access/grants.ts'
 import { KEY_PREFIX, KEY_TEXT } from '../../services/access/keys.ts'
 import { ANONYMOUS, CLUSTER_SECRET } from '../../services/access/principal.ts'
@@ -19,12 +21,9 @@ const MOVE = 'docs/encryption.md#move-a-running-cluster-to-tls'
 const ROTATION = 'docs/encryption.md#change-the-cluster-secret'
 
 /** Checks the certificate files that a broker with these settings would load. */
-export function checkCertificateFiles(
-  settings: Readonly<Record<'public' | 'internal', { readonly tls: TlsFiles }>>,
-  dialledHost?: string,
-): Finding[] {
-  return (['public', 'internal'] as const).flatMap((port) => {
-    const { tls } = settings[port]
+export function checkCertificateFiles(settings: TlsSettings, dialledHost?: string): Finding[] {
+  return TLS_PORTS.flatMap((port) => {
+    const tls = tlsFilesOf(settings, port)
     if (tls.certFile === undefined) return []
     try {
       const leftMs =

@@ -28,7 +28,10 @@ export interface DestinationOptions {
   readonly allow: readonly string[]
   /** The ports that this broker listens on. Other brokers probably use them too. */
   readonly ownPorts: readonly (number | undefined)[]
-  readonly brokers: () => readonly Pick<Member, 'internalHost' | 'internalPort' | 'publicUrl' | 'kafka'>[]
+  readonly brokers: () => readonly Pick<
+    Member,
+    'internalHost' | 'internalPort' | 'publicUrl' | 'kafka' | 'kafkaSecond'
+  >[]
   /** Tests replace the DNS. */
   readonly resolve?: (host: string, owner: string) => Promise<readonly string[]>
 }
@@ -80,6 +83,7 @@ export class Destinations {
     const ports = brokers.flatMap((each) => [
       each.internalPort,
       each.kafka?.port,
+      each.kafkaSecond?.port,
       +new URL(each.publicUrl).port,
     ])
     if (![...ports, ...this.#options.ownPorts].includes(port)) return () => false

@@ -17,8 +17,13 @@ import { WebhookSender } from './sender.ts'
 import type { WebhookHost } from './worker.ts'
 import { WebhookWorkers } from './workers.ts'
 
+interface Listening {
+  readonly port?: number | undefined
+}
+
 interface Given {
-  readonly config: Record<'public' | 'management' | 'kafka', { readonly port?: number | undefined }> & {
+  readonly config: Record<'public' | 'management' | 'kafka', Listening> & {
+    readonly kafka: { readonly second: Listening }
     readonly webhooks: { readonly allow: readonly string[] }
     readonly memory: { readonly webhookBytesMax: number }
   }
@@ -42,7 +47,7 @@ export function webhooksService(node: Node<Metadata>, { config, requireWritable,
     const destinations = new Destinations({
       clock,
       allow: config.webhooks.allow,
-      ownPorts: [config.public.port, config.management.port, config.kafka.port],
+      ownPorts: [config.public.port, config.management.port, config.kafka.port, config.kafka.second.port],
       brokers: () => metadata.brokers(),
     })
     const sender = new WebhookSender(destinations, node)

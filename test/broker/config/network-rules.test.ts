@@ -1,13 +1,19 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { loadConfig } from '../../../src/broker/config/config.ts'
-import { checkPortsDiffer, checkTls, internalNetwork } from '../../../src/broker/config/network-rules.ts'
+import {
+  checkKafka,
+  checkPortsDiffer,
+  checkTls,
+  internalNetwork,
+} from '../../../src/broker/config/network-rules.ts'
 import { SCHEMA } from '../../../src/broker/config/schema.ts'
 
 function problems(given: object): string {
   const found: string[] = []
   const settings = SCHEMA.parse({ brokerId: 1, ...given })
-  for (const check of [checkTls, checkPortsDiffer]) check(settings, (problem) => found.push(problem))
+  for (const check of [checkTls, checkPortsDiffer, checkKafka])
+    check(settings, (problem) => found.push(problem))
   return found.join('\n')
 }
 
@@ -26,6 +32,23 @@ test('a TLS file without a certificate and its key is refused, not ignored', () 
   assert.equal(
     problems({ internal: { tls: { caFile: 'c' } } }),
     'internal.tls.caFile also needs internal.tls.certFile and internal.tls.keyFile.',
+  )
+})
+
+test('a second Kafka listener needs its own port, and beyond loopback a secret and a choice of TLS', () => {
+  const second = (given: object) => problems({ kafka: { port: 9092, second: { port: 9094, ...given } } })
+  const [host, tls] = ['10.0.0.1', { certFile: 'a', keyFile: 'b' }]
+  assert.equal(second({ port: 9092 }), 'kafka.port and kafka.second.port are both 9092.')
+  assert.match(problems({ kafka: { second: { port: 9094 } } }), /also needs kafka.port/)
+  assert.match(second({ advertised: 'log' }), /kafka.second.advertised 'log' is not of the form/)
+  assert.match(second({ tls: { keyFile: 'b' } }), /also needs kafka.second.tls.certFile/)
+  assert.match(second({ host }), /without encryption/)
+  assert.match(second({ plaintext: true, tls }), /both plaintext and tls/)
+  assert.equal(second({ host, plaintext: true }) + second({ host, tls }), '')
+  const flags = { brokerId: '1', 'kafka.second.host': host }
+  assert.throws(
+    () => loadConfig({ file: undefined, env: {}, flags }),
+    /kafka.second.host .* set clusterSecretFile/,
   )
 })
 

@@ -65,6 +65,13 @@ test('a process gets its own id, folder, ports and share of memory, and the fail
   assert.deepEqual(config.seeds.at(-1), { id: 2003, host: 'localhost', port: 9082 })
 })
 
+test('each process has its own ports of both Kafka listeners', () => {
+  const flags = { 'kafka.port': '9192', 'kafka.second.port': '9194', 'kafka.second.advertised': 'log:19094' }
+  const { kafka } = processConfig(machine(flags), 1, 2)
+  assert.deepEqual([kafka.port, kafka.second.port, kafka.second.advertised], [9193, 9195, 'log:19095'])
+  assert.throws(() => planProcesses(machine({ ...flags, processes: '3' })), /kafka.second.port .* overlap/)
+})
+
 test('the public URL names the port of the process, unless it leads through a proxy', () => {
   const urlOf = (publicUrl: string) => processConfig(machine({ publicUrl }), 1, 2).publicUrl
   assert.equal(urlOf('https://log.example.org:8080'), 'https://log.example.org:8082')

@@ -72,7 +72,8 @@ test('checks the files in the settings', async (t) => {
     ...LOCALHOST,
     expiresAtMs: Date.now() + 5 * 86_400_000,
   })
-  const found = () => textOf(checkCertificateFiles({ public: { tls }, internal: { tls: {} } }))
+  const found = () =>
+    textOf(checkCertificateFiles({ public: { tls }, internal: { tls: {} }, kafka: { second: { tls: {} } } }))
   assert.match(found(), /^warning: The public certificate in .*broker.pem expires in 5 days\.$/)
   replaceFile(tls.keyFile, tls.authority.pair.key)
   assert.match(found(), /^problem: The key in .* does not belong/)

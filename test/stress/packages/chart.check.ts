@@ -49,6 +49,7 @@ const OTHER_VALUES = [
     'clusterSecret.existingSecret=mine,tls.existingSecret=issued,service.type=LoadBalancer,settings.logLevel=warn',
     'backup.target=s3://bucket/log,backup.existingSecret=aws,backup.keep=7',
     'kafka.enabled=true,kafka.advertised=log.example.org:9092',
+    'kafka.second.enabled=true,kafka.second.service.type=LoadBalancer,kafka.second.service.loadBalancerSourceRanges[0]=10.0.0.0/8',
     'zoneFromNode=true,podSecurityContext.runAsUser=7,securityContext.runAsGroup=8,extraEnv[0].name=TZ,extraEnv[0].value=UTC',
     'extraVolumes[0].name=more,extraVolumes[0].secret.secretName=more,extraVolumeMounts[0].name=more,extraVolumeMounts[0].mountPath=/more',
     'extraContainers[0].name=side,extraInitContainers[0].name=first,service.loadBalancerSourceRanges[0]=10.0.0.0/8',
@@ -78,6 +79,18 @@ check('Helm accepts the packaged chart, and rejects a missing image and misspell
   helm('lint', '--strict', buildHelmChart(tempDir(t)), ...IMAGE)
   assert.throws(() => render(t), /Set image\.repository/)
   assert.throws(() => render(t, ...IMAGE, '--set', 'tls.existingSecrets=issued'), /existingSecrets/)
+})
+
+check('each broker gets a Service for its second Kafka port', (t) => {
+  const services = resourcesOf(t, ...OTHER_VALUES).filter(({ metadata }) => metadata.name.includes('-kafka-'))
+  assert.deepEqual(
+    services.map(({ metadata, spec }) => [
+      metadata.name,
+      Reflect.get(spec.selector, 'apps.kubernetes.io/pod-index'),
+    ]),
+    ['1', '2', '3', '4', '5'].map((id) => [`log-kafka-${id}`, id]),
+  )
+  assert.throws(() => render(t, ...IMAGE, '--set', 'kafka.second.enabled=true'), /needs kafka\.enabled/)
 })
 
 check('the usual values reach the pods, and the PodMonitor selects them', (t) => {

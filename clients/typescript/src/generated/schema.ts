@@ -5532,6 +5532,8 @@ export interface components {
             url: string;
             /** @description The `host:port` for Kafka clients, if the broker serves them. */
             kafka?: string;
+            /** @description The `host:port` of its second listener for Kafka clients. */
+            kafkaSecond?: string;
             /**
              * @description `fenced`: reachable, but excluded from voting because its store lost data or was replaced.
              * @enum {string}

@@ -71,6 +71,11 @@ spec:
             - { name: SYNOD_KAFKA_PORT, value: '9092' }
             - { name: SYNOD_KAFKA_ADVERTISED, value: {{ .Values.kafka.advertised | quote }} }
             {{- end }}
+            {{- if .Values.kafka.second.enabled }}
+            {{- if not .Values.kafka.enabled }}{{ fail "kafka.second.enabled also needs kafka.enabled." }}{{ end }}
+            - { name: SYNOD_KAFKA_SECOND_PORT, value: '9094' }
+            - { name: SYNOD_KAFKA_SECOND_ADVERTISED, value: {{ .Values.kafka.second.advertised | quote }} }
+            {{- end }}
             {{- if not .Values.settings.clusterId }}
             # The Job writes this ConfigMap once the cluster has formed. Kubernetes reads it at each start of the container.
             - name: SYNOD_CLUSTER_ID
@@ -88,6 +93,9 @@ spec:
             - { name: management, containerPort: 9090 }
             {{- if .Values.kafka.enabled }}
             - { name: kafka, containerPort: 9092 }
+            {{- end }}
+            {{- if .Values.kafka.second.enabled }}
+            - { name: kafka-second, containerPort: 9094 }
             {{- end }}
           # Only /livez may restart a pod. The other probes also fail when other brokers are missing.
           startupProbe: { httpGet: { path: /livez, port: management }, periodSeconds: 5, failureThreshold: 360 }

@@ -33,3 +33,30 @@ spec:
     {{- if .Values.kafka.enabled }}
     - { name: kafka, port: 9092 }
     {{- end }}
+    {{- if .Values.kafka.second.enabled }}
+    - { name: kafka-second, port: 9094 }
+    {{- end }}
+{{- $service := .Values.kafka.second.service }}
+{{- if and .Values.kafka.second.enabled $service.type }}
+{{- range $id := untilStep 1 (add1 .Values.replicas | int) 1 }}
+---
+# A Kafka client chooses its brokers itself, so each one needs an address of its own.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $.Release.Name }}-kafka-{{ $id }}
+  labels: {{- include "synod.labels" $ | nindent 4 }}
+  annotations: {{ toJson $service.annotations }}
+spec:
+  type: {{ $service.type }}
+  {{- with $service.loadBalancerSourceRanges }}
+  loadBalancerSourceRanges: {{ toJson . }}
+  {{- end }}
+  publishNotReadyAddresses: true
+  selector:
+    {{- include "synod.selector" $ | nindent 4 }}
+    apps.kubernetes.io/pod-index: {{ $id | quote }}
+  ports:
+    - { name: kafka-second, port: 9094, targetPort: kafka-second }
+{{- end }}
+{{- end }}

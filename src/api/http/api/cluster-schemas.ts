@@ -58,6 +58,7 @@ export const brokerSchema = z
     id: brokerIdSchema('The broker’s id.'),
     url: z.string().describe('The broker’s URL for clients.'),
     kafka: z.string().optional().describe('The `host:port` for Kafka clients, if the broker serves them.'),
+    kafkaSecond: z.string().optional().describe('The `host:port` of its second listener for Kafka clients.'),
     state: z
       .enum(['alive', 'draining', 'dead', 'fenced'])
       .describe('`fenced`: reachable, but excluded from voting because its store lost data or was replaced.'),

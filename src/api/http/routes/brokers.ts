@@ -243,6 +243,7 @@ function brokerJson(broker: BrokerStatus, stats: Partial<BrokerStats> = {}): z.i
     id: String(broker.id),
     url: broker.publicUrl,
     kafka: broker.kafka && hostAndPort(broker.kafka),
+    kafkaSecond: broker.kafkaSecond && hostAndPort(broker.kafkaSecond),
     state: broker.state,
     membership: broker.membership === 'active' ? 'active' : 'draining',
     version: broker.version,

@@ -38,7 +38,7 @@ const NOT_HTTP =
 /** The first two bytes of a TLS handshake. */
 const TLS_START = 0x1603
 const HAS_NO_TLS =
-  'It uses TLS, but this port does not. Set its security.protocol to PLAINTEXT or SASL_PLAINTEXT, or set public.tls on the broker.'
+  'It uses TLS, but this port does not. Set its security.protocol to PLAINTEXT or SASL_PLAINTEXT, or turn on TLS at the broker.'
 
 export interface ConnectionParts {
   readonly service: ApiService

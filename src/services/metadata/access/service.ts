@@ -13,11 +13,16 @@ import { AccessService } from './access-service.ts'
 
 const AUDIT_RETENTION_MS = 90 * 24 * 3_600_000
 
+interface KafkaListener {
+  readonly host?: string | undefined
+  readonly advertised?: string | undefined
+}
+
 interface Given {
   readonly config: {
     readonly public: { readonly host: string }
     readonly publicUrl?: string | undefined
-    readonly kafka: { readonly advertised?: string | undefined }
+    readonly kafka: KafkaListener & { readonly second: KafkaListener }
     readonly insecure: boolean
   }
   readonly secrets: ClusterSecrets
@@ -29,6 +34,18 @@ interface Uses {
   readonly controller: ControllerCalls
   readonly directory: TopicDirectory
   readonly log: Log
+}
+
+/** Whether all ports for clients listen on loopback, and are advertised there. */
+function isOnlyLocal({ public: { host }, publicUrl, kafka }: Given['config']): boolean {
+  const urls = [
+    publicUrl,
+    ...[kafka, kafka.second].map(({ advertised }) => advertised && `http://${advertised}`),
+  ]
+  return (
+    [host, kafka.second.host ?? host].every(isLoopback) &&
+    urls.every((url) => url === undefined || isLoopbackUrl(url))
+  )
 }
 
 /** Runs src/services/access on the keys and issuers in the metadata, and connects the audit log to its topic. */
@@ -43,11 +60,7 @@ export function accessService(node: Node<Metadata>, { config, secrets, audit }: 
       log: node.logger,
       wallMs,
       clusterSecrets: () => secrets.all(),
-      isLocal:
-        isLoopback(config.public.host) &&
-        [config.publicUrl, config.kafka.advertised && `http://${config.kafka.advertised}`].every(
-          (url) => url === undefined || isLoopbackUrl(url),
-        ),
+      isLocal: isOnlyLocal(config),
       hasLostWrites: () => node.voteEligibility.hasLostWrites,
       isInsecure: config.insecure,
     })

@@ -4,7 +4,7 @@ import { kafkaTopicId } from '../../../../src/api/kafka/topic-ids.ts'
 import type { TopicConfig } from '../../../../src/base/topic-settings.ts'
 import type { Topic } from '../../../../src/base/topic.ts'
 import { eventually } from '../../../support/eventually.ts'
-import { startLocalCluster, type BrokerFlags } from '../../../support/local-broker.ts'
+import { flagsOf, startLocalCluster, type ClusterFlags } from '../../../support/local-broker.ts'
 import { BY_OPERATOR } from '../../../support/operator.ts'
 import { WireClient } from './wire-client.ts'
 import { cleanUpAfter, type Scope } from '../../../support/runner/scope.ts'
@@ -14,10 +14,14 @@ process.env.KAFKAJS_NO_PARTITIONER_WARNING = '1'
 export type KafkaCluster = Awaited<ReturnType<typeof startKafkaCluster>>
 
 /** Real brokers in this process, each with a Kafka port. For a cluster that a whole file shares, pass `{ after }` of node:test. */
-export async function startKafkaCluster(t: Scope, size = 1, flags: BrokerFlags = {}) {
+export async function startKafkaCluster(t: Scope, size = 1, flags: ClusterFlags = {}) {
   const clients: WireClient[] = []
   cleanUpAfter(t, () => clients.forEach((client) => client.close()))
-  const brokers = await startLocalCluster(t, size, { 'kafka.port': '0', leaderBalance: 'off', ...flags })
+  const brokers = await startLocalCluster(t, size, (id) => ({
+    'kafka.port': '0',
+    leaderBalance: 'off',
+    ...flagsOf(flags, id),
+  }))
   await eventually(() => {
     for (const { ports } of brokers)
       assert.equal(ports.cluster.brokers().filter(({ kafka }) => kafka).length, size)

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { SynodError } from '../../../../base/errors.ts'
 import { unsupportedLevel } from '../../../../base/feature-level.ts'
 import { BROKERS_PER_CLUSTER_MAX, CLUSTER_NAME, type BrokerId } from '../../../../base/ids.ts'
-import type { BrokerInfo, Member } from '../../../../base/topic.ts'
+import type { BrokerInfo, KafkaAddress, KafkaAddresses, Member } from '../../../../base/topic.ts'
 import { doneWith, IGNORED, rejectWith, type CommandProblem, type MetadataApplied } from '../outcomes.ts'
 import { onOtherStores } from '../store-replacement.ts'
 import type { Tables } from '../tables/tables.ts'
@@ -89,7 +89,10 @@ const registerBroker = defineCommand({
     const problem = registrationProblem(broker, tables)
     if (problem !== undefined) return rejectWith(problem)
     const known = tables.members.present(broker.id)
-    const kept = { membership: known?.membership ?? 'active', ...(known?.kafka && { kafka: known.kafka }) }
+    const kept = {
+      membership: known?.membership ?? 'active',
+      ...kafkaFields(known?.kafka, known?.kafkaSecond),
+    }
     const member = { ...broker, ...kept, ...pendingStoreOf(known, tables) }
     if (known !== undefined && sameBroker(known, member)) return doneWith({})
     const applied = putMember(member, tables)
@@ -98,21 +101,29 @@ const registerBroker = defineCommand({
   },
 })
 
-/** Publishes a broker's Kafka address, which it knows only once that port is open. Without `address`, it has no Kafka port. */
+const kafkaAddress = z
+  .strictObject({ host: z.string().min(1).max(255), port: z.int().min(1).max(65_535) })
+  .optional()
+
+/** Omits the addresses that a broker lacks, so that the member equals one restored from its row. */
+function kafkaFields(kafka: KafkaAddress | undefined, kafkaSecond: KafkaAddress | undefined): KafkaAddresses {
+  return { ...(kafka && { kafka }), ...(kafkaSecond && { kafkaSecond }) }
+}
+
+/** Publishes a broker's Kafka addresses, which it knows only once those ports are open. An omitted address means that it has no such port. */
 const advertiseKafka = defineCommand({
   kind: 'advertiseKafka',
   effect: 'idempotent',
   fields: {
     broker: FIELD.broker,
-    address: z
-      .strictObject({ host: z.string().min(1).max(255), port: z.int().min(1).max(65_535) })
-      .optional(),
+    address: kafkaAddress,
+    second: kafkaAddress,
   },
-  apply({ broker, address }, tables) {
+  apply({ broker, address, second }, tables) {
     const known = tables.members.present(broker)
     if (known === undefined) return rejectWith(unknownBroker(broker))
-    const { kafka: _former, ...member } = known
-    return putMember({ ...member, ...(address && { kafka: address }) }, tables)
+    const { kafka: _first, kafkaSecond: _second, ...member } = known
+    return putMember({ ...member, ...kafkaFields(address, second) }, tables)
   },
 })
 
