@@ -157,6 +157,7 @@ export class Caller implements Arrival {
         ports.log.resolve(topic, partition, position, freshness, meter.holder),
       producers: (topic, partition) => ports.log.producers(topic, partition, meter.holder),
       leaderOf: (topic, partition) => ports.log.leaderOf(topic, partition),
+      readableReplicas: (topic, partition) => ports.log.readableReplicas(topic, partition),
     })
   }
 

@@ -48,6 +48,7 @@ export class PartitionLog implements Log {
   readonly #router: Router
   readonly #metadata: Placements
   readonly #traffic: Traffic
+  readonly #clock: Clock
   readonly #calls: ReturnType<typeof defineRecordCalls>
   readonly #batches: BatchSource
   readonly #scanner: Scanner
@@ -74,6 +75,7 @@ export class PartitionLog implements Log {
     this.#router = router
     this.#metadata = metadata
     this.#traffic = traffic
+    this.#clock = clock
     this.#batches = batches
     this.#calls = defineRecordCalls(router.calls, registry, disk, scanner)
     this.#remoteReads = new SharedWaits(clock, (request) => this.#readAtLeader(request))
@@ -239,6 +241,16 @@ export class PartitionLog implements Log {
 
   leaderOf(topic: Topic, partition: number): BrokerId | undefined {
     return this.#router.leaderOf(placementOf(topic, partition).group)
+  }
+
+  readableReplicas(topic: Topic, partition: number): readonly BrokerId[] {
+    const placement = placementOf(topic, partition)
+    const replica = this.#registry.replica(placement.group)
+    if (replica?.isLeader === true)
+      return replica.paxos
+        .progress(this.#clock.moment())
+        .flatMap(({ broker, inSync }) => (inSync ? broker : []))
+    return this.#router.reachesLeader(placement.group) ? this.#router.replicasOf(placement) : []
   }
 
   /** Removes the records below `beforeOffset`, and resolves with the new start of the log. See `Partition.trim`. */

@@ -51,8 +51,7 @@ export function logService(node: Node<Placements>, { config, paceReads, fullDisk
     nameOf: (group) => partitionName(node.metadata, group),
   })
   hosting.setDefaultKind(records)
-  hosting.addKind({ ...records, name: AUDIT_TOPIC })
-  hosting.addKind({ ...records, name: SCHEDULES_TOPIC })
+  for (const name of [AUDIT_TOPIC, SCHEDULES_TOPIC] as const) hosting.addKind({ ...records, name })
 
   return () => {
     const log = new PartitionLog(node, batches, fullDisk, config.produceTimeoutMs, { scanner, compressor })
@@ -87,6 +86,7 @@ export function logService(node: Node<Placements>, { config, paceReads, fullDisk
       resolve: ownWrites.resolve.bind(ownWrites),
       producers: log.producers.bind(log),
       leaderOf: log.leaderOf.bind(log),
+      readableReplicas: log.readableReplicas.bind(log),
     }
     const trim = async (topic: Topic, partition: number, beforeOffset: number) => {
       rejectInternalTopic(topic.name)

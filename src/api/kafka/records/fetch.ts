@@ -3,6 +3,7 @@ import { PollReader, type PollResult } from '../../service/read/poll-reader.ts'
 import { kafkaApi, type KafkaCall } from '../handler.ts'
 import { KAFKA_ERROR, type KafkaFailure } from '../wire/errors.ts'
 import { gapFiller, kafkaBatches } from './batch-writer.ts'
+import { ClientRack } from './client-rack.ts'
 import { findPartitions } from './named-partitions.ts'
 
 const FETCH_IDS_FROM = 13
@@ -25,8 +26,10 @@ export const fetchRecords = kafkaApi('Fetch', {
     }))
     const found = await findPartitions(call, 'read', named, ({ partition }) => partition)
     const all = found.flat()
-    const partitions = all.flatMap(({ topic, partition, entry }) =>
-      topic === undefined
+    const rack = new ClientRack(call, request.rackId)
+    const nearer = all.map(({ topic, partition }) => topic && rack.nearerReplica(topic, partition))
+    const partitions = all.flatMap(({ topic, partition, entry }, at) =>
+      topic === undefined || nearer[at] !== undefined
         ? []
         : { topic, partition, fromOffset: entry.fetchOffset, bytesMax: entry.partitionMaxBytes },
     )
@@ -35,22 +38,26 @@ export const fetchRecords = kafkaApi('Fetch', {
       partitions,
       bytesMax: request.maxBytes,
       bytesMin: request.minBytes,
-      // Do not long-poll if any partition has an error. As in Kafka, errors are reported at once.
+      // Do not long-poll if any partition has an error or a nearer replica. As in Kafka, both are reported at once.
       waitMs: partitions.length < all.length || all.length === 0 ? 0 : request.maxWaitMs,
       isUncommitted,
+      staysLocal: rack.isHere,
       left: call.signal,
       kafkaCodecMax: version >= ZSTD_FROM ? CODEC.zstd : CODEC.lz4,
       encode: kafkaBatches,
     })
-    let position = 0
+    let [position, asked] = [0, 0]
     const responses = request.topics.map(({ topic, topicId }, index) => ({
       topic,
       topicId,
-      partitions: found[index]!.map(({ partition, failure }) =>
-        failure === undefined
+      partitions: found[index]!.map(({ partition, failure }) => {
+        const preferredReadReplica = nearer[asked++]
+        if (preferredReadReplica !== undefined)
+          return { ...notFetched(partition, { errorCode: KAFKA_ERROR.NONE }), preferredReadReplica }
+        return failure === undefined
           ? fetched(call, results[position++]!, isUncommitted)
-          : notFetched(partition, failure),
-      ),
+          : notFetched(partition, failure)
+      }),
     }))
     return { responses }
   },
@@ -78,6 +85,6 @@ function fetched(call: KafkaCall, result: PollResult, isUncommitted: boolean) {
   }
 }
 
-function notFetched(partitionIndex: number, { errorCode }: KafkaFailure) {
+function notFetched(partitionIndex: number, { errorCode }: Pick<KafkaFailure, 'errorCode'>) {
   return { partitionIndex, errorCode, highWatermark: -1, abortedTransactions: null, records: [] }
 }

@@ -37,6 +37,8 @@ export interface PollRequest {
   readonly bytesMin: number
   readonly waitMs: number
   readonly isUncommitted: boolean
+  /** A long poll then waits for the local replica, also for records that this broker has acknowledged, instead of asking the leader. */
+  readonly staysLocal: boolean
   /** Aborts when the client has gone, which ends the wait for records. */
   readonly left: AbortSignal
   /** See `ReadBounds`. */
@@ -222,7 +224,8 @@ export class PollReader {
       kafkaCodecMax: poll.kafkaCodecMax,
       // `isFollowing` skips the check that a read includes all records that this broker has acknowledged. The leader has them anyway, and
       // while an open transaction holds records back, the check would have to confirm its leadership on every poll.
-      isFollowing: mayWait(poll) && log.leaderOf(topic, partition) === ports.cluster.broker,
+      isFollowing:
+        mayWait(poll) && (poll.staysLocal || log.leaderOf(topic, partition) === ports.cluster.broker),
     })
     for (const batch of read.batches) poll.unusedBytes += batch.byteLength
     if (!poll.isFull && poll.claim.take(weightOf(read.batches))) return read

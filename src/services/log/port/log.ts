@@ -35,6 +35,11 @@ export interface Log {
   producers(topic: Topic, partition: number, holder?: Holder): Promise<readonly KafkaProducer[]>
   /** The partition's leader as far as this broker knows. It is only a hint. */
   leaderOf(topic: Topic, partition: number): BrokerId | undefined
+  /**
+   * The replicas to which a reader may be sent. The leader names those that are in sync. Another broker cannot tell, and names all while
+   * it reaches a leader. It is only a hint: a replica that lags forwards its reads.
+   */
+  readableReplicas(topic: Topic, partition: number): readonly BrokerId[]
 }
 
 export interface KafkaProducer {

@@ -106,6 +106,10 @@ export class WatchedLog implements Log {
     return this.#ports.log.producers(...call)
   }
 
+  readableReplicas(): readonly BrokerId[] {
+    return []
+  }
+
   leaderOf(topic: Topic, partition: number): BrokerId | undefined {
     return this.leaders.has(partition)
       ? this.leaders.get(partition)

@@ -278,6 +278,7 @@ test('does not spin when reads come back empty without having waited @long', asy
   const log: Log = {
     append: (request) => ports.log.append(request),
     leaderOf: () => undefined,
+    readableReplicas: () => [],
     producers: () => Promise.resolve([]),
     resolve: (topic, partition, position) => ports.log.resolve(topic, partition, position),
     read: (_request: ReadRequest) => {
