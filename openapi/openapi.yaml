@@ -2812,6 +2812,12 @@ components:
           maximum: 7
           description: "How many replicas must be in sync to accept a record. null: a majority of the replicas."
           format: int64
+        leaderDomains:
+          type:
+            - string
+            - "null"
+          pattern: ^[^\s,]{1,255}(,[^\s,]{1,255}){0,6}$
+          description: "The failure domains in which the leaders should be, best first, with commas in between. null: any."
         dedupWindowMs:
           type: integer
           minimum: 1000
@@ -2871,6 +2877,7 @@ components:
         - maxLagMs
         - maxLagSlots
         - minInSync
+        - leaderDomains
         - dedupWindowMs
         - dedupWindowCount
         - partitioner
@@ -3184,6 +3191,12 @@ components:
           maximum: 7
           description: "How many replicas must be in sync to accept a record. null: a majority of the replicas."
           format: int64
+        leaderDomains:
+          type:
+            - string
+            - "null"
+          pattern: ^[^\s,]{1,255}(,[^\s,]{1,255}){0,6}$
+          description: "The failure domains in which the leaders should be, best first, with commas in between. null: any."
         dedupWindowMs:
           type: integer
           minimum: 1000

@@ -25,7 +25,7 @@ function groupOf(name: SettingName, { origin }: TopicConfig): (typeof GROUPS)[nu
   if (['retentionMs', 'retentionBytes', 'cleanup', 'onFull'].includes(name)) return 'Retention'
   if (['keyIndex', 'keyPlacement', 'compactAfterMs', 'compactWithinMs', 'tombstoneMs'].includes(name))
     return 'Keys'
-  return ['maxLagMs', 'maxLagSlots', 'minInSync'].includes(name) ? 'Replication' : 'Writes'
+  return ['maxLagMs', 'maxLagSlots', 'minInSync', 'leaderDomains'].includes(name) ? 'Replication' : 'Writes'
 }
 
 export function Settings({ topic, onChanged }: { topic: LoadedTopic; onChanged: () => void }) {

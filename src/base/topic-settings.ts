@@ -109,6 +109,13 @@ export const TOPIC_SETTINGS = {
     nullMeans: 'a majority of the replicas',
     doc: 'How many replicas must be in sync to accept a record.',
   },
+  leaderDomains: {
+    kind: 'text',
+    default: null,
+    pattern: /^[^\s,]{1,255}(,[^\s,]{1,255}){0,6}$/,
+    nullMeans: 'any',
+    doc: 'The failure domains in which the leaders should be, best first, with commas in between.',
+  },
   // Fixed at creation: a change is not in the partition's log, so replicas would apply it at different slots and disagree on duplicates.
   dedupWindowMs: {
     kind: 'number',
@@ -177,6 +184,10 @@ export function isCompacted({ cleanup }: Pick<TopicConfig, 'cleanup'>): boolean 
 
 export function hasKeyIndex(config: Pick<TopicConfig, 'cleanup' | 'keyIndex' | 'keyPlacement'>): boolean {
   return config.keyIndex || (isCompacted(config) && config.keyPlacement !== 'free')
+}
+
+export function leaderDomainsOf({ leaderDomains }: Pick<TopicConfig, 'leaderDomains'>): readonly string[] {
+  return leaderDomains?.split(',') ?? []
 }
 
 /** The settings that retention and compaction obey. Both are off during a restore, and afterwards apply to the whole log. */

@@ -23,6 +23,8 @@ const STEP_TURNS = 4
 export interface ClusterOptions {
   readonly size?: number
   readonly config?: Partial<BrokerConfig>
+  /** The failure domain of each broker, in the order of their ids. */
+  readonly domains?: readonly string[]
   readonly tuning?: Partial<StoreTuning>
 }
 
@@ -85,7 +87,11 @@ export class TestCluster {
   /** Starts a broker on its disk; it joins in the background. */
   async open(id: number): Promise<TestBroker> {
     const broker = await TestBroker.open({
-      config: { ...testConfig(id, this.ids), ...this.#options.config },
+      config: {
+        ...testConfig(id, this.ids),
+        failureDomain: this.#options.domains?.[id - 1] ?? '',
+        ...this.#options.config,
+      },
       disk: this.disk(id),
       clock: this.clock,
       network: this.network,

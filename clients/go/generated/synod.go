@@ -4811,6 +4811,9 @@ type TopicConfig struct {
 	// KeyPlacement With `free`, a compacted topic accepts any key in any partition, and so has no key index.
 	KeyPlacement TopicConfigKeyPlacement `json:"keyPlacement"`
 
+	// LeaderDomains The failure domains in which the leaders should be, best first, with commas in between. null: any.
+	LeaderDomains *string `json:"leaderDomains"`
+
 	// MaxLagMs MaxLag: the longest delay at which a replica still counts as in sync.
 	MaxLagMs int64 `json:"maxLagMs"`
 
@@ -4897,6 +4900,9 @@ type TopicConfigChange struct {
 
 	// KeyPlacement With `free`, a compacted topic accepts any key in any partition, and so has no key index.
 	KeyPlacement *TopicConfigChangeKeyPlacement `json:"keyPlacement,omitempty"`
+
+	// LeaderDomains The failure domains in which the leaders should be, best first, with commas in between. null: any.
+	LeaderDomains *string `json:"leaderDomains,omitempty"`
 
 	// MaxLagMs MaxLag: the longest delay at which a replica still counts as in sync.
 	MaxLagMs *int64 `json:"maxLagMs,omitempty"`

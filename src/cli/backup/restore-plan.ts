@@ -4,7 +4,7 @@ import type { Schemas } from 'synod-client/api'
 import { plural } from '../../base/display/words.ts'
 import { majority } from '../../base/majority.ts'
 import { durationText } from '../../base/time/duration.ts'
-import { isCompacted } from '../../base/topic-settings.ts'
+import { isCompacted, leaderDomainsOf } from '../../base/topic-settings.ts'
 import { isInternalTopic, REPLICATION_FACTOR_DEFAULT } from '../../base/topic.ts'
 import { checkedSegment, listTopics } from '../client/calls.ts'
 import { dataOf } from '../client/cluster-client.ts'
@@ -87,6 +87,8 @@ export async function planRestore(job: BackupJob, backup: Manifest, spec: Restor
     throw new CommandError(EXIT.usage, `The cluster has only ${plural(brokerCount, 'broker')}.`, {
       hint: 'Lower --replication-factor, or leave it out.',
     })
+  const { items: brokers } = await dataOf(job.cluster.api.GET('/v1/brokers'))
+  const isDomain = (name: string): boolean => brokers.some(({ failureDomain }) => failureDomain === name)
   const isStored = await storedBlocks(job.store)
   const errors = await mapConcurrently(saved, BLOCKS_AT_ONCE, async (topic) =>
     planned.has(topic.name) ? errorOf(job, topic, isStored) : takenError(existing.get(nameOf(topic.name))!),
@@ -107,6 +109,7 @@ export async function planRestore(job: BackupJob, backup: Manifest, spec: Restor
           ? Math.min(minInSync, replicationFactor)
           : null,
       retentionMs: spec.retention === 'off' ? null : retentionMs,
+      leaderDomains: leaderDomainsOf(topic.config).filter(isDomain).join() || null,
     }
     const [state, error] = [states[index]!, errors[index]]
     const isDue = state !== 'finished' && error === undefined
@@ -270,6 +273,10 @@ function warnOfDifferences(
   warn(
     ({ saved, config }) => config.minInSync !== saved.config.minInSync,
     (names) => `minInSync of ${names} is adjusted to the new number of replicas.`,
+  )
+  warn(
+    ({ saved, config }) => config.leaderDomains !== saved.config.leaderDomains,
+    (names) => `leaderDomains of ${names} loses the failure domains that this cluster does not have.`,
   )
   warn(
     ({ saved }) => saved.config.origin !== null,

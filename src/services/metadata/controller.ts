@@ -98,7 +98,12 @@ export class Controller {
   }
 
   /** Prefers live brokers with free disk space. If they are too few, or on too few machines, uses all live brokers, then all brokers. */
-  #place(partitionCount: number, asked: number | null, already = 0): readonly (readonly BrokerId[])[] {
+  #place(
+    partitionCount: number,
+    asked: number | null,
+    leaderDomains: string | null,
+    already = 0,
+  ): readonly (readonly BrokerId[])[] {
     const { group, peers, clock } = this.#options
     const { isVotingAsRegistered, isFull, isStoreLost } = peers
     const total = already + partitionCount
@@ -124,6 +129,7 @@ export class Controller {
       partitionCount,
       replicationFactor,
       brokers,
+      leaderDomains,
       seed: Math.floor(clock.random() * 2 ** 32),
     })
     // Fail if a new partition would have no majority. Its first voters are its brokers' registered stores, even if some of those stores are

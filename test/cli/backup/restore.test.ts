@@ -234,9 +234,17 @@ test('replicas fit a cluster of another size @long', async (t) => {
   const { source: three, fresh: one, folder, backUp, restore } = await startBackupScene(t, { sourceSize: 3 })
   const replicasOf = async (name: string) =>
     (await getTopic(three.cluster, name)).partitions[0]!.replicas.length
-  await three.topic('strict', 1, '--replication-factor 2 --config minInSync=2')
+  await three.topic(
+    'strict',
+    1,
+    '--replication-factor 2 --config minInSync=2 --config leaderDomains=broker-2,broker-1',
+  )
   await backUp()
-  assert.match(await restore(), /too few brokers .* of strict.*minInSync of strict is adjusted/s)
+  assert.match(
+    await restore(),
+    /too few brokers .* of strict.*minInSync of strict is adjusted.*leaderDomains of strict loses/s,
+  )
+  assert.equal((await getTopic(one.cluster, 'strict')).config.leaderDomains, 'broker-1')
   await restore('--rename strict=same', three)
   await restore('--rename strict=chosen --replication-factor 1', three)
   await one.direct(`backup create ${folder}-export --topics strict`)

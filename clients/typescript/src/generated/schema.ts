@@ -3483,6 +3483,8 @@ export interface components {
              * @description How many replicas must be in sync to accept a record. null: a majority of the replicas.
              */
             minInSync: number | null;
+            /** @description The failure domains in which the leaders should be, best first, with commas in between. null: any. */
+            leaderDomains: string | null;
             /**
              * Format: int64
              * @description How long an idempotency key is remembered. Cannot be changed once the topic exists.
@@ -3722,6 +3724,8 @@ export interface components {
              * @description How many replicas must be in sync to accept a record. null: a majority of the replicas.
              */
             minInSync?: number | null;
+            /** @description The failure domains in which the leaders should be, best first, with commas in between. null: any. */
+            leaderDomains?: string | null;
             /**
              * Format: int64
              * @description How long an idempotency key is remembered. Cannot be changed once the topic exists.

@@ -11,6 +11,7 @@ import {
 import type { Metadata } from '../machine/metadata.ts'
 import type { BrokerConditions } from './operation-blockers.ts'
 import { hasMajority } from './operation-steps.ts'
+import { LeaderRanks } from '../placement/leader-domains.ts'
 import { machineOfLoad, type BrokerLoad } from '../placement/placement.ts'
 
 /** The input of the pure planning functions. */
@@ -84,7 +85,7 @@ function targetWithout(
   const stay = replicas.filter((broker) => broker !== subject.broker)
   if (snapshot.loads.every(({ id }) => replicas.includes(id)))
     return mayShrink(subject, topic) && stay.length > 0 ? stay : undefined
-  const best = bestSpare(replicas, stay, snapshot, added)
+  const best = bestSpare(topic, replicas, stay, snapshot, added)
   return best === undefined
     ? undefined
     : replicas.map((broker) => (broker === subject.broker ? best : broker))
@@ -97,6 +98,7 @@ function mayShrink(subject: BrokerOperation, topic: Topic): boolean {
 }
 
 function bestSpare(
+  { config }: Topic,
   replicas: readonly BrokerId[],
   staying: readonly BrokerId[],
   snapshot: PlanningSnapshot,
@@ -104,6 +106,7 @@ function bestSpare(
 ): BrokerId | undefined {
   const domains = new Set(staying.map((broker) => snapshot.failureDomainOf(broker)))
   const machines = new Set(snapshot.loads.filter(({ id }) => staying.includes(id)).map(machineOfLoad))
+  const ranks = new LeaderRanks(config, (broker) => snapshot.failureDomainOf(broker))
   const weight = (load: BrokerLoad) => load.replicaCount + (added.get(load.id) ?? 0)
   const [best] = snapshot.loads
     .filter(({ id }) => !replicas.includes(id) && snapshot.canTake(id))
@@ -111,6 +114,7 @@ function bestSpare(
       (a, b) =>
         Number(domains.has(a.failureDomain)) - Number(domains.has(b.failureDomain)) ||
         Number(machines.has(machineOfLoad(a))) - Number(machines.has(machineOfLoad(b))) ||
+        ranks.of(a.id) - ranks.of(b.id) ||
         weight(a) - weight(b) ||
         a.id - b.id,
     )
@@ -124,7 +128,8 @@ function bestSpare(
 export function planGrowth(snapshot: PlanningSnapshot, countMax: number): PlannedChange[] {
   const planned: PlannedChange[] = []
   const added = new Map<BrokerId, number>()
-  for (const { name, partitions } of snapshot.topics()) {
+  for (const topic of snapshot.topics()) {
+    const { name, partitions } = topic
     const least = isInternalTopic(name) ? REPLICATION_FACTOR_DEFAULT : 1
     for (const placement of partitions) {
       if (planned.length >= countMax) return planned
@@ -133,7 +138,7 @@ export function planGrowth(snapshot: PlanningSnapshot, countMax: number): Planne
       if (replicas.length >= wanted || change !== undefined || !snapshot.hasMajority(placement)) continue
       const grown = [...replicas]
       while (grown.length < wanted) {
-        const spare = bestSpare(grown, grown, snapshot, added)
+        const spare = bestSpare(topic, grown, grown, snapshot, added)
         if (spare === undefined) break
         grown.push(spare)
         added.set(spare, (added.get(spare) ?? 0) + 1)

@@ -1,5 +1,6 @@
 import type { BrokerId } from '../../../base/ids.ts'
 import type { PartitionPlacement } from '../../../base/topic.ts'
+import { LeaderRanks } from '../placement/leader-domains.ts'
 import { machineOfLoad } from '../placement/placement.ts'
 import { balanceLeaders } from '../placement/preferred-leaders.ts'
 import type { PlanningSnapshot, PlannedChange } from './operation-plan.ts'
@@ -7,18 +8,21 @@ import type { PlanningSnapshot, PlannedChange } from './operation-plan.ts'
 /** A partition, and its replicas after the moves that run or are planned so far. */
 interface Draft {
   readonly placement: PartitionPlacement
+  readonly ranks: LeaderRanks
   replicas: readonly BrokerId[]
 }
 
 /**
  * Plans up to `countMax` changes towards an even placement (../placement/DESIGN.md#rebalancing). Each one spreads a
- * partition over more failure domains or machines, or narrows a gap between two brokers, so planning again and again comes to an end.
+ * partition over more failure domains or machines, gives it a better one for its leader, or narrows a gap between two brokers, so planning again and again comes to an end.
  */
 export function planRebalance(snapshot: PlanningSnapshot, countMax: number): PlannedChange[] {
   const drafts: Draft[] = []
-  for (const { partitions } of snapshot.topics())
+  for (const { partitions, config } of snapshot.topics()) {
+    const ranks = new LeaderRanks(config, (broker) => snapshot.failureDomainOf(broker))
     for (const placement of partitions)
-      drafts.push({ placement, replicas: placement.change?.target ?? placement.replicas })
+      drafts.push({ placement, ranks, replicas: placement.change?.target ?? placement.replicas })
+  }
   // Shuffle the partitions. In name order, the first topics would move entirely and the others not at all.
   drafts.sort((a, b) => scatter(a.placement.group) - scatter(b.placement.group))
   const settled = drafts.filter(({ placement }) => placement.change === undefined)
@@ -77,8 +81,10 @@ class ReplicaSpread {
   }
 
   #moveOne(draft: Draft, helps: (fromCount: number, toCount: number) => boolean): boolean {
-    const { replicas } = draft
+    const { replicas, ranks } = draft
     const spread = this.#spread(replicas)
+    const rank = ranks.bestRank(replicas)
+    const isIdeal = spread === 2 * replicas.length && rank === 0
     let best: { from: BrokerId; to: BrokerId; next: BrokerId[]; gain: number; gap: number } | undefined
     for (const from of replicas) {
       const fromCount = this.#counts.get(from)
@@ -86,12 +92,13 @@ class ReplicaSpread {
       for (const to of this.#takers) {
         const toCount = this.#counts.get(to)!
         const isHelpful = helps(fromCount, toCount)
-        if (replicas.includes(to) || (!isHelpful && spread === 2 * replicas.length)) continue
+        if (replicas.includes(to) || (!isHelpful && isIdeal)) continue
         // The new replica takes the old one's place, so a new broker gets its share of the preferred leaders too.
         const next = replicas.map((broker) => (broker === from ? to : broker))
-        const gain = this.#spread(next) - spread
+        const [spreadGain, rankGain] = [this.#spread(next) - spread, rank - ranks.bestRank(next)]
+        const gain = spreadGain + rankGain
         const gap = fromCount - toCount
-        if (gain < 0 || (gain === 0 && !isHelpful)) continue
+        if (spreadGain < 0 || rankGain < 0 || (gain === 0 && !isHelpful)) continue
         if (best === undefined || (gain - best.gain || gap - best.gap) > 0)
           best = { from, to, next, gain, gap }
       }
@@ -117,12 +124,12 @@ class ReplicaSpread {
 
 /** Evens out the preferred leaders by reordering replicas, which copies no data. Returns the partitions that it has changed. */
 function evenLeaders(drafts: readonly Draft[]): Draft[] {
-  const sets = drafts.map(({ replicas }) => replicas)
+  const sets = drafts.map(({ replicas, ranks }) => ranks.best(replicas))
   const leaders = balanceLeaders(sets, new Map(), { startsWithFirst: true })
   return drafts.filter((draft, index) => {
     const leader = leaders[index]!
     if (leader === draft.replicas[0]) return false
-    draft.replicas = [leader, ...draft.replicas.filter((broker) => broker !== leader)]
+    draft.replicas = [leader, ...draft.ranks.ordered(draft.replicas).filter((broker) => broker !== leader)]
     return true
   })
 }

@@ -11,6 +11,8 @@ const TOLERATED_PERCENT = 110
 export interface NonPreferredLeader {
   readonly group: GroupId
   readonly to: BrokerId
+  /** The topic's `leaderDomains` rank `to` above the present leader. */
+  readonly isMisplaced?: true
 }
 
 export interface LeadershipReport {
@@ -29,9 +31,9 @@ export interface Move extends NonPreferredLeader {
 }
 
 /**
- * Chooses up to `MOVES_MAX` leader transfers. A broker's share is the number of partitions that prefer it. Brokers that
- * exceed their share by more than a tenth give up leaderships in round-robin order, the largest excess first. Unfit or
- * recently started brokers receive none.
+ * Chooses up to `MOVES_MAX` leader transfers. Misplaced leaders move first, whatever the loads. A broker's share is the number of
+ * partitions that prefer it. Brokers that exceed their share by more than a tenth give up leaderships in round-robin order, the largest
+ * excess first. Unfit or recently started brokers receive none.
  */
 export function decideMoves(
   reports: ReadonlyMap<BrokerId, LeadershipReport>,
@@ -41,11 +43,16 @@ export function decideMoves(
     .map(([broker, report]) => ({
       broker,
       excess: report.ledCount - (shares.get(broker) ?? 0),
-      transferable: report.transferable.filter(({ to }) => canTake(reports.get(to))),
+      transferable: report.transferable.filter(
+        ({ to, isMisplaced }) => !isMisplaced && canTake(reports.get(to)),
+      ),
     }))
     .filter(({ broker, excess }) => exceedsTolerance(excess, shares.get(broker) ?? 0))
     .sort((a, b) => b.excess - a.excess || a.broker - b.broker)
-  const moves: Move[] = []
+  const moves: Move[] = [...reports]
+    .flatMap(([from, { transferable }]) => transferable.map((candidate) => ({ ...candidate, from })))
+    .filter(({ to, isMisplaced }) => isMisplaced && canTake(reports.get(to)))
+    .slice(0, MOVES_MAX)
   for (let turn = 0; moves.length < MOVES_MAX; turn++) {
     const before = moves.length
     for (const { broker, excess, transferable } of givers) {

@@ -2,6 +2,7 @@ import type { AnyReplica } from '../../../replication/hosting/group-kind.ts'
 import type { Call } from '../../../replication/routing/call.ts'
 import type { BrokerId } from '../../../base/ids.ts'
 import type { Node } from '../../../replication/node.ts'
+import { LeaderRanks } from './leader-domains.ts'
 import type { LeadershipReport, NonPreferredLeader } from './leader-moves.ts'
 
 /** Limits the size of a report. The controller moves at most ten leaders per second anyway. */
@@ -34,30 +35,43 @@ export class LeadershipReports {
 
   #report(): LeadershipReport {
     const { registry, heartbeats, clock } = this.#node
-    const transferable: NonPreferredLeader[] = []
+    const misplaced: NonPreferredLeader[] = []
+    const others: NonPreferredLeader[] = []
     let ledCount = 0
     for (const { replica } of registry.partitions()) {
       if (!replica.isLeader) continue
       ledCount++
-      if (transferable.length >= TRANSFERABLE_MAX) continue
-      const to = this.#waitingLeader(replica)
-      if (to !== undefined) transferable.push({ group: replica.group, to })
+      const waiting = this.#waitingLeader(replica)
+      const sample = waiting?.isMisplaced ? misplaced : others
+      if (waiting !== undefined && sample.length < TRANSFERABLE_MAX) sample.push(waiting)
     }
     return {
       upMs: clock.nowMs() - Math.max(this.#startedMs, heartbeats.diskTroubleAtMs),
       isUnfit: heartbeats.view?.selfDraining === true || heartbeats.view?.selfFull === true,
       ledCount,
-      transferable,
+      transferable: [...misplaced, ...others],
     }
   }
 
-  /** The preferred leader, if that is another broker and it could take over now. */
-  #waitingLeader(replica: AnyReplica): BrokerId | undefined {
+  /**
+   * The broker that should lead instead of this one, and could take over now: the best replica in a better failure domain, or else the
+   * preferred leader, unless that is in a worse one.
+   */
+  #waitingLeader(replica: AnyReplica): NonPreferredLeader | undefined {
     const { router, metadata, heartbeats, clock } = this.#node
-    const preferred = metadata.partition(replica.group)?.placement.replicas[0]
-    if (preferred === undefined || preferred === router.calls.self) return undefined
-    if (!heartbeats.mayLead(preferred)) return undefined
-    const progress = replica.paxos.progress(clock.moment())
-    return progress.some(({ broker, inSync }) => broker === preferred && inSync) ? preferred : undefined
+    const { group } = replica
+    const placed = metadata.partition(group)
+    if (placed === undefined) return undefined
+    const { self } = router.calls
+    const { replicas } = placed.placement
+    const ranks = new LeaderRanks(placed.topic.config, (broker) => metadata.broker(broker)?.failureDomain)
+    const canLead = (id: BrokerId): boolean =>
+      heartbeats.mayLead(id) &&
+      replica.paxos.progress(clock.moment()).some(({ broker, inSync }) => broker === id && inSync)
+    const ownRank = ranks.of(self)
+    const better = ranks.ordered(replicas).find((id) => ranks.of(id) < ownRank && canLead(id))
+    if (better !== undefined) return { group, to: better, isMisplaced: true }
+    const to = replicas[0]!
+    return to !== self && ranks.of(to) === ownRank && canLead(to) ? { group, to } : undefined
   }
 }

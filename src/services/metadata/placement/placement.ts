@@ -1,6 +1,7 @@
 import type { BrokerId } from '../../../base/ids.ts'
 import { invariant } from '../../../base/invariant.ts'
 import { SynodError } from '../../../base/errors.ts'
+import { LeaderRanks } from './leader-domains.ts'
 import { balanceLeaders } from './preferred-leaders.ts'
 
 /** A broker that may receive replicas, with its current load. */
@@ -18,6 +19,8 @@ export interface PlacementRequest {
   readonly partitionCount: number
   readonly replicationFactor: number
   readonly brokers: readonly BrokerLoad[]
+  /** The topic's setting. */
+  readonly leaderDomains?: string | null
   /** Any u32. Breaks ties, so that the same brokers do not share all their partitions. */
   readonly seed: number
 }
@@ -45,6 +48,8 @@ class Domain {
   /** How many replicas of the partition being placed this failure domain has received so far. */
   chosenCount = 0
   draw = 0
+  /** Its rank by the topic's `leaderDomains`. */
+  rank = 0
 
   get averageLoad(): number {
     return this.replicaCount / this.candidates.length
@@ -65,7 +70,7 @@ class Domain {
  * rules. Error: 'not-enough-brokers'.
  */
 export function place(request: PlacementRequest): BrokerId[][] {
-  const { partitionCount, replicationFactor, brokers } = request
+  const { partitionCount, replicationFactor, brokers, leaderDomains = null } = request
   invariant(partitionCount >= 1 && replicationFactor >= 1, 'A placement has partitions and replicas.')
   if (brokers.length < replicationFactor) {
     throw new SynodError(
@@ -78,20 +83,28 @@ export function place(request: PlacementRequest): BrokerId[][] {
     )
   }
   const random = generator(request.seed)
-  const domains = domainsOf(brokers)
+  const ranks = new LeaderRanks(
+    { leaderDomains },
+    (broker) => brokers.find(({ id }) => id === broker)?.failureDomain,
+  )
+  const domains = domainsOf(brokers, ranks)
   const sets: BrokerId[][] = []
   for (let index = 0; index < partitionCount; index++)
     sets.push(chooseReplicas(domains, replicationFactor, random))
-  const leaders = balanceLeaders(sets, new Map(brokers.map((broker) => [broker.id, broker.leaderCount])))
+  const leaders = balanceLeaders(
+    sets.map((set) => ranks.best(set)),
+    new Map(brokers.map((broker) => [broker.id, broker.leaderCount])),
+  )
   return orderReplicas(sets, leaders)
 }
 
-function domainsOf(brokers: readonly BrokerLoad[]): Domain[] {
+function domainsOf(brokers: readonly BrokerLoad[], ranks: LeaderRanks): Domain[] {
   const domains = new Map<string, Domain>()
   for (const broker of [...brokers].sort((a, b) => a.id - b.id)) {
     const domain = domains.get(broker.failureDomain) ?? new Domain()
     domains.set(broker.failureDomain, domain)
     const machine = machineOfLoad(broker)
+    domain.rank = ranks.of(broker.id)
     domain.machines.add(machine)
     domain.candidates.push({ id: broker.id, machine, replicaCount: broker.replicaCount, draw: 0 })
     domain.replicaCount += broker.replicaCount
@@ -118,6 +131,8 @@ function chooseReplicas(
       (a, b) =>
         a.crowding - b.crowding ||
         a.chosenCount - b.chosenCount ||
+        // Only the first replica in each failure domain goes by rank, so that further ones still go by load.
+        (a.chosenCount === 0 ? a.rank - b.rank : 0) ||
         a.averageLoad - b.averageLoad ||
         a.draw - b.draw,
     )

@@ -20,13 +20,14 @@ interface Scene {
   /** Brokers that may get replicas, by their failure domains. */
   readonly brokers: Readonly<Record<number, string>>
   readonly dead?: readonly number[]
+  readonly leaderDomains?: string | null
 }
 
-function snapshotOf({ partitions, brokers, dead = [] }: Scene): PlanningSnapshot {
+function snapshotOf({ partitions, brokers, dead = [], leaderDomains = null }: Scene): PlanningSnapshot {
   const topic: Topic = {
     id: topicId('t1'),
     name: 'a',
-    config: DEFAULT_TOPIC_CONFIG,
+    config: { ...DEFAULT_TOPIC_CONFIG, leaderDomains },
     partitions: partitions.map((replicas, index) => placedOn(index, index + 1, ...replicas)),
     createdAtMs: 0,
     revision: 1,
@@ -186,4 +187,25 @@ test('a rebalance in steps ends, never uses fewer failure domains, and evens out
       if (letters === 'abcdef') assert.ok(Math.max(...counts) - Math.min(...counts) <= 1, counts.join())
     }),
   )
+})
+
+test('rebalancing ends with each preferred leader in the first leader domain, and a drain keeps a replica there', () => {
+  const brokers = { 1: 'a', 2: 'a', 3: 'b', 4: 'c', 5: 'd', 6: 'e' }
+  const set = fc.uniqueArray(fc.integer({ min: 1, max: 6 }), { minLength: 3, maxLength: 3 })
+  fc.assert(
+    fc.property(fc.array(set, { minLength: 1, maxLength: 12 }), (before) => {
+      const partitions: (readonly number[])[] = [...before]
+      for (let round = 0; ; round++) {
+        assert.ok(round < 100, 'The rebalance does not end.')
+        const planned = planRebalance(snapshotOf({ partitions, brokers, leaderDomains: 'a,e' }), 8)
+        if (planned.length === 0) break
+        for (const { group, target } of planned) partitions[group - 1] = target
+      }
+      assert.ok(partitions.every(([leader]) => leader! <= 2))
+    }),
+    { numRuns: 30 },
+  )
+  const { 1: _, ...staying } = brokers
+  const scene = { brokers: staying, partitions: [[1, 3, 4], [2], [2]], leaderDomains: 'a' }
+  assert.deepEqual(targets(scene), [ids(2, 3, 4)])
 })

@@ -36,6 +36,19 @@ function decide(said: Readonly<Record<number, Said>>) {
   return decideMoves(reports, shares).map(({ from, to }) => [from, to])
 }
 
+test('a misplaced leader moves even if the loads are even, but only to a settled broker', () => {
+  const transferable = [{ group: groupId(7), to: brokerId(2), isMisplaced: true }] as const
+  const movesAt = (upMs: number) => {
+    const report = { upMs, isUnfit: false, ledCount: 100, transferable: [] }
+    const reports = new Map<BrokerId, LeadershipReport>([
+      [brokerId(1), { ...report, transferable }],
+      [brokerId(2), report],
+    ])
+    return decideMoves(reports, new Map([...reports.keys()].map((id) => [id, 100]))).length
+  }
+  assert.deepEqual([movesAt(0), movesAt(SETTLED_AFTER_MS)], [0, 1])
+})
+
 test('a broker that leads more than 110 % of its share gives back what is beyond it', () => {
   assert.deepEqual(decide({ 1: { led: 5, share: 4, transferable: [2, 2] }, 2: { led: 3, share: 4 } }), [
     [1, 2],

@@ -69,7 +69,12 @@ export interface ControllerView {
   readonly voters: readonly BrokerId[]
   wallMs(): number
   /** Chooses brokers for `count` partitions of a topic that has `already` partitions. A factor of null means the default. */
-  place(count: number, replicationFactor: number | null, already?: number): readonly (readonly BrokerId[])[]
+  place(
+    count: number,
+    replicationFactor: number | null,
+    leaderDomains: string | null,
+    already?: number,
+  ): readonly (readonly BrokerId[])[]
   /** Throws if the operation could not finish with the brokers that are alive. */
   admit(spec: OperationSpec): void
 }

@@ -1,7 +1,12 @@
 import type { Author } from '../../../access/principal.ts'
 import { GROUP_ID_MAX, type BrokerId } from '../../../../base/ids.ts'
 import type { ChangeOf, ConfigProblem, Difference } from '../../../../base/settings.ts'
-import { hasKeyIndex, topicSettings, type TopicConfig } from '../../../../base/topic-settings.ts'
+import {
+  hasKeyIndex,
+  leaderDomainsOf,
+  topicSettings,
+  type TopicConfig,
+} from '../../../../base/topic-settings.ts'
 import { PARTITIONS_PER_TOPIC_MAX, replicationFactorOf, type Topic } from '../../../../base/topic.ts'
 import type { CommandProblem } from '../outcomes.ts'
 import type { MemberTable } from '../tables/member-table.ts'
@@ -49,8 +54,21 @@ export function creationProblem(
   const replicationFactor = partitions[0]!.length
   return (
     newPartitionsProblem({ before: 0, added: partitions, replicationFactor, by }, tables) ??
-    invalidConfig(configProblem(config, replicationFactor))
+    invalidConfig(configProblem(config, replicationFactor) ?? domainProblem(config, tables.members))
   )
+}
+
+/** Refuses a failure domain without a broker, which is most likely misspelled. */
+function domainProblem(config: TopicConfig, members: MemberTable): ConfigProblem | undefined {
+  if (config.leaderDomains === null) return undefined
+  const known = new Set(members.allPresent().map(({ failureDomain }) => failureDomain))
+  const unknown = leaderDomainsOf(config).find((domain) => !known.has(domain))
+  if (unknown === undefined) return undefined
+  return {
+    field: 'leaderDomains',
+    detail: `leaderDomains has '${unknown}', but no broker has that failureDomain.`,
+    hint: `Choose from ${[...known].sort().join(', ')}.`,
+  }
 }
 
 interface Alteration {
@@ -71,7 +89,11 @@ export function alterationProblem(
   const config = topicSettings.merge(topic.config, change.config ?? {})
   const problem =
     revisionProblem(topic, change.ifRevision) ??
-    invalidConfig(changeProblem(topic.config, config, replicationFactor))
+    invalidConfig(changeProblem(topic.config, config, replicationFactor)) ??
+    // Check only a new value, so that a failure domain whose brokers were removed does not block other changes.
+    (config.leaderDomains === topic.config.leaderDomains
+      ? undefined
+      : invalidConfig(domainProblem(config, tables.members)))
   if (problem !== undefined || addPartitions === undefined) return problem
   if (hasKeyIndex(config))
     return {

@@ -13,6 +13,7 @@ import {
   type PartitionPlacement,
   type Topic,
 } from '../../../../base/topic.ts'
+import { LeaderRanks } from '../../placement/leader-domains.ts'
 import { webhookKey } from '../../port/webhook.ts'
 import { doneWith, rejectWith, type MetadataApplied, type MetadataEvent } from '../outcomes.ts'
 import type { Tables } from '../tables/tables.ts'
@@ -79,12 +80,12 @@ const createTopic = defineCommand({
     const { name } = request
     if (!isTopicName(name)) throw invalidParameter(`'${name}' is not a topic name.`, TOPIC_NAME_HINT)
     const existing = controller.metadata.topic(name)
+    const config = topicSettings.merge(DEFAULT_TOPIC_CONFIG, request.config)
     // An existing topic keeps its placement.
     const partitions =
       existing?.partitions.map(({ replicas }) => replicas) ??
       chosenReplicas(request, request.partitions ?? 1, controller) ??
-      controller.place(request.partitions ?? 1, request.replicationFactor)
-    const config = topicSettings.merge(DEFAULT_TOPIC_CONFIG, request.config)
+      controller.place(request.partitions ?? 1, request.replicationFactor, config.leaderDomains)
     const factor =
       existing === undefined ? partitions[0]!.length : replicationFactorOf(existing.partitions[0]!)
     const problem = configProblem(config, factor)
@@ -119,7 +120,7 @@ const createTopic = defineCommand({
     if (existing !== undefined) return compare(existing.topic, command.asked)
     const problem = creationProblem(command, tables)
     if (problem !== undefined) return rejectWith(problem)
-    const partitions = newPartitions(0, command.partitions, tables)
+    const partitions = inLeaderOrder(newPartitions(0, command.partitions, tables), config, tables)
     const topic: Topic = { id, name, config, partitions, createdAtMs, revision: 1 }
     const entry = { topic, createdBy: command.requestId, alteredBy: undefined }
     tables.topics.put(withCreator(entry, by, partitions.length))
@@ -142,7 +143,8 @@ const alterTopic = defineCommand({
     addPartitions: z.strictObject({ after: whole, replicas: replicasByPartition }).optional(),
   },
   prepare(request: TopicRequest & { readonly ifRevision: number | null }, controller) {
-    const { name, partitions } = existingTopic(request.name, controller)
+    const { name, partitions, config } = existingTopic(request.name, controller)
+    const { leaderDomains } = topicSettings.merge(config, request.config)
     const before = partitions.length
     const asked = request.partitions ?? before
     if (asked < before) {
@@ -159,7 +161,10 @@ const alterTopic = defineCommand({
       config: request.config,
       addPartitions:
         asked > before
-          ? { after: before, replicas: chosen ?? controller.place(asked - before, factor, before) }
+          ? {
+              after: before,
+              replicas: chosen ?? controller.place(asked - before, factor, leaderDomains, before),
+            }
           : undefined,
     }
   },
@@ -186,8 +191,10 @@ const alterTopic = defineCommand({
     const config = topicSettings.merge(topic.config, command.config ?? {})
     const isConfigSame = sameConfig(topic.config, config)
     if (isConfigSame && addPartitions === undefined) return doneWith(result)
-    const added = newPartitions(before, addPartitions?.replicas ?? [], tables)
-    const partitions = [...topic.partitions, ...added]
+    const added = inLeaderOrder(newPartitions(before, addPartitions?.replicas ?? [], tables), config, tables)
+    const hasNewDomains = config.leaderDomains !== topic.config.leaderDomains
+    const kept = hasNewDomains ? inLeaderOrder(topic.partitions, config, tables) : topic.partitions
+    const partitions = [...kept, ...added]
     const altered: Topic = { ...topic, config, partitions, revision: topic.revision + 1 }
     rememberAlteration(entry, tables)
     tables.topics.put(
@@ -314,6 +321,16 @@ function newPartitions(first: number, replicas: Replicas, tables: Tables): Parti
     learners: [],
     change: undefined,
   }))
+}
+
+/** Orders each partition's replicas by the topic's `leaderDomains`, so that its preferred leader is in the best of them. */
+function inLeaderOrder(
+  partitions: readonly PartitionPlacement[],
+  config: TopicConfig,
+  { members }: Tables,
+): PartitionPlacement[] {
+  const ranks = new LeaderRanks(config, (broker) => members.get(broker)?.failureDomain)
+  return partitions.map((placement) => ({ ...placement, replicas: ranks.ordered(placement.replicas) }))
 }
 
 /**
