@@ -47,6 +47,8 @@ export interface ChaosClusterOptions {
   /** The brokers bypass the proxies, which saves CPU time. Network faults then have no effect. */
   readonly isDirect?: boolean
   readonly hasKafkaPort?: boolean
+  /** The failure domain of each broker, in the order of their ids. */
+  readonly domains?: readonly string[]
   /** Extra flags and their values, for all brokers. */
   readonly flags?: Readonly<Record<string, string>>
 }
@@ -91,6 +93,7 @@ export class ChaosCluster {
       diskShim,
       isDirect = false,
       hasKafkaPort = false,
+      domains,
       flags = {},
     }: ChaosClusterOptions,
     ports: readonly number[],
@@ -115,6 +118,7 @@ export class ChaosCluster {
         '--seeds': seeds,
         '--webhooks-allow': 'loopback',
         ...(hasKafkaPort && { '--kafka-port': String(port(id, 3)) }),
+        ...(domains && { '--failure-domain': domains[id - 1]! }),
         ...flags,
       }
       return {

@@ -3,6 +3,8 @@
 set -eu
 name=$1 folder=$2
 PATH=$folder/bin:$PATH:/usr/sbin
+# Debian keeps PostgreSQL's programs in a folder for each version.
+locate() { command -v "$name" || ls /usr/lib/postgresql/*/bin/"$name" 2>/dev/null | tail -n 1 | grep .; }
 conda='' debian=$name
 # Debian lacks these, or its version is too old.
 case $name in
@@ -17,6 +19,7 @@ case $name in
   dpkg-deb) debian=dpkg ;;
   promtool) debian=prometheus ;;
   syslog-ng) debian='syslog-ng-core syslog-ng-mod-http syslog-ng-mod-rdkafka' ;;
+  initdb) debian=postgresql ;;
   ip) debian=iproute2 ;;
   systemd-analyze) debian=systemd ;;
   systemd-nspawn) debian=systemd-container ;;
@@ -30,7 +33,7 @@ if [ -n "$conda" ]; then
   fi
 elif [ "$(id -u)" != 0 ] || ! command -v apt-get >/dev/null; then
   reason="Only root can install it; on Debian: apt-get install $debian."
-elif ! command -v "$name" >/dev/null; then
+elif ! locate >/dev/null; then
   { apt-get update -qq && apt-get install -qq -y --no-install-recommends $debian; } >&2 || true
 fi
-command -v "$name" || { echo "It needs $name on the PATH. $reason"; exit 69; }
+locate || { echo "It needs $name on the PATH. $reason"; exit 69; }

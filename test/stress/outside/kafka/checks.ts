@@ -3,11 +3,14 @@ import { checkClient, CLIENTS } from './clients.ts'
 import { checkKafkaCodec } from './codec.ts'
 import { checkWithKafkaCommands } from './commands.ts'
 import { checkWithConnect } from './connect.ts'
+import { checkWithDebezium } from './debezium.ts'
+import { checkWithFlink } from './flink.ts'
 import { checkWithFranzGo } from './franz-go.ts'
 import { checkWithKarapace } from './karapace.ts'
 import { checkWithKcat } from './kcat.ts'
 import { checkWithLibrdkafka } from './librdkafka.ts'
 import { checkWithMirrorMaker } from './mirror.ts'
+import { checkRack } from './rack.ts'
 import { checkWithStreams } from './streams.ts'
 import { checkWithCopier, checkWithVerifiableConsumers } from './verifiable.ts'
 
@@ -16,6 +19,8 @@ export const KAFKA_CHECKS: Readonly<Record<string, () => Promise<CheckOutcome>>>
   ...Object.fromEntries(
     Object.entries(CLIENTS).map(([name, client]) => [`kafka-client-${name}`, () => checkClient(client)]),
   ),
+  'kafka-rack-java': () => checkRack('java'),
+  'kafka-rack-librdkafka': () => checkRack('librdkafka'),
   'kafka-kcat': checkWithKcat,
   'kafka-tools-commands': checkWithKafkaCommands,
   'kafka-tools-classic': () => checkWithVerifiableConsumers('classic'),
@@ -24,6 +29,8 @@ export const KAFKA_CHECKS: Readonly<Record<string, () => Promise<CheckOutcome>>>
   'kafka-tools-copier': checkWithCopier,
   'kafka-streams': checkWithStreams,
   'kafka-connect': checkWithConnect,
+  'kafka-debezium': checkWithDebezium,
+  'kafka-flink': checkWithFlink,
   'kafka-mirror': checkWithMirrorMaker,
   'kafka-karapace': checkWithKarapace,
   'kafka-franz-go': checkWithFranzGo,

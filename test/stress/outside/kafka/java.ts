@@ -1,5 +1,6 @@
+import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
-import { delimiter, join } from 'node:path'
+import { basename, delimiter, dirname, join } from 'node:path'
 import { installedFolder } from '../prepare.ts'
 import type { Command } from './program.ts'
 
@@ -8,11 +9,31 @@ const SMALL_JVM = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-Xshare:auto'
 
 let installed: string | undefined
 
-/** Runs a class of Apache Kafka or of the folder `java`. The first call installs them. */
+/** A folder that java/install.sh fills. The first call runs that script. */
+export function installedJars(name: 'classes' | 'kafka' | 'connect' | 'plugins' | 'flink'): string {
+  return join((installed ??= installedFolder('kafka/java')), name)
+}
+
+/** Runs a class of Apache Kafka or of the folder `java`. */
 export function java(className: string, args: readonly string[], jvmFlags = SMALL_JVM): Command {
-  installed ??= installedFolder('kafka/java')
   const jars = className.includes('.connect.') ? 'connect' : 'kafka'
-  const classPath = [join(installed, 'classes'), join(installed, jars, '*')].join(delimiter)
+  return jvm([installedJars('classes'), join(installedJars(jars), '*')], className, args, jvmFlags)
+}
+
+/** Compiles a source file against Flink's jars, and runs it. */
+export function flinkJob(source: string, args: readonly string[]): Command {
+  const jars = join(installedJars('flink'), '*')
+  execFileSync('javac', ['-proc:none', '-cp', jars, source])
+  return jvm([dirname(source), jars], basename(source, '.java'), args, SMALL_JVM)
+}
+
+function jvm(
+  paths: readonly string[],
+  className: string,
+  args: readonly string[],
+  jvmFlags: readonly string[],
+): Command {
+  const classPath = paths.join(delimiter)
   const logLevel = `-Dorg.slf4j.simpleLogger.defaultLogLevel=${process.env['KAFKA_LOG_LEVEL'] ?? 'warn'}`
   return {
     name: className.split('.').at(-1)!,

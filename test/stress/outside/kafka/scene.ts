@@ -32,6 +32,7 @@ export class Scene {
   static run(
     play: (scene: Scene) => Promise<string>,
     flags: ChaosClusterOptions['flags'] = {},
+    more: Partial<ChaosClusterOptions> = {},
   ): Promise<CheckOutcome> {
     return withCluster(
       async (cluster, folder) => {
@@ -44,7 +45,7 @@ export class Scene {
           await Promise.all(scene.#programs.map((program) => program.kill()))
         }
       },
-      { isDirect: true, hasKafkaPort: true, flags },
+      { isDirect: true, hasKafkaPort: true, flags, ...more },
     )
   }
 
@@ -105,10 +106,11 @@ export class Scene {
   async write(
     topic: string,
     records: readonly { readonly key: string; readonly text: string }[],
+    url?: string,
   ): Promise<void> {
     const request = json('POST', { records }, { 'idempotency-key': `"write-${this.#writeCount++}"` })
     await within(WAIT_MS, async () => {
-      const { status, body } = await call(this.url, `/v1/topics/${topic}/batches`, request)
+      const { status, body } = await call(url ?? this.url, `/v1/topics/${topic}/batches`, request)
       assert.equal(status, 200, JSON.stringify(body))
     })
   }

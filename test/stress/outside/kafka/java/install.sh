@@ -10,9 +10,9 @@ fi
 sources=$(cat "$here/pom.xml" "$here"/*.java | cksum)
 [ "$sources" = "$(cat "$folder/installed.txt" 2>/dev/null)" ] && exit 0
 rm -rf "$folder"
-for profile in kafka connect; do
-  mvn -q -B -P $profile -f "$here/pom.xml" org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies \
-    -DoutputDirectory="$folder/$profile" >&2
+for jars in kafka connect plugins/debezium flink; do
+  mvn -q -B -P "${jars#*/}" -f "$here/pom.xml" org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies \
+    -DoutputDirectory="$folder/$jars" >&2
 done
 javac -proc:none -cp "$folder/kafka/*" -d "$folder/classes" "$here"/*.java >&2
 echo "$sources" >"$folder/installed.txt"

@@ -2,7 +2,7 @@
 
 import sys
 
-library, role, brokers, topic = sys.argv[1:]
+library, role, brokers, topic, *settings = sys.argv[1:]
 records = (line.rstrip(b"\n").split(b"\t") for line in sys.stdin.buffer)
 
 
@@ -25,7 +25,8 @@ def librdkafka_produce():
 def librdkafka_consume():
     from confluent_kafka import Consumer
 
-    consumer = Consumer({"bootstrap.servers": brokers, "group.id": topic, "auto.offset.reset": "earliest"})
+    more = dict(setting.split("=") for setting in settings)
+    consumer = Consumer({"bootstrap.servers": brokers, "group.id": topic, "auto.offset.reset": "earliest", **more})
     consumer.subscribe([topic])
     while True:
         message = consumer.poll()
