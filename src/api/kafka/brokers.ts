@@ -1,3 +1,5 @@
+import { majority } from '../../base/majority.ts'
+import type { MemberStatus } from '../../base/status.ts'
 import type { KafkaCall } from './handler.ts'
 
 /** How long Metadata still lists a dead broker. This is about as long as Kafka does. */
@@ -20,8 +22,10 @@ export class KafkaNodes {
    * group's coordinator disappears from the list before it has looked up a new one.
    */
   readonly listed: readonly KafkaNode[]
+  /** All brokers that have a Kafka port, also dead ones. */
+  readonly registered: readonly KafkaNode[]
   readonly #byId: ReadonlyMap<number, KafkaNode>
-  readonly #alive: ReadonlySet<number>
+  readonly #states: ReadonlyMap<number, MemberStatus['state']>
 
   constructor({ caller, options }: Pick<KafkaCall, 'caller' | 'options'>) {
     const { cluster } = caller.ports
@@ -31,24 +35,38 @@ export class KafkaNodes {
       return domain === undefined || domain === `broker-${id}` ? null : domain
     }
     this.self = { nodeId: cluster.broker, ...options.address(), rack: rackOf(cluster.broker) }
-    const alive = members.filter(({ state }) => state === 'alive')
-    this.#alive = new Set(alive.map(({ id }) => id))
+    this.#states = new Map(members.map(({ id, state }) => [id, state]))
     const nowMs = performance.now()
-    const others = members.flatMap(({ id, [options.listener]: kafka, membership }) => {
-      // If this broker has never seen the other one alive, count the downtime from this process's start (time 0).
-      const aliveAtMs = membership === 'removed' ? -Infinity : (options.aliveAtMs.get(id) ?? 0)
-      const isRecent = this.#alive.has(id) || nowMs - aliveAtMs < LISTED_AFTER_DEATH_MS
-      return kafka === undefined || id === cluster.broker || options.isOnlyAddress || !isRecent
+    const others = members.flatMap(({ id, [options.listener]: kafka }) =>
+      kafka === undefined || id === cluster.broker || options.isOnlyAddress
         ? []
-        : [{ nodeId: id, ...kafka, rack: rackOf(id) }]
-    })
-    this.listed = [this.self, ...others].sort((a, b) => a.nodeId - b.nodeId)
-    this.all = this.listed.filter((node) => node === this.self || this.#alive.has(node.nodeId))
+        : [{ nodeId: id, ...kafka, rack: rackOf(id) }],
+    )
+    this.registered = [this.self, ...others].sort((a, b) => a.nodeId - b.nodeId)
+    // If this broker has never seen another one alive, count the downtime from this process's start (time 0).
+    const isRecent = (id: number) =>
+      this.isAlive(id) || nowMs - (options.aliveAtMs.get(id) ?? 0) < LISTED_AFTER_DEATH_MS
+    this.listed = this.registered.filter((node) => node === this.self || isRecent(node.nodeId))
+    this.all = this.listed.filter((node) => node === this.self || this.isAlive(node.nodeId))
     this.#byId = new Map(this.all.map((node) => [node.nodeId, node]))
   }
 
   isAlive(broker: number): boolean {
-    return this.#alive.has(broker)
+    return this.#states.get(broker) === 'alive'
+  }
+
+  /** Whether a client should use this broker now. */
+  has(broker: number): boolean {
+    return this.#byId.has(broker)
+  }
+
+  /** Whether enough replicas are up to elect a leader. A fenced broker gets its votes back one by one, so it counts if there is a leader. */
+  hasMajority(replicas: readonly number[], leader: number | undefined): boolean {
+    const isUp = (id: number): boolean => {
+      const state = this.#states.get(id) ?? 'dead'
+      return state === 'fenced' ? leader !== undefined : state !== 'dead'
+    }
+    return replicas.filter(isUp).length >= majority(replicas.length)
   }
 
   /**

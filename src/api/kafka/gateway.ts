@@ -49,7 +49,10 @@ export class KafkaGateway {
   /** Starts listening, and returns the port. Port 0 picks a free one. Rejects with socket errors such as EADDRINUSE. */
   async listen(address: { readonly host: string; readonly port: number }): Promise<number> {
     await this.#listener.listen(address)
-    this.#watchingBrokers = setInterval(() => this.#noteLiveBrokers(), BROKER_CHECK_MS).unref()
+    this.#watchingBrokers = setInterval(() => {
+      this.#noteLiveBrokers()
+      this.#claimLeaders()
+    }, BROKER_CHECK_MS).unref()
     return this.#listener.port
   }
 
@@ -75,6 +78,14 @@ export class KafkaGateway {
   #noteLiveBrokers(): void {
     for (const { id, state } of this.#parts.service.ports.cluster.brokers())
       if (state === 'alive') this.#aliveAtMs.set(id, performance.now())
+  }
+
+  #claimLeaders(): void {
+    const { service, options } = this.#parts
+    if (service.ports.cluster.featureLevel() === undefined) return
+    service.ports.namedLeaders
+      .claim()
+      .catch((error: unknown) => options.log.error({ error }, 'Naming the leaders for Kafka clients failed'))
   }
 
   #warn(facts: Record<string, unknown>, sentence: string): void {

@@ -8,6 +8,7 @@ import type { Statistics } from '../../services/insight/port/statistics.ts'
 import type { LogCopies } from '../../services/log/port/copy.ts'
 import type { LatestValues } from '../../services/log/port/keys.ts'
 import type { Log } from '../../services/log/port/log.ts'
+import type { NamedLeaders } from '../../services/metadata/port/named-leaders.ts'
 import type { OperationsPort } from '../../services/metadata/port/operation.ts'
 import type { Topics } from '../../services/metadata/port/topics.ts'
 import type { Schedules } from '../../services/schedules/port/schedules.ts'
@@ -24,6 +25,7 @@ export interface Ports {
   readonly latest: LatestValues
   readonly copies: LogCopies
   readonly topics: Topics
+  readonly namedLeaders: NamedLeaders
   readonly cluster: Cluster
   readonly operations: OperationsPort
   readonly groups: ConsumerGroups

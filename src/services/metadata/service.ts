@@ -10,6 +10,7 @@ import { Eraser } from './erasure/eraser.ts'
 import { requestErasure } from './erasure/request.ts'
 import type { MetadataGroup } from './machine/metadata-group.ts'
 import type { Metadata } from './machine/metadata.ts'
+import { namedLeaders } from './named-leaders.ts'
 import { OperationReconciler } from './operations/operation-reconciler.ts'
 import { registeredHealth } from './operations/operation-blockers.ts'
 import { Operations } from './operations/operations.ts'
@@ -70,6 +71,7 @@ export function metadataService(node: Node<Metadata>, { config, requireWritable 
           trim,
           resetPartition: partitionReset(node, controller),
         }),
+        namedLeaders: namedLeaders(node, controller),
         operations: Object.assign(operations, { erase }),
       },
       provides: { controller, directory, operations, admin, inspector },

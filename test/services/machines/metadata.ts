@@ -37,6 +37,7 @@ export const METADATA: Subject<Metadata, MetadataApplied> = {
     const topics = [...machine.topics()]
     const placements = topics.flatMap(({ partitions }) => partitions)
     assert.equal(machine.partitionCount, placements.length)
+    for (const { group } of placements) assert.ok((machine.namedLeader(group)?.epoch ?? 0) < 2 ** 31)
     assert.ok(topics.every(({ partitions }) => partitions.length <= PARTITIONS_PER_TOPIC_MAX))
     for (const placement of placements) {
       const { group, replicas, learners } = placement

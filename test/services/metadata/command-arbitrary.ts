@@ -202,6 +202,16 @@ export const commandArbitrary: fc.Arbitrary<MetadataCommand> = fc.oneof(
       addPartitions: optional(fc.record({ after: fc.integer({ min: 1, max: 3 }), replicas: partitions })),
     }) satisfies fc.Arbitrary<CommandOf<'alterTopic'>>,
   ),
+  weighted(
+    2,
+    fc.record({
+      kind: fc.constant('nameLeaders'),
+      leaders: fc.array(
+        fc.record({ group: fc.integer({ min: 1, max: 8 }).map(groupId), broker: someBroker }),
+      ),
+      atMs: fc.nat(),
+    }),
+  ),
   weighted(1, fc.record({ kind: fc.constant('skipGroupIds'), count: fc.nat(3) })),
   weighted(2, fc.record({ kind: fc.constant('openTerm'), name, topicId: fc.constantFrom('t1', 't2'), term })),
   fc.record({

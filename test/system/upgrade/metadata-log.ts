@@ -134,6 +134,7 @@ export const SAMPLE_LOG = [
     by: { principal: 'jwt:corp/ada', issuer: { name: 'corp', version: 'v1' } },
   },
   { kind: 'skipGroupIds', count: 100 },
+  { kind: 'nameLeaders', leaders: [{ group: 1, broker: 2 }], atMs: 11 },
 ] as readonly MetadataCommand[]
 
 /** A command with the rows that it changed: the key in hex, and the value or null for a deletion. */

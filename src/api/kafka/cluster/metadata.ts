@@ -11,6 +11,7 @@ import { kafkaTopicId, topicOfKafkaId } from '../topic-ids.ts'
 import { NO_UUID } from '../wire/codec.ts'
 import { KAFKA_ERROR, KafkaError, type KafkaFailure } from '../wire/errors.ts'
 import type { Request, Response } from '../wire/messages.ts'
+import { KafkaLeaders, NO_LEADER } from './leaders.ts'
 import { authorizedOperations } from './operations.ts'
 
 type TopicEntry = NonNullable<Response<'Metadata'>['topics']>[number]
@@ -20,17 +21,29 @@ const OFFSETS_TOPIC = '__consumer_offsets'
 const PARTITIONS_PER_PAGE_MAX = 2_000
 const BROKER_ENDPOINTS = 1
 
-/** A topic's partitions for Metadata. The leader epoch is always 0: committed records are never truncated, so clients need no check. */
-function partitionsOf({ caller }: KafkaCall, nodes: KafkaNodes, topic: Topic) {
-  return topic.partitions.map(({ partition, replicas }) => ({
-    partitionIndex: partition,
-    leaderId: nodes.for(caller.ports.log.leaderOf(topic, partition), replicas).nodeId,
-    leaderEpoch: 0,
-    replicaNodes: replicas,
-    // Report all live replicas as in sync. Only the leader knows the real set, and asking every leader would be too slow.
-    isrNodes: replicas.filter((id) => nodes.isAlive(id)),
-    offlineReplicas: replicas.filter((id) => !nodes.isAlive(id)),
-  }))
+/** Charges the caller for the entries of a response, and returns the leaders for those that are topics. */
+async function leadersOf(call: KafkaCall, asked: readonly (Topic | TopicEntry | Error)[]) {
+  const topics = asked.filter((topic) => 'config' in topic)
+  const count = topics.reduce((sum, { partitions }) => sum + partitions.length, asked.length)
+  if (count > ELEMENTS_PER_TURN) await call.caller.spend({ items: count })
+  return KafkaLeaders.renewed(call, topics)
+}
+
+function partitionsOf(leaders: KafkaLeaders, topic: Topic) {
+  const { nodes } = leaders
+  return topic.partitions.map((placement) => {
+    const { partition, replicas } = placement
+    const leader = leaders.of(topic, placement)
+    return {
+      errorCode: leader === NO_LEADER ? KAFKA_ERROR.LEADER_NOT_AVAILABLE : KAFKA_ERROR.NONE,
+      partitionIndex: partition,
+      ...leader,
+      replicaNodes: replicas,
+      // Report all live replicas as in sync. Only the leader knows the real set, and asking every leader would be too slow.
+      isrNodes: leader === NO_LEADER ? [] : replicas.filter((id) => nodes.isAlive(id)),
+      offlineReplicas: replicas.filter((id) => !nodes.isAlive(id)),
+    }
+  })
 }
 
 function headOf({ caller }: KafkaCall, topic: Topic, withOperations: boolean) {
@@ -94,15 +107,13 @@ const metadata = kafkaApi('Metadata', {
   scope: 'topic',
   async handle(request, call) {
     const asked = await askedTopics(request, call)
-    const { caller } = call
-    const count = asked.reduce((sum, { partitions }) => sum + 1 + (partitions?.length ?? 0), 0)
-    if (count > ELEMENTS_PER_TURN) await caller.spend({ items: count })
-    const nodes = new KafkaNodes(call)
+    const leaders = await leadersOf(call, asked)
+    const { nodes } = leaders
     const topics = asked.map((topic) =>
       'config' in topic
         ? {
             ...headOf(call, topic, request.includeTopicAuthorizedOperations),
-            partitions: partitionsOf(call, nodes, topic),
+            partitions: partitionsOf(leaders, topic),
           }
         : topic,
     )
@@ -139,9 +150,11 @@ const describeCluster = kafkaApi('DescribeCluster', {
         'Synod has no separate controllers. Use --bootstrap-server.',
       )
     const nodes = new KafkaNodes(call)
+    // Kafka calls a registered broker that is down "fenced".
+    const brokers = request.includeFencedBrokers ? nodes.registered : nodes.all
     return {
       ...clusterOf(call, nodes, request),
-      brokers: nodes.all.map((node) => ({ ...node, brokerId: node.nodeId })),
+      brokers: brokers.map((node) => ({ ...node, brokerId: node.nodeId, isFenced: !nodes.has(node.nodeId) })),
     }
   },
   reject: (_request, failure) => failure,
@@ -156,7 +169,7 @@ const describeTopicPartitions = kafkaApi('DescribeTopicPartitions', {
       topics.length === 0
         ? new Map(visibleTopics(caller).map((topic) => [topic.name, topic]))
         : await findTopics(caller, new Set(topics.map(({ name }) => name).sort()))
-    const nodes = new KafkaNodes(call)
+    const leaders = await leadersOf(call, [...found.values()])
     const entries = []
     let left = Math.max(1, Math.min(responsePartitionLimit, PARTITIONS_PER_PAGE_MAX))
     for (const [name, topic] of found) {
@@ -169,13 +182,14 @@ const describeTopicPartitions = kafkaApi('DescribeTopicPartitions', {
       if (left === 0) return { topics: entries, nextCursor: { topicName: name, partitionIndex: first } }
       if (call.signal.aborted) throw new SynodError('draining', 'The connection is closing.')
       const states = await caller.ports.topics.describe(topic)
-      const partitions = partitionsOf(call, nodes, topic)
+      const partitions = partitionsOf(leaders, topic)
         .slice(first, first + left)
         .map((entry) => {
           const { leader, inSync = [] } = states[entry.partitionIndex] ?? {}
           return {
             ...entry,
-            ...(leader === undefined && { leaderId: -1 }),
+            errorCode: KAFKA_ERROR.NONE,
+            ...(leader === undefined && NO_LEADER),
             isrNodes: inSync,
             eligibleLeaderReplicas: [],
             lastKnownElr: [],

@@ -1,5 +1,6 @@
 import { CODEC } from '../../../base/codec/kafka/batch-format.ts'
 import { PollReader, type PollResult } from '../../service/read/poll-reader.ts'
+import { LeaderHints } from '../cluster/leaders.ts'
 import { kafkaApi, type KafkaCall } from '../handler.ts'
 import { KAFKA_ERROR, type KafkaFailure } from '../wire/errors.ts'
 import { gapFiller, kafkaBatches } from './batch-writer.ts'
@@ -46,20 +47,21 @@ export const fetchRecords = kafkaApi('Fetch', {
       kafkaCodecMax: version >= ZSTD_FROM ? CODEC.zstd : CODEC.lz4,
       encode: kafkaBatches,
     })
+    const hints = new LeaderHints(call)
     let [position, asked] = [0, 0]
     const responses = request.topics.map(({ topic, topicId }, index) => ({
       topic,
       topicId,
-      partitions: found[index]!.map(({ partition, failure }) => {
+      partitions: found[index]!.map(({ topic: known, partition, failure }) => {
         const preferredReadReplica = nearer[asked++]
         if (preferredReadReplica !== undefined)
           return { ...notFetched(partition, { errorCode: KAFKA_ERROR.NONE }), preferredReadReplica }
         return failure === undefined
-          ? fetched(call, results[position++]!, isUncommitted)
+          ? hints.add(known, partition, fetched(call, results[position++]!, isUncommitted))
           : notFetched(partition, failure)
       }),
     }))
-    return { responses }
+    return { responses, nodeEndpoints: hints.nodeEndpoints }
   },
   reject: (request, failure) => ({
     responses: request.topics.map(({ topic, topicId, partitions }) => ({

@@ -16,8 +16,8 @@ const ASKS_FOR = {
   latestTiered: -5,
   pendingUpload: -6,
 }
-/** The leader epoch is always 0. Committed records are never truncated, so clients need not check for that after a leader change. */
-const ONLY_EPOCH = { leaderEpoch: 0 }
+/** An offset has the epoch of every batch. Clients order positions by epoch first, so after a higher one they would never commit again. */
+const RECORDS_EPOCH = { leaderEpoch: 0 }
 const TRIM_TO_END = -1
 
 export const listOffsets = kafkaApi('ListOffsets', {
@@ -59,24 +59,30 @@ async function listOffset(
       timestampMs,
       isUncommitted,
     })
-    return record === undefined ? {} : { offset: record.offset, timestamp: record.timestampMs, ...ONLY_EPOCH }
+    return record === undefined
+      ? {}
+      : { offset: record.offset, timestamp: record.timestampMs, ...RECORDS_EPOCH }
   }
   if (timestamp === ASKS_FOR.latestTiered || timestamp === ASKS_FOR.pendingUpload) return {}
   if (timestamp < ASKS_FOR.pendingUpload)
     throw new KafkaError('UNSUPPORTED_VERSION', `The timestamp ${timestamp} has no meaning.`)
   const kind = timestamp !== ASKS_FOR.latest ? 'earliest' : isUncommitted ? 'end' : 'latest'
-  return { offset: await lookUpBound(caller, topic, partition, kind), ...ONLY_EPOCH }
+  return { offset: await lookUpBound(caller, topic, partition, kind), ...RECORDS_EPOCH }
 }
 
+/** Every epoch ends where the log does, because a new leader never truncates committed records. */
 export const offsetForLeaderEpoch = kafkaApi('OffsetForLeaderEpoch', {
   scope: 'partition',
   async handle(request, call) {
     const named = request.topics.map(({ topic, partitions }) => ({ name: topic, entries: partitions }))
     const found = await findPartitions(call, 'see-topic', named, ({ partition }) => partition)
-    const resultOf = await askPartitions(call, found, async (topic, partition) => ({
-      endOffset: await lookUpBound(call.caller, topic, partition, 'end'),
-      ...ONLY_EPOCH,
-    }))
+    const resultOf = await askPartitions(call, found, async (topic, partition, { leaderEpoch }) => {
+      const current = call.caller.ports.namedLeaders.of(topic.partitions[partition]!.group)?.epoch ?? 0
+      return {
+        endOffset: await lookUpBound(call.caller, topic, partition, 'end'),
+        leaderEpoch: Math.max(0, Math.min(leaderEpoch, current)),
+      }
+    })
     const topics = request.topics.map(({ topic }, index) => ({
       topic,
       partitions: found[index]!.map((one) => ({ partition: one.partition, ...resultOf(one) })),

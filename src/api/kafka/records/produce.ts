@@ -5,6 +5,7 @@ import { BATCH_BYTES_MAX, kafkaIdempotency } from '../../../services/log/port/re
 import type { RecordSpans } from '../../../services/log/port/record-spans.ts'
 import { BatchProducer, type AdmitBatch } from '../../service/produce/batch-producer.ts'
 import { produceRulesOf } from '../admin/topic-config.ts'
+import { LeaderHints } from '../cluster/leaders.ts'
 import { kafkaApi, type KafkaCall } from '../handler.ts'
 import { ProduceTransaction } from '../transactions/partitions.ts'
 import { KafkaError } from '../wire/errors.ts'
@@ -38,7 +39,12 @@ export const produceRecords = kafkaApi('Produce', {
       .state(BatchProducer)
       .inOrder(caller, (admit) => startAll({ request, call, admit }))
     const outcomes = await connection.state(BatchOutcomes).collect(started)
-    return respond(request, call, (position) => outcomes[position]!)
+    const hints = new LeaderHints(call)
+    const response = respond(request, call, (position, partition) => {
+      const { group } = started[position]!
+      return hints.add(group && caller.ports.topics.ofGroup(group), partition, outcomes[position]!)
+    })
+    return response && { ...response, nodeEndpoints: hints.nodeEndpoints }
   },
   reject: (request, failure, call) => respond(request, call, () => failure),
 })
@@ -148,7 +154,7 @@ function keylessRecords(call: KafkaCall, error: SynodError) {
 function respond(
   request: Request<'Produce'>,
   call: KafkaCall,
-  outcomeAt: (position: number) => PartitionOutcome,
+  outcomeAt: (position: number, partition: number) => PartitionOutcome,
 ): Response<'Produce'> | undefined {
   let position = 0
   const responses = request.topicData.map(({ name, topicId, partitionData }) => ({
@@ -157,7 +163,7 @@ function respond(
     partitionResponses: partitionData.map(({ index }) => ({
       index,
       baseOffset: -1,
-      ...outcomeAt(position++),
+      ...outcomeAt(position++, index),
     })),
   }))
   if (request.acks !== 0) return { responses }

@@ -2,6 +2,7 @@ import { sleep } from '../../../base/time/clock.ts'
 import type { LeasedRecord } from '../../../services/groups/port/groups.ts'
 import { GROUP_SETTINGS } from '../../../services/groups/port/settings.ts'
 import type { ShareSource } from '../../service/groups/share-worker.ts'
+import { LeaderHints, NO_LEADER } from '../cluster/leaders.ts'
 import { kafkaApi, type KafkaCall } from '../handler.ts'
 import { kafkaBatches } from '../records/batch-writer.ts'
 import { kafkaTopicId, topicOfKafkaId } from '../topic-ids.ts'
@@ -10,8 +11,6 @@ import type { Request, Response } from '../wire/messages.ts'
 import { acknowledge, unknownTopicId } from './acknowledgements.ts'
 import { inShareSession, SESSION_EPOCH, updateSession, type ShareSession } from './sessions.ts'
 
-/** An empty `currentLeader` hint. Any broker serves any partition, so clients never need to be redirected. */
-const NO_LEADER = { leaderId: -1, leaderEpoch: -1 }
 const DELIVERY_COUNT_MAX = 2 ** 15 - 1
 /** How long to delay a ShareFetch response that has errors and no records, because clients fetch again immediately. */
 const ERROR_PAUSE_MS = 100
@@ -35,10 +34,12 @@ const shareFetch = kafkaApi('ShareFetch', {
       )
     return inShareSession(request, call, async (session) => {
       const topics = new Map<string, Map<number, PartitionData>>()
+      const hints = new LeaderHints(call)
       const add: AddData = (topicId, partitionIndex, data) => {
+        const hinted = hints.add(topicOfKafkaId(call.caller, topicId), partitionIndex, data)
         const own = topics.get(topicId) ?? new Map<number, PartitionData>()
         const known = own.get(partitionIndex) ?? { partitionIndex, currentLeader: NO_LEADER }
-        topics.set(topicId, own.set(partitionIndex, { ...known, ...data }))
+        topics.set(topicId, own.set(partitionIndex, { ...known, ...hinted }))
       }
       updateSession(session, request)
       for (const [topicId, partitions] of await acknowledge(session.worker, request.topics, call))
@@ -53,7 +54,7 @@ const shareFetch = kafkaApi('ShareFetch', {
         topicId,
         partitions: [...partitions.values()],
       }))
-      return { acquisitionLockTimeoutMs: lockMsOf(session), responses }
+      return { acquisitionLockTimeoutMs: lockMsOf(session), responses, nodeEndpoints: hints.nodeEndpoints }
     })
   },
   reject: (_, failure) => failure,

@@ -11,6 +11,7 @@ import type { CommandDefinition } from './commands/definition.ts'
 import { ERASURE_COMMANDS } from './commands/erasure-commands.ts'
 import { ISSUER_COMMANDS } from './commands/issuer-commands.ts'
 import { KEY_COMMANDS } from './commands/key-commands.ts'
+import { LEADER_COMMANDS } from './commands/leader-commands.ts'
 import { MOVE_COMMANDS } from './commands/move-commands.ts'
 import { OPERATION_COMMANDS } from './commands/operation-commands.ts'
 import { REPLACEMENT_COMMANDS } from './commands/replacement-commands.ts'
@@ -34,6 +35,7 @@ export const COMMANDS = [
   ...ERASURE_COMMANDS,
   ...ACCESS_COMMANDS,
   ...WEBHOOK_COMMANDS,
+  ...LEADER_COMMANDS,
 ]
 
 /** A command, as stored in the metadata log. */

@@ -18,6 +18,7 @@ import {
   type Entry,
   type Row,
 } from '../../../replication/replica/state-machine.ts'
+import type { NamedLeader } from '../port/named-leaders.ts'
 import type { BrokerLoad } from '../placement/placement.ts'
 import { applyCommand, commandProblem, type MetadataCommand } from './commands.ts'
 import {
@@ -107,6 +108,10 @@ export class Metadata extends RowMachine<MetadataApplied> {
 
   partition(group: GroupId): { readonly topic: Topic; readonly placement: PartitionPlacement } | undefined {
     return this.#tables.topics.partition(group)
+  }
+
+  namedLeader(group: GroupId): NamedLeader | undefined {
+    return this.#tables.namedLeaders.get(group)
   }
 
   /** 'unknown' means that this replica has not yet applied a command that creates the group. */

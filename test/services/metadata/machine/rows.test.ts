@@ -70,6 +70,6 @@ test('a setting that an older version did not know is filled in', () => {
 })
 
 test('a row with another tag or without a value is a bug', () => {
-  assert.throws(() => restoreFrom([{ key: Buffer.of(9), value: Buffer.from('{}') }]), InvariantError)
+  assert.throws(() => restoreFrom([{ key: Buffer.of(99), value: Buffer.from('{}') }]), InvariantError)
   assert.throws(() => restoreFrom([{ key: Buffer.of(3, 97), value: undefined }]), InvariantError)
 })

@@ -67,6 +67,8 @@ const recoverUnsafely = defineCommand({
     }
     operations.progress(operation.id, operation.stepsDone + command.groups.length)
     if (!command.isLast) return doneWith({}, events)
+    // Lost entries of the metadata may have given clients higher epochs.
+    tables.namedLeaders.forget([...tables.namedLeaders.values()])
     const ended = operations.end(operation.id, { state: 'done', atMs, problem: command.note })
     events.push({ kind: 'store-recovered', operation: ended })
     return doneWith({ operation: ended.id }, events)

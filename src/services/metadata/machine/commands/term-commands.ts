@@ -60,7 +60,13 @@ const inheritTerms = defineCommand({
 
 export const TERM_COMMANDS = [openTerm, inheritTerms]
 
-function withTerms(before: Topic, terms: readonly TopicTerm[], { topics }: Tables): MetadataApplied {
+function withTerms(
+  before: Topic,
+  terms: readonly TopicTerm[],
+  { topics, namedLeaders }: Tables,
+): MetadataApplied {
+  // A term follows a loss of history, in which clients may have seen higher epochs.
+  namedLeaders.forget(before.partitions)
   const topic = { ...before, terms: boundedTerms(terms) }
   topics.put({ ...topics.get(topic.name)!, topic })
   return doneWith({ topicId: topic.id }, termEvents(before, topic))

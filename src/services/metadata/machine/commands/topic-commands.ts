@@ -231,6 +231,7 @@ const deleteTopic = defineCommand({
     tables.formerRequests.remember({ requestId: createdBy, topicId: topic.id, created: true })
     rememberAlteration(entry, tables)
     tables.topics.delete(name)
+    tables.namedLeaders.forget(topic.partitions)
     const groups = topic.partitions.map((placement) => placement.group)
     const events: MetadataEvent[] = [{ kind: 'topic-deleted', topic, groups }]
     const webhooks = [...tables.webhooks.values()].filter((webhook) => webhook.topic === name)
@@ -256,6 +257,7 @@ const resetPartition = defineCommand({
     )
     const topic = { ...found.topic, partitions }
     tables.topics.put({ ...tables.topics.get(topic.name)!, topic })
+    tables.namedLeaders.delete(group)
     return doneWith({}, [
       { kind: 'partition-reset', topic, former: group },
       { kind: 'topic-altered', topic },

@@ -6,6 +6,7 @@ import type { Operation, OperationSubject } from '../../port/operation.ts'
 import { webhookKey, type Webhook } from '../../port/webhook.ts'
 import { AccessTable } from './access-table.ts'
 import { JsonTable } from './json-table.ts'
+import { LeaderTable } from './leader-table.ts'
 import { MemberTable } from './member-table.ts'
 import { OperationTable } from './operation-table.ts'
 import { RequestHistory } from './request-history.ts'
@@ -22,6 +23,8 @@ interface ClusterEntry {
   readonly awaitedFounders: readonly BrokerId[]
   readonly nextGroup: number
   readonly nextOperation: number
+  /** The highest epoch of any named leader so far. */
+  readonly leaderEpoch?: number
 }
 
 export interface OperationStart {
@@ -48,6 +51,7 @@ export class Tables {
   readonly formerRequests: RequestHistory
   readonly access: AccessTable
   readonly webhooks: JsonTable<string, Webhook>
+  readonly namedLeaders: LeaderTable
 
   /** Restoring the state calls `checkLevel` before it reads rows that only a newer version may understand. */
   constructor(checkLevel: () => void = () => {}) {
@@ -59,6 +63,7 @@ export class Tables {
     this.formerRequests = new RequestHistory(stored)
     this.access = new AccessTable(stored)
     this.webhooks = new JsonTable<string, Webhook>(stored, { tag: 8, keyOf: webhookKey })
+    this.namedLeaders = new LeaderTable(stored)
   }
 
   get cluster(): ClusterEntry {
