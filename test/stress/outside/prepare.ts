@@ -41,10 +41,13 @@ export function goProgram(name: string, versionedPackage: string): string {
   return program
 }
 
-/** The folder that the script `install.sh` of a source folder fills. */
-export function installedFolder(sources: string): string {
-  const folder = join(CACHE, sources.replaceAll('/', '-'))
-  runScript(join(sources, 'install.sh'), folder)
+/** The folder that the script `install.sh` of a source folder fills. A script that can fill several gets `args` too. */
+export function installedFolder(
+  sources: string,
+  { name = sources.replaceAll('/', '-'), args = [] as readonly string[] } = {},
+): string {
+  const folder = join(CACHE, name)
+  runScript(join(sources, 'install.sh'), folder, ...args)
   return folder
 }
 

@@ -15,6 +15,7 @@ case $name in
   etcd) conda=etcd=3.4.16 ;;
   minio) conda=minio-server=2025.01.20.14.49.07 ;;
   docker-compose) conda=docker-compose=5.5.1 ;;
+  python3.10) conda=python=3.10.22 ;;
   certutil) debian=libnss3-tools ;;
   dpkg-deb) debian=dpkg ;;
   promtool) debian=prometheus ;;

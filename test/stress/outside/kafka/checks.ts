@@ -6,11 +6,13 @@ import { checkWithConnect } from './connect.ts'
 import { checkWithDebezium } from './debezium.ts'
 import { checkWithFlink } from './flink.ts'
 import { checkWithFranzGo } from './franz-go.ts'
+import { checkWithKafkatop } from './kafkatop.ts'
 import { checkWithKarapace } from './karapace.ts'
 import { checkWithKcat } from './kcat.ts'
 import { checkWithLibrdkafka } from './librdkafka.ts'
 import { checkWithMirrorMaker } from './mirror.ts'
 import { checkRack } from './rack.ts'
+import { checkReleases } from './releases.ts'
 import { checkWithStreams } from './streams.ts'
 import { checkWithCopier, checkWithVerifiableConsumers } from './verifiable.ts'
 
@@ -21,6 +23,7 @@ export const KAFKA_CHECKS: Readonly<Record<string, () => Promise<CheckOutcome>>>
   ),
   'kafka-rack-java': () => checkRack('java'),
   'kafka-rack-librdkafka': () => checkRack('librdkafka'),
+  'kafka-releases': checkReleases,
   'kafka-kcat': checkWithKcat,
   'kafka-tools-commands': checkWithKafkaCommands,
   'kafka-tools-classic': () => checkWithVerifiableConsumers('classic'),
@@ -32,6 +35,7 @@ export const KAFKA_CHECKS: Readonly<Record<string, () => Promise<CheckOutcome>>>
   'kafka-debezium': checkWithDebezium,
   'kafka-flink': checkWithFlink,
   'kafka-mirror': checkWithMirrorMaker,
+  'kafka-lag': checkWithKafkatop,
   'kafka-karapace': checkWithKarapace,
   'kafka-franz-go': checkWithFranzGo,
   'kafka-librdkafka-classic': () => checkWithLibrdkafka('classic'),

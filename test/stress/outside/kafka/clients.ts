@@ -8,7 +8,7 @@ import { kafkaTool } from './java.ts'
 import type { Command } from './program.ts'
 import { assertOnceInOrder, lineOf, Scene } from './scene.ts'
 
-type Client = (role: 'produce' | 'consume', brokers: string, topic: string) => Command['words']
+export type Client = (role: 'produce' | 'consume', brokers: string, topic: string) => Command['words']
 
 const inGo =
   (library: string): Client =>
@@ -39,6 +39,7 @@ export const CLIENTS: Readonly<Record<string, Client>> = {
     ...args,
   ],
   python: inPython('python'),
+  aiokafka: inPython('aiokafka'),
 }
 
 export function checkClient(client: Client): Promise<CheckOutcome> {

@@ -5,7 +5,7 @@ import { installedFolder } from '../prepare.ts'
 import type { Command } from './program.ts'
 
 /** Starts quickly and takes little CPU time, at the cost of peak speed. */
-const SMALL_JVM = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-Xshare:auto', '-Xmx512m']
+export const SMALL_JVM = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-Xshare:auto', '-Xmx512m']
 
 let installed: string | undefined
 

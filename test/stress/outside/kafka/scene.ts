@@ -120,9 +120,13 @@ export class Scene {
     return (await within(WAIT_MS, () => readAll(this.url, topic, PARTITIONS))).map(({ value }) => value)
   }
 
-  /** Kills a broker, runs `meanwhile`, and starts the broker again. */
-  async without(id: number, meanwhile: () => Promise<void>): Promise<void> {
-    await this.cluster.end(id, 'SIGKILL')
+  /** Ends a broker, runs `meanwhile`, and starts the broker again. */
+  async without(
+    id: number,
+    meanwhile: () => Promise<void>,
+    signal: 'SIGKILL' | 'SIGTERM' = 'SIGKILL',
+  ): Promise<void> {
+    await this.cluster.end(id, signal)
     await meanwhile()
     await this.cluster.launch(id)
     await this.until(async () => assert.equal((await call(this.cluster.urlOf(id), '/readyz')).status, 200))

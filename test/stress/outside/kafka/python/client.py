@@ -1,5 +1,6 @@
-"""A producer and a consumer with librdkafka and with kafka-python. ../clients.ts describes the arguments, the input and the output."""
+"""A producer and a consumer with librdkafka, kafka-python and aiokafka. ../clients.ts describes the arguments, the input and the output."""
 
+import asyncio
 import sys
 
 library, role, brokers, topic, *settings = sys.argv[1:]
@@ -56,4 +57,23 @@ def python_consume():
                 show(message.key, message.value)
 
 
-globals()[f"{library}_{role}"]()
+async def aiokafka_produce():
+    from aiokafka import AIOKafkaProducer
+
+    async with AIOKafkaProducer(bootstrap_servers=brokers, enable_idempotence=True) as producer:
+        receipts = []
+        while record := await asyncio.to_thread(next, records, None):
+            receipts.append(await producer.send(topic, record[1], record[0]))
+        await asyncio.gather(*receipts)
+
+
+async def aiokafka_consume():
+    from aiokafka import AIOKafkaConsumer
+
+    async with AIOKafkaConsumer(topic, bootstrap_servers=brokers, group_id=topic, auto_offset_reset="earliest") as consumer:
+        async for message in consumer:
+            show(message.key, message.value)
+
+
+if coroutine := globals()[f"{library}_{role}"]():
+    asyncio.run(coroutine)
