@@ -30,6 +30,18 @@ async function call<Body>(path: string, method = 'GET', body?: unknown, headers 
 const read = async ({ name }: Topic, query: string) =>
   (await call<{ records: { offset: number; text?: string }[] }>(`${name}/records?${query}`)).records
 
+/** The offsets of a key's records. On a busy machine, a scan ends its page early. */
+async function offsetsOf({ name }: Topic, key: string): Promise<number[]> {
+  type Page = { records: { offset: number }[]; cursor: string; upToDate: boolean }
+  const offsets: number[] = []
+  for (let from = 'earliest'; ;) {
+    const page = await call<Page>(`${name}/records?${new URLSearchParams({ from, key }).toString()}`)
+    offsets.push(...pluck(page.records, 'offset'))
+    if (page.upToDate) return offsets
+    from = `cursor:${page.cursor}`
+  }
+}
+
 async function sizeOf({ name }: Topic): Promise<number> {
   return (await call<{ partitions: { sizeBytes: number }[] }>(name)).partitions[0]!.sizeBytes
 }
@@ -54,7 +66,7 @@ test('a consumer gets the bytes of each codec as they were sent, unless it preda
     [codecOf(await fetchBytes(topic, 6, 9)), codecOf(await fetchBytes(topic, 9, 9))],
     [CODEC.lz4, CODEC.none],
   )
-  assert.deepEqual(pluck(await read(topic, 'from=earliest&key=key%200'), 'offset'), [0, 3, 6, 9])
+  assert.deepEqual(await offsetsOf(topic, 'key 0'), [0, 3, 6, 9])
 })
 
 test('every kind of reader finds the records of a long compressed batch, and none gets trimmed ones @long', async () => {
@@ -74,7 +86,8 @@ test('every kind of reader finds the records of a long compressed batch, and non
     pluck(await read(topic, 'from=0@999&limit=3'), 'text'),
     pluck(records.slice(999, 1_002), 'value'),
   )
-  assert.deepEqual(pluck(await read(topic, 'from=earliest&key=k2400'), 'offset'), [2_400])
+  assert.deepEqual(await offsetsOf(topic, 'k2400'), [2_400])
+  assert.deepEqual(pluck(await read(topic, 'order=newest&limit=2'), 'offset'), [2_499, 2_498])
   const topics = (timestamp: number, offset = 0) => [
     { name: topic.name, partitions: [{ timestamp, offset }] },
   ]
