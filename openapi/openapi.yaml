@@ -2782,8 +2782,8 @@ components:
         recordBytesMax:
           type: integer
           minimum: 1
-          maximum: 8388608
-          description: "The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB. Unless you lower it, a compressed Kafka batch may hold records of up to 8 MiB."
+          maximum: 10485760
+          description: "The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB. Unless you lower it, a compressed Kafka batch may hold records of up to 10 MiB."
           format: int64
         compression:
           type: string
@@ -3161,8 +3161,8 @@ components:
         recordBytesMax:
           type: integer
           minimum: 1
-          maximum: 8388608
-          description: "The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB. Unless you lower it, a compressed Kafka batch may hold records of up to 8 MiB."
+          maximum: 10485760
+          description: "The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB. Unless you lower it, a compressed Kafka batch may hold records of up to 10 MiB."
           format: int64
         compression:
           type: string

@@ -77,8 +77,9 @@ export const TOPIC_SETTINGS = {
     kind: 'number',
     default: MIB,
     min: 1,
-    max: 8 * MIB,
-    doc: 'The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB. Unless you lower it, a compressed Kafka batch may hold records of up to 8 MiB.',
+    // Kafka topics for large records are often set to 10 MiB.
+    max: 10 * MIB,
+    doc: 'The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB. Unless you lower it, a compressed Kafka batch may hold records of up to 10 MiB.',
   },
   compression: {
     kind: 'word',

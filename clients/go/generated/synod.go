@@ -4832,7 +4832,7 @@ type TopicConfig struct {
 	// Partitioner The hash that maps a key to a partition. `crc32` matches librdkafka, and `murmur2` matches Kafka’s Java client. Cannot be changed once the topic exists.
 	Partitioner TopicConfigPartitioner `json:"partitioner"`
 
-	// RecordBytesMax The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB. Unless you lower it, a compressed Kafka batch may hold records of up to 8 MiB.
+	// RecordBytesMax The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB. Unless you lower it, a compressed Kafka batch may hold records of up to 10 MiB.
 	RecordBytesMax int64 `json:"recordBytesMax"`
 
 	// RetentionBytes The size of a partition at which its oldest records are trimmed. null: no limit.
@@ -4922,7 +4922,7 @@ type TopicConfigChange struct {
 	// Partitioner The hash that maps a key to a partition. `crc32` matches librdkafka, and `murmur2` matches Kafka’s Java client. Cannot be changed once the topic exists.
 	Partitioner *TopicConfigChangePartitioner `json:"partitioner,omitempty"`
 
-	// RecordBytesMax The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB. Unless you lower it, a compressed Kafka batch may hold records of up to 8 MiB.
+	// RecordBytesMax The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB. Unless you lower it, a compressed Kafka batch may hold records of up to 10 MiB.
 	RecordBytesMax *int64 `json:"recordBytesMax,omitempty"`
 
 	// RetentionBytes The size of a partition at which its oldest records are trimmed. null: no limit.

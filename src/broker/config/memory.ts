@@ -12,7 +12,7 @@ const BACKLOG_BYTES_MIN = 32 * MIB
 /** The least memory for records that wait to be appended: enough for the largest batch of a Kafka producer. */
 const APPEND_QUEUE_BYTES_MIN = 16 * MIB
 /** Memory for webhook requests. `min` is twice the largest record. `max` allows 512 requests, as each counts as at least 64 KiB. */
-const WEBHOOK_BYTES = { min: 16 * MIB, max: 32 * MIB }
+const WEBHOOK_BYTES = { min: 20 * MIB, max: 32 * MIB }
 /** The memory used by a read that waits at the end of a partition. */
 const READER_BYTES = 3 * 1024
 /** The smallest size of the batch cache. A quarter of it holds the newest batches, and the largest batch must fit there. */

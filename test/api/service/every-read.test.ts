@@ -69,7 +69,7 @@ const CASES: Readonly<Record<string, Case>> = {
         ['both', 'x'],
       ] as const
       const fillers = Array.from({ length: 1_500 }, () => ({ value: '' }))
-      const text = 'x'.repeat(8 * 1024 * 1024)
+      const text = 'x'.repeat(10 * 1024 * 1024)
       await log.put(topic, 0, [...fillers, { form: 'unknown', value: '{"a":1}', headers }, { value: text }])
       const [first] = (await read({ from: '1500' })).records
       assert.deepEqual(

@@ -76,7 +76,7 @@ test('a command is not proposed below its level', () => {
 
 test('a batch of a newer version is never skipped', () => {
   const entry = dataAt(1, batch({}))
-  entry.body[0] = 2
+  entry.body[0] = 3
   assert.throws(() => new RecordMachine(DEFAULT_TOPIC_CONFIG).apply(entry), {
     name: 'IncompatibleVersionError',
   })

@@ -3460,7 +3460,7 @@ export interface components {
             onFull: "trim" | "reject";
             /**
              * Format: int64
-             * @description The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB. Unless you lower it, a compressed Kafka batch may hold records of up to 8 MiB.
+             * @description The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB. Unless you lower it, a compressed Kafka batch may hold records of up to 10 MiB.
              */
             recordBytesMax: number;
             /**
@@ -3701,7 +3701,7 @@ export interface components {
             onFull?: "trim" | "reject";
             /**
              * Format: int64
-             * @description The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB. Unless you lower it, a compressed Kafka batch may hold records of up to 8 MiB.
+             * @description The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB. Unless you lower it, a compressed Kafka batch may hold records of up to 10 MiB.
              */
             recordBytesMax?: number;
             /**

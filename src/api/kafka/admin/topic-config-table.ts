@@ -32,7 +32,7 @@ const long = (min: number) => integerConfig('long', min)
 const MESSAGE_BYTES_MAX = TOPIC_SETTINGS.recordBytesMax.max + BATCH_PREFIX_BYTES
 const messageBytes: ConfigKind = {
   ...int(0),
-  allowed: `a whole number from 0 to ${MESSAGE_BYTES_MAX}, because Synod stores no record above 8 MiB`,
+  allowed: `a whole number from 0 to ${MESSAGE_BYTES_MAX}, because Synod stores no record above 10 MiB`,
   accepts: (text) => int(0).accepts(text) && Number(text) <= MESSAGE_BYTES_MAX,
 }
 const flag = enumConfig('boolean', 'true', 'false')

@@ -13,7 +13,7 @@ import { readU16, readU32, writeU16, writeU32 } from '../../../base/codec/bytes.
 import { SynodError } from '../../../base/errors.ts'
 
 /** Limits of the stored format. The API and topic settings may impose lower ones. */
-export const VALUE_BYTES_MAX = 8 * 1024 * 1024
+export const VALUE_BYTES_MAX = 10 * 1024 * 1024
 export const HEADERS_PER_RECORD_MAX = 0xffff
 /** The limits of the compact record encoding. A record beyond them is stored with wider length fields. HTTP's limits are lower. */
 const NARROW_MAX = {

@@ -188,14 +188,14 @@ test('only its compressed size counts against max.message.bytes, and a value tha
     (await produceTo(client, into, recordBatch(['a'.repeat(byteCount)], GZIPPED))).errorCode
   const tooLarge = KAFKA_ERROR.MESSAGE_TOO_LARGE
   assert.deepEqual(
-    [await codeOf(topic, 8 * MIB), await codeOf(topic, 8 * MIB + 1), await codeOf(strict, 1_001)],
+    [await codeOf(topic, 10 * MIB), await codeOf(topic, 10 * MIB + 1), await codeOf(strict, 1_001)],
     [0, tooLarge, tooLarge],
   )
-  assert.equal((await read(topic, 'from=earliest'))[0]!.text!.length, 8 * MIB)
+  assert.equal((await read(topic, 'from=earliest'))[0]!.text!.length, 10 * MIB)
   const configs = [{ name: 'max.message.bytes', value: String(20 * MIB) }]
   const { responses } = await client.call('IncrementalAlterConfigs', {
     resources: [{ resourceType: 2, resourceName: topic.name, configs }],
   })
   assert.equal(responses[0]!.errorCode, KAFKA_ERROR.INVALID_CONFIG)
-  assert.match(responses[0]!.errorMessage!, /no record above 8 MiB/)
+  assert.match(responses[0]!.errorMessage!, /no record above 10 MiB/)
 })

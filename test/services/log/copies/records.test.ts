@@ -315,7 +315,7 @@ test('a copy is complete and has no duplicate, whenever its leader is killed or 
 
 test('the largest record passes between brokers in both directions @long', async (t) => {
   const { cluster, topic, ports, restore } = await withTarget(t)
-  const body = segment(0, 1, [{ offset: 0, value: Buffer.alloc(8 * 1024 * 1024, 'x') }])
+  const body = segment(0, 1, [{ offset: 0, value: Buffer.alloc(10 * 1024 * 1024, 'x') }])
   await restore(body)
   assert.ok((await cluster.finish(pagesOf(ports, topic))).pages[0]!.equals(body))
 })
