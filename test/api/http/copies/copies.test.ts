@@ -86,7 +86,7 @@ test('an invalid copy stores nothing, and its problem names the fault @long', as
     [/ends at offset 10, but the next one begins at 0/, good],
     [/names the offsets from 10 up to 10/, segment(10, 10, [])],
     [/beyond 2\^47/, segment(10, COPY_OFFSET_MAX + 1, [])],
-    [/too large/, segment(10, 20, [{ offset: 10, key: 'k'.repeat(11e6) }])],
+    [/too large/, segment(10, 20, [{ offset: 10, key: 'k'.repeat(12e6) }])],
     [/goes back/, segment(10, 20, [12, 11])],
     [/goes back/, segment(10, 20, [12, 12])],
     [/outside of its range/, segment(10, 20, [9])],

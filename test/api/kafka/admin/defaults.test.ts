@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { KAFKA_ERROR } from '../../../../src/api/kafka/wire/errors.ts'
 import { loadConfig } from '../../../../src/broker/config/config.ts'
-import { eventually } from '../../../support/eventually.ts'
+import { within } from '../../../support/eventually.ts'
 import { test } from '../../../support/runner/tiers.ts'
 import { startKafkaCluster } from '../support/kafka-cluster.ts'
 import { produceTo, recordBatch } from '../support/record-batches.ts'
@@ -51,7 +51,8 @@ test('a broker’s settings give new topics their defaults, and bound transactio
     KAFKA_ERROR.INVALID_TRANSACTION_TIMEOUT,
   )
   assert.equal(await described(BROKER, '1', 'transaction.max.timeout.ms'), '7200000 4')
-  await eventually(async () =>
+  // The coordinator looks for idle ids only every few seconds.
+  await within(60_000, async () =>
     assert.deepEqual((await client.call('ListTransactions', {})).transactionStates, []),
   )
 })

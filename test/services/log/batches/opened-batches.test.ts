@@ -1,13 +1,17 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { WorkQueue } from '../../../src/base/pools/work-queue.ts'
-import { OpenedBatches, type Found, type WorkPace } from '../../../src/services/log/batches/opened-batches.ts'
-import { PageCache } from '../../../src/services/log/batches/page-cache.ts'
-import { committedBatch } from '../../../src/services/log/records/committed-batch.ts'
-import { gzipped } from '../../../src/services/log/records/packing.ts'
-import { encodeBatch } from '../../../src/services/log/records/record-batch.ts'
-import { textRecord } from '../../support/cluster.ts'
-import { pluck, upTo } from '../../support/lists.ts'
+import { WorkQueue } from '../../../../src/base/pools/work-queue.ts'
+import {
+  OpenedBatches,
+  type Found,
+  type WorkPace,
+} from '../../../../src/services/log/batches/opened-batches.ts'
+import { PageCache } from '../../../../src/services/log/batches/page-cache.ts'
+import { committedBatch } from '../../../../src/services/log/records/committed-batch.ts'
+import { gzipped } from '../../../../src/services/log/records/packing.ts'
+import { encodeBatch } from '../../../../src/services/log/records/record-batch.ts'
+import { textRecord } from '../../../support/cluster.ts'
+import { pluck, upTo } from '../../../support/lists.ts'
 
 const holderOf = (group: string) => ({ group, caller: '', isAdmin: false })
 const plain = encodeBatch({

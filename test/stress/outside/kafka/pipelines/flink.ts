@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { call } from '../../../system/api.ts'
-import { OUTSIDE, type CheckOutcome } from '../prepare.ts'
-import { flinkJob } from './java.ts'
-import { codeOfPage } from './manual.ts'
-import { lineOf, numbered, Scene } from './scene.ts'
+import { call } from '../../../../system/api.ts'
+import { OUTSIDE, type CheckOutcome } from '../../prepare.ts'
+import { flinkJob } from '../java.ts'
+import { codeOfPage } from '../manual.ts'
+import { lineOf, numbered, Scene } from '../scene.ts'
 
 const PAGE = 'kafka-pipelines.md'
 

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
-import { denseSpan } from '../../api/http/support/batches.ts'
+import { denseSpan } from '../../../api/http/support/batches.ts'
 import { test } from 'node:test'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import fc from 'fast-check'
-import { BATCH_OVERHEAD_BYTES, takeUpTo } from '../../../src/services/log/batches/offsets.ts'
-import { Tail, TailCache } from '../../../src/services/log/batches/tail-cache.ts'
-import type { CommittedBatch } from '../../../src/services/log/port/record.ts'
+import { BATCH_OVERHEAD_BYTES, takeUpTo } from '../../../../src/services/log/batches/offsets.ts'
+import { Tail, TailCache } from '../../../../src/services/log/batches/tail-cache.ts'
+import type { CommittedBatch } from '../../../../src/services/log/port/record.ts'
 
 /** The cache size of a batch of 100 bytes. */
 const HELD_BYTES = 100 + BATCH_OVERHEAD_BYTES

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { groupId, slot } from '../../../src/base/ids.ts'
-import { AHEAD, BatchSource, type ReadLimits } from '../../../src/services/log/batches/batch-source.ts'
-import { BATCH_OVERHEAD_BYTES } from '../../../src/services/log/batches/offsets.ts'
-import type { WorkPace } from '../../../src/services/log/batches/opened-batches.ts'
-import { FOREIGN_MS_MAX, PAGES_MAX } from '../../../src/services/log/batches/page-cache.ts'
-import type { CommittedBatch } from '../../../src/services/log/port/record.ts'
-import { committedBatch } from '../../../src/services/log/records/committed-batch.ts'
-import { batch, dataAt } from '../../replication/entries.ts'
-import { eventually } from '../../support/eventually.ts'
+import { groupId, slot } from '../../../../src/base/ids.ts'
+import { AHEAD, BatchSource, type ReadLimits } from '../../../../src/services/log/batches/batch-source.ts'
+import { BATCH_OVERHEAD_BYTES } from '../../../../src/services/log/batches/offsets.ts'
+import type { WorkPace } from '../../../../src/services/log/batches/opened-batches.ts'
+import { FOREIGN_MS_MAX, PAGES_MAX } from '../../../../src/services/log/batches/page-cache.ts'
+import type { CommittedBatch } from '../../../../src/services/log/port/record.ts'
+import { committedBatch } from '../../../../src/services/log/records/committed-batch.ts'
+import { batch, dataAt } from '../../../replication/entries.ts'
+import { eventually } from '../../../support/eventually.ts'
 
 const MIB = 1024 * 1024
 const PIECE: ReadLimits = { recordsMax: 2, bytesMax: MIB / 2 }

@@ -1,10 +1,10 @@
 import { execFileSync } from 'node:child_process'
 import { chmodSync, mkdirSync, realpathSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { freePorts } from '../../../../src/cli/dev/ports.ts'
-import { installedProgram } from '../prepare.ts'
-import type { Program } from './program.ts'
-import type { Scene } from './scene.ts'
+import { freePorts } from '../../../../../src/cli/dev/ports.ts'
+import { installedProgram } from '../../prepare.ts'
+import type { Program } from '../program.ts'
+import type { Scene } from '../scene.ts'
 
 /** The id of the user and the group without rights on Linux. */
 const UNPRIVILEGED = '65534'
