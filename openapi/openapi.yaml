@@ -5930,6 +5930,9 @@ components:
           items:
             type: string
           description: Of its cluster secrets. It signs with the first.
+        kafkaSettings:
+          type: string
+          description: A checksum of its defaults and limits for Kafka clients, if it serves them.
         encryption:
           type: string
           description: "How it connects to other brokers: `certificates`, `secret`, `plaintext` or `loopback`."

@@ -3247,6 +3247,9 @@ type HealthReport struct {
 	// Fingerprints Of its cluster secrets. It signs with the first.
 	Fingerprints []string `json:"fingerprints"`
 
+	// KafkaSettings A checksum of its defaults and limits for Kafka clients, if it serves them.
+	KafkaSettings *string `json:"kafkaSettings,omitempty"`
+
 	// Ready Whether its `/readyz` passes.
 	Ready bool `json:"ready"`
 

@@ -157,6 +157,8 @@ export interface HealthReport {
   readonly conditions: readonly Condition[]
   /** The fingerprints of the cluster secrets. The broker signs with the first. */
   readonly fingerprints: readonly string[]
+  /** A checksum of the Kafka settings that all brokers should share. Undefined without a Kafka port. */
+  readonly kafkaSettings?: string | undefined
   /** How the broker's connections to other brokers are encrypted. */
   readonly encryption: string
   readonly certificates: readonly { readonly listener: string; readonly expiresInMs: number }[]

@@ -118,7 +118,13 @@ export function checkKafka(settings: ValidSettings, report: ReportProblem): void
       report(
         `${name}.advertised '${advertised}' is not of the form host:port, for example synod-1.example.com:9092.`,
       )
+    else if (/^(?:0\.0\.0\.0|\[::\]):/.test(advertised))
+      report(
+        `${name}.advertised is '${advertised}', to which no client can connect. Use the name of this machine.`,
+      )
   }
+  if (second.advertised !== undefined && second.advertised === kafka.advertised)
+    report(`kafka.advertised and kafka.second.advertised are both ${second.advertised}.`)
   if (second.port === undefined) return
   if (kafka.port === undefined) report('kafka.second.port also needs kafka.port.')
   if (second.plaintext && second.tls.certFile !== undefined)

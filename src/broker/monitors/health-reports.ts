@@ -1,3 +1,4 @@
+import { crc32 } from 'node:zlib'
 import { z } from 'zod'
 import { SynodError } from '../../base/errors.ts'
 import { encodeBody, jsonCodec, type Call } from '../../replication/routing/call.ts'
@@ -11,6 +12,7 @@ import type { Node } from '../../replication/node.ts'
 import type { Metadata } from '../../services/metadata/machine/metadata.ts'
 import type { ClusterSecrets } from '../../base/cluster-secrets.ts'
 import { isCallFailure } from '../../replication/routing/call-table.ts'
+import type { BrokerConfig } from '../config/config.ts'
 import { secretFingerprint } from '../secrets.ts'
 
 /** How long to retry a health request: long enough for a connection that is blocked by a dropped large packet to be reopened. */
@@ -29,6 +31,7 @@ const PROBED_PEERS_MAX = 16
 const PROBES_CACHED_MS = 10_000
 
 interface Parts extends Node<Metadata> {
+  readonly config: Pick<BrokerConfig, 'kafka'>
   readonly secrets: ClusterSecrets
   readonly describeTls?: () => Pick<HealthReport, 'encryption' | 'certificates'>
 }
@@ -103,6 +106,7 @@ export class HealthReports {
       // Omit per-peer conditions, which `unheard` covers more compactly. A short reply gets through even a link that drops large packets.
       conditions: conditions.current().filter(({ peer }) => peer === undefined),
       fingerprints: [...new Set(secrets.all().map(secretFingerprint))],
+      kafkaSettings: sharedKafkaSettings(this.#parts.config),
       ...(describeTls?.() ?? { encryption: 'loopback', certificates: [] }),
     }
   }
@@ -180,4 +184,11 @@ export class HealthReports {
       return error instanceof SynodError || !heartbeats.isAlive(peer) ? [] : [{ peer, outcome }]
     }
   }
+}
+
+/** A checksum of all Kafka settings but those of the listeners. Where they differ, a client's result depends on the broker that it asks. */
+function sharedKafkaSettings({ kafka }: Parts['config']): string | undefined {
+  const { port, advertised: _address, onlyAddress: _only, second: _second, topicDefaults, ...shared } = kafka
+  const entries = [...Object.entries(shared).map((entry) => entry.join('=')), ...topicDefaults.split(/\s+/)]
+  return port === undefined ? undefined : crc32(entries.filter(Boolean).sort().join(' ')).toString(16)
 }

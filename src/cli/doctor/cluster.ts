@@ -21,6 +21,7 @@ function* findingsOf(cluster: ProbedCluster): Generator<Finding> {
     yield* faults.length > 0 ? faults : [healthy(broker)]
   }
   yield* checkLinks(brokers)
+  yield* checkKafkaPorts(brokers)
   const versions = [...new Set(brokers.map(({ version }) => version ?? 'unknown'))]
   if (versions.length > 1)
     yield warning(
@@ -33,6 +34,30 @@ function* findingsOf(cluster: ProbedCluster): Generator<Finding> {
       'cluster',
       `A cluster of ${brokers.length === 1 ? 'one broker' : 'two brokers'} tolerates no failure.`,
       'Run at least three brokers, on separate machines.',
+    )
+}
+
+function* checkKafkaPorts(brokers: readonly BrokerView[]): Generator<Finding> {
+  const idsBy = (keysOf: (broker: BrokerView) => readonly (string | undefined)[]) => {
+    const ids = new Map<string, string[]>()
+    for (const broker of brokers)
+      for (const key of keysOf(broker))
+        if (key !== undefined) ids.set(key, [...(ids.get(key) ?? []), broker.id])
+    return ids
+  }
+  for (const [address, ids] of idsBy(({ kafka, kafkaSecond }) => [kafka, kafkaSecond]))
+    if (ids.length > 1)
+      yield warning(
+        'cluster',
+        `Brokers ${ids.join(' and ')} advertise the same Kafka address, ${address}. Its clients cannot fail over.`,
+        'Give each broker its own kafka.advertised and kafka.second.advertised, unless all use onlyAddress.',
+      )
+  const variants = [...idsBy(({ report }) => [report?.kafkaSettings]).values()]
+  if (variants.length > 1)
+    yield warning(
+      'cluster',
+      `The kafka settings differ between ${variants.map((ids) => `broker${ids.length > 1 ? 's' : ''} ${ids.join(', ')}`).join(' and ')}. A new topic keeps the defaults of the broker that creates it.`,
+      'Give all brokers the same kafka settings, except for the ports and addresses.',
     )
 }
 

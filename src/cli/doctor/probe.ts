@@ -14,7 +14,7 @@ export interface BrokerView
   extends
     HealthEntry,
     Pick<Schemas['Broker'], 'url' | 'state' | 'reason' | 'pendingStore' | 'version' | 'disk'>,
-    Partial<Pick<Schemas['Broker'], 'failureDomain'>> {
+    Partial<Pick<Schemas['Broker'], 'failureDomain' | 'kafka' | 'kafkaSecond'>> {
   readonly own: BrokerReadiness
 }
 

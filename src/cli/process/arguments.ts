@@ -50,7 +50,7 @@ export function setting(
   text: string,
   before: Readonly<Record<string, unknown>> = {},
 ): Record<string, unknown> {
-  const [, name, value] = /^([A-Za-z]+)=(.*)$/.exec(text) ?? []
+  const [, name, value] = /^([A-Za-z][\w.-]*)=(.*)$/.exec(text) ?? []
   if (name === undefined || value === undefined)
     throw new InvalidArgumentError(`'${text}' is not of the form name=value.`)
   return {

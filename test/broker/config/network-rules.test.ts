@@ -42,6 +42,7 @@ test('a second Kafka listener needs its own port, and beyond loopback a secret a
   assert.match(problems({ kafka: { second: { port: 9094 } } }), /also needs kafka.port/)
   assert.match(second({ advertised: 'log' }), /kafka.second.advertised 'log' is not of the form/)
   assert.match(second({ tls: { keyFile: 'b' } }), /also needs kafka.second.tls.certFile/)
+  assert.match(second({ advertised: '0.0.0.0:9094' }), /no client can connect/)
   assert.match(second({ host }), /without encryption/)
   assert.match(second({ plaintext: true, tls }), /both plaintext and tls/)
   assert.equal(second({ host, plaintext: true }) + second({ host, tls }), '')

@@ -249,3 +249,19 @@ test('doctor reports partitions that have a leader and still refuse writes', () 
     'warning: 1 of 3 partitions have replicas that are not in sync: c/0.',
   ])
 })
+
+test('doctor warns of a shared Kafka address, and of Kafka settings that differ', () => {
+  const serving = (id: string, kafkaSecond: string, kafkaSettings: string) => ({
+    ...broker(id, { kafkaSettings }),
+    kafka: `b${id}:9092`,
+    kafkaSecond,
+  })
+  assert.deepEqual(judged(serving('1', 'a:1', 'x'), serving('2', 'b:1', 'x'), broker('3')), [])
+  const [address, settings] = judged(
+    serving('1', 'a:1', 'x'),
+    serving('2', 'b:1', 'x'),
+    serving('3', 'b:1', 'y'),
+  )
+  assert.match(address!, /Brokers 2 and 3 advertise the same Kafka address, b:1\./)
+  assert.match(settings!, /differ between brokers 1, 2 and broker 3\./)
+})

@@ -5489,6 +5489,8 @@ export interface components {
             conditions: components["schemas"]["HealthCondition"][];
             /** @description Of its cluster secrets. It signs with the first. */
             fingerprints: string[];
+            /** @description A checksum of its defaults and limits for Kafka clients, if it serves them. */
+            kafkaSettings?: string;
             /** @description How it connects to other brokers: `certificates`, `secret`, `plaintext` or `loopback`. */
             encryption: string;
             /** @description Of its ports that have TLS. */

@@ -64,6 +64,10 @@ const reportSchema = z
     unheard: z.array(brokerIdSchema('A broker.')).describe('The members whose heartbeats do not arrive.'),
     conditions: z.array(conditionSchema).describe('Its unhealthy states, except those of peers and links.'),
     fingerprints: z.array(z.string()).describe('Of its cluster secrets. It signs with the first.'),
+    kafkaSettings: z
+      .string()
+      .optional()
+      .describe('A checksum of its defaults and limits for Kafka clients, if it serves them.'),
     encryption: z
       .string()
       .describe('How it connects to other brokers: `certificates`, `secret`, `plaintext` or `loopback`.'),
@@ -215,6 +219,7 @@ function healthJson({ id, report, failedProbes }: BrokerHealth): z.infer<typeof 
       unheard: report.unheard.map(String),
       conditions: report.conditions.map(({ name, message, lastedMs }) => ({ name, message, lastedMs })),
       fingerprints: [...report.fingerprints],
+      kafkaSettings: report.kafkaSettings,
       encryption: report.encryption,
       certificates: report.certificates.map(({ listener, expiresInMs }) => ({
         listener,

@@ -53,7 +53,11 @@ export function produceRulesOf(config: TopicConfig): ProduceRules {
 export function newTopicConfig(defaults: string, replicationFactor: number): Partial<TopicConfig> {
   const edits = (defaults.match(/\S+/g) ?? []).map((pair) => {
     const [name = '', ...value] = pair.split('=')
-    return { name, value: value.length === 0 ? null : value.join('=') }
+    if (value.length > 1 || !TOPIC_CONFIGS.has(name))
+      throw new SynodError('invalid-config', `'${pair}' is not a topic setting of Kafka with its value.`, {
+        hint: "Use the names without 'log.', and spaces in between: retention.ms=604800000 min.insync.replicas=2.",
+      })
+    return { name, value: value[0] ?? null }
   })
   const edited = editTopicConfig({ config: DEFAULT_TOPIC_CONFIG, replicationFactor }, edits)
   const kafkaSettings = edited.kafkaSettings?.replaceAll(/\S+/g, (pair) => INHERITED + pair)

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { KAFKA_ERROR } from '../../../../src/api/kafka/wire/errors.ts'
 import { CODEC } from '../../../../src/base/codec/kafka/batch-format.ts'
 import type { Topic } from '../../../../src/base/topic.ts'
-import { eventually } from '../../../support/eventually.ts'
+import { eventually, within } from '../../../support/eventually.ts'
 import { pluck, upTo } from '../../../support/lists.ts'
 import { test } from '../../../support/runner/tiers.ts'
 import { fetchFrom, GZIPPED, produceTo, recordBatch } from '../support/record-batches.ts'
@@ -187,10 +187,9 @@ test('only its compressed size counts against max.message.bytes, and a value tha
   const codeOf = async (into: typeof topic, byteCount: number) =>
     (await produceTo(client, into, recordBatch(['a'.repeat(byteCount)], GZIPPED))).errorCode
   const tooLarge = KAFKA_ERROR.MESSAGE_TOO_LARGE
-  assert.deepEqual(
-    [await codeOf(topic, 10 * MIB), await codeOf(topic, 10 * MIB + 1), await codeOf(strict, 1_001)],
-    [0, tooLarge, tooLarge],
-  )
+  // On a busy machine, the largest record can time out.
+  await within(60_000, async () => assert.equal(await codeOf(topic, 10 * MIB), 0))
+  assert.deepEqual([await codeOf(topic, 10 * MIB + 1), await codeOf(strict, 1_001)], [tooLarge, tooLarge])
   assert.equal((await read(topic, 'from=earliest'))[0]!.text!.length, 10 * MIB)
   const configs = [{ name: 'max.message.bytes', value: String(20 * MIB) }]
   const { responses } = await client.call('IncrementalAlterConfigs', {

@@ -115,6 +115,12 @@ const CASES: readonly (readonly [Partial<Facts>, GroupState, RegExp])[] = [
   [{ ...PROGRESS, ...IDLE }, 'up-to-date', /^No new dead letter is in dead\. [^.]*redrive\.$/],
   [{ ...PROGRESS, mode: 'queue' }, 'no-workers', /No worker/],
   [rates(0, 0), 'stalled', /not finished a record/],
+  [
+    { ...rates(0, 0), kafka: { hasUnseenWorkers: true, isHeld: false, isNew: false } },
+    'stalled',
+    /not committed/,
+  ],
+  [{ ...rates(0, 0), kafka: { hasUnseenWorkers: true, isHeld: false, isNew: true } }, 'behind', /./],
   // A worker has just begun, and the rates do not show it yet.
   [{ ...rates(0, 0), ...running(1_000) }, 'behind', /not known yet/],
   [{ ...rates(0, 0), lately: { done: 1, failed: 0 } }, 'behind', /not known yet/],

@@ -13,6 +13,8 @@ export interface KafkaUse {
   readonly commitDelayMs: number
   /** Whether Kafka consumers with manually assigned partitions have committed recently. Such consumers never join the group. */
   readonly hasUnseenWorkers: boolean
+  /** The group is so new that its consumers may not have committed a second time yet. Its first commit shows no progress. */
+  readonly isNew: boolean
   /** Members of the classic protocol hold the partitions. */
   readonly isHeld: boolean
 }
@@ -23,7 +25,8 @@ export function kafkaUseOf({ machine, host }: ShardLeadership, group: ConsumerGr
   if (!isHeld && !isCreatedByKafka(group) && !includesKafkaConsumer(group)) return undefined
   const hasUnseenWorkers =
     !machine.kafka.groups.has(group.name) && host.wallMs() - group.usedAtMs < COMMIT_DELAY_MS
-  return { commitDelayMs: COMMIT_DELAY_MS, hasUnseenWorkers, isHeld }
+  const isNew = host.wallMs() - (group.kafkaSinceMs ?? 0) < COMMIT_DELAY_MS
+  return { commitDelayMs: COMMIT_DELAY_MS, hasUnseenWorkers, isNew, isHeld }
 }
 
 /** The members of the classic protocol that subscribe to the group's topic, oldest first. */

@@ -35,7 +35,7 @@ export interface Facts extends Omit<GroupSummary, 'verdict'> {
   readonly config: GroupConfig
   readonly hasSelection?: boolean
   /** Set if Kafka's consumers use the group. They commit only periodically, so that delay is subtracted from the ages of records. */
-  readonly kafka?: { readonly hasUnseenWorkers: boolean; readonly isHeld: boolean } | undefined
+  readonly kafka?: Readonly<Record<'hasUnseenWorkers' | 'isNew' | 'isHeld', boolean>> | undefined
   /** Partitions with records, in which Kafka's consumers have never committed. */
   readonly undecidedPartitions?: number
   /** The partitions whose last records an open transaction hides, oldest first. `lag` does not count those records. */
@@ -135,6 +135,7 @@ const RULES: readonly Rule[] = [
     'stalled',
     (facts) =>
       (facts.backlogMs ?? 0) >= STALLED_MS &&
+      facts.kafka?.isNew !== true &&
       facts.rates !== undefined &&
       facts.lately.done + facts.lately.failed === 0 &&
       (facts.longestRunning?.runningMs ?? Infinity) >= STALLED_MS &&
