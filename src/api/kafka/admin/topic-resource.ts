@@ -1,4 +1,4 @@
-import { replicationFactorOf, type Topic } from '../../../base/topic.ts'
+import { replicationFactorOf, TOPIC_NAME, TOPIC_NAME_HINT, type Topic } from '../../../base/topic.ts'
 import { visibleTopics } from '../../service/topics.ts'
 import { KafkaError } from '../wire/errors.ts'
 import { CONFIG_SOURCE, type ConfigEntry, type ConfigResource } from './config-resource.ts'
@@ -12,13 +12,18 @@ export const TOPIC_RESOURCE: ConfigResource = {
   list: ({ call }) => visibleTopics(call.caller).map(({ name }) => name),
   async describe(name, { call, admin }) {
     call.caller.authorize({ rule: 'see-topic', topic: name })
-    return topicConfigEntries(shapeOf(await admin.topic(name)))
+    return topicConfigEntries(shapeOf(await admin.topic(checkedTopicName(name))))
   },
   alter: (name, { edits, replacesAll }, { admin }) =>
-    admin.alterTopic(name, (topic) => ({
+    admin.alterTopic(checkedTopicName(name), (topic) => ({
       partitions: undefined,
       config: editTopicConfig(shapeOf(topic), edits, replacesAll),
     })),
+}
+
+export function checkedTopicName(name: string): string {
+  if (TOPIC_NAME.test(name)) return name
+  throw new KafkaError('INVALID_TOPIC_EXCEPTION', TOPIC_NAME_HINT)
 }
 
 /** Limits the size of a request whose response lists the settings of each topic. */

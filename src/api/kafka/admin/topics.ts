@@ -24,7 +24,7 @@ import {
   grantedReplicas,
 } from './replica-counts.ts'
 import { editTopicConfig, newTopicConfig } from './topic-config.ts'
-import { checkDescribedCount, topicConfigEntries } from './topic-resource.ts'
+import { checkDescribedCount, checkedTopicName, topicConfigEntries } from './topic-resource.ts'
 
 type RequestedTopic = Request<'CreateTopics'>['topics'][number]
 
@@ -47,18 +47,26 @@ async function create(asked: RequestedTopic, admin: AdminRequest, call: KafkaCal
   const { caller } = call
   const { name } = asked
   caller.authorize({ rule: 'manage', topic: name })
-  if (!TOPIC_NAME.test(name)) throw new KafkaError('INVALID_TOPIC_EXCEPTION', TOPIC_NAME_HINT)
-  if (isInternalTopic(name))
+  if (isInternalTopic(checkedTopicName(name)))
     throw new KafkaError(
       'INVALID_TOPIC_EXCEPTION',
       `Names that begin with '${RESERVED_TOPIC_PREFIX}' are reserved.`,
     )
+  await admin.catchUp()
+  const exists = caller.ports.topics.known(name) !== undefined
+  return createAsAsked(asked, admin, call).catch((error: unknown) => {
+    // Programs create their topics at each start, and ignore only this error. So it replaces one about the layout or the settings.
+    throw exists ? new KafkaError('TOPIC_ALREADY_EXISTS', `Topic '${name}' already exists.`) : error
+  })
+}
+
+async function createAsAsked(asked: RequestedTopic, admin: AdminRequest, call: KafkaCall) {
   const layout = asked.assignments.length > 0 ? assignedLayout(asked, call) : countedLayout(asked, call)
   const replicationFactor = layout.replicationFactor ?? defaultReplicas(call)
   const defaults = newTopicConfig(call.options.topicDefaults, replicationFactor)
   const plain = { config: { ...DEFAULT_TOPIC_CONFIG, ...defaults }, replicationFactor }
   const config = { ...defaults, ...editTopicConfig(plain, asked.configs) }
-  const topic = await admin.createTopic(name, { ...layout, config })
+  const topic = await admin.createTopic(asked.name, { ...layout, config })
   const shape = {
     config: topic?.config ?? topicSettings.merge(DEFAULT_TOPIC_CONFIG, config),
     replicationFactor: topic === undefined ? replicationFactor : replicationFactorOf(topic.partitions[0]!),
@@ -149,7 +157,7 @@ async function grow(
   call: KafkaCall,
 ): Promise<void> {
   call.caller.authorize({ rule: 'manage', topic: name })
-  const { partitions } = await admin.topic(name)
+  const { partitions } = await admin.topic(possibleName(name))
   if (count <= partitions.length)
     throw new KafkaError(
       'INVALID_PARTITIONS',
@@ -195,7 +203,7 @@ function doomedTopics({ topics, topicNames }: Request<'DeleteTopics'>): DoomedTo
 async function remove({ name, topicId }: DoomedTopic, admin: AdminRequest, { caller }: KafkaCall) {
   if ((name === null) === (topicId === NO_UUID))
     throw new KafkaError('INVALID_REQUEST', 'Name a topic either by its name or by its id.')
-  if (name !== null) return { topicId: kafkaTopicId(await admin.deleteTopic(name)) }
+  if (name !== null) return { topicId: kafkaTopicId(await admin.deleteTopic(possibleName(name))) }
   await admin.catchUp()
   const topic = topicOfKafkaId(caller, topicId)
   // Report a topic that the caller may not see as unknown. Ids can be guessed, and an authorization error would reveal its name.
@@ -203,6 +211,12 @@ async function remove({ name, topicId }: DoomedTopic, admin: AdminRequest, { cal
     throw new KafkaError('UNKNOWN_TOPIC_ID', 'No topic has this id.')
   await admin.deleteTopic(topic.name)
   return { name: topic.name }
+}
+
+/** As in Kafka, a topic with an invalid name is just unknown. Tools that delete a topic if it exists ignore only that error. */
+function possibleName(name: string): string {
+  if (TOPIC_NAME.test(name)) return name
+  throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `There is no such topic. ${TOPIC_NAME_HINT}`)
 }
 
 function nameOf({ name }: { readonly name: string }): string {

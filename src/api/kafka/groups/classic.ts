@@ -17,6 +17,7 @@ import { checkGroupId, unlessRejected } from './group-calls.ts'
 
 /** From this JoinGroup version on, a new member gets MEMBER_ID_REQUIRED with its id first, so that a retry cannot add it twice. */
 const ID_REQUIRED_VERSION = 4
+const NULLABLE_PROTOCOL_VERSION = 7
 const SKIP_ASSIGNMENT_VERSION = 9
 const CLIENT_ID_CHARS_MAX = 100
 const SUBSCRIBED_TOPICS_MAX = 10_000
@@ -77,6 +78,10 @@ function checkSize({ byteCount }: KafkaCall): void {
     throw new KafkaError('INVALID_REQUEST', 'The request is too large.')
 }
 
+function notJoined(errorCode: number, memberId: string, { version }: KafkaCall) {
+  return { errorCode, memberId, protocolName: version < NULLABLE_PROTOCOL_VERSION ? '' : null }
+}
+
 const joinGroup = kafkaApi('JoinGroup', {
   scope: 'group',
   async handle(request, call) {
@@ -90,7 +95,7 @@ const joinGroup = kafkaApi('JoinGroup', {
     const pending = call.connection.state(PendingIds)
     if (memberId === '' && groupInstanceId === null && version >= ID_REQUIRED_VERSION) {
       pending.add(member)
-      return { errorCode: KAFKA_ERROR.MEMBER_ID_REQUIRED, memberId: member }
+      return notJoined(KAFKA_ERROR.MEMBER_ID_REQUIRED, member, call)
     }
     const join = {
       ...kafkaMemberOf(request),
@@ -123,7 +128,7 @@ const joinGroup = kafkaApi('JoinGroup', {
       })),
     }
   },
-  reject: ({ memberId }, { errorCode }) => ({ errorCode, memberId }),
+  reject: ({ memberId }, { errorCode }, call) => notJoined(errorCode, memberId, call),
 })
 
 const syncGroup = kafkaApi('SyncGroup', {

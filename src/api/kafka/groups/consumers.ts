@@ -129,7 +129,7 @@ export function describeConsumersApi(name: 'ConsumerGroupDescribe' | 'ShareGroup
           clientId: profile.clientId,
           clientHost: profile.clientHost,
           subscribedTopicNames: profile.topicNames,
-          subscribedTopicRegex: profile.regex,
+          subscribedTopicRegex: profile.regex ?? '',
           assignment: describedAssignment(call, protocol === 'share' ? profile.topicNames.map(allOf) : held),
           targetAssignment: describedAssignment(call, kept),
           memberType: MEMBER_TYPE_CONSUMER,

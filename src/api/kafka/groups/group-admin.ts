@@ -12,7 +12,7 @@ import { answerGroups, unlessRejected } from './group-calls.ts'
 
 const KEY_TYPE = { group: 0, transaction: 1, share: 2 }
 const NO_NODE = { nodeId: -1, host: '', port: -1 }
-/** From this DescribeGroups version on, an unknown group gets GROUP_ID_NOT_FOUND. Earlier versions report the state "Dead". */
+/** From this DescribeGroups version on, an unknown group gets GROUP_ID_NOT_FOUND. Earlier versions only report the state "Dead". */
 const NOT_FOUND_VERSION = 6
 
 type Described = NonNullable<Response<'DescribeGroups'>['groups']>[number]
@@ -80,9 +80,10 @@ const listGroups = kafkaApi('ListGroups', {
 async function describe(call: KafkaCall, groupId: string, withOperations: boolean): Promise<Described> {
   const found = await findKafkaGroup(call.caller, groupId)
   if (isKafkaRejection(found) || found.protocol !== 'classic') {
-    if (call.version < NOT_FOUND_VERSION) return { groupId, groupState: 'Dead' }
+    const dead = { groupId, groupState: 'Dead' }
+    if (call.version < NOT_FOUND_VERSION) return dead
     const detail = `Group '${groupId}' ${isKafkaRejection(found) ? 'does not exist' : 'is not a classic group'}.`
-    throw new KafkaError('GROUP_ID_NOT_FOUND', detail)
+    return { ...dead, ...call.failure(new KafkaError('GROUP_ID_NOT_FOUND', detail)) }
   }
   return {
     groupId,

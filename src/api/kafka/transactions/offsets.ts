@@ -8,10 +8,12 @@ import { checkGroupId, unlessRejected } from '../groups/group-calls.ts'
 import { answerCommit, commitResults } from '../groups/offset-commit.ts'
 import { kafkaApi } from '../handler.ts'
 import { KafkaError } from '../wire/errors.ts'
-import { coordinatorError, coordinatorFailure, producerOf } from './producers.ts'
+import { abortableError, coordinatorError, coordinatorFailure, producerOf } from './producers.ts'
 
 /** From this version on, TxnOffsetCommit adds its group to the transaction implicitly (transaction protocol 2, KIP-890). */
 const COMMIT_ENLISTS_FROM = 5
+/** The first version of TxnOffsetCommit whose clients know TRANSACTION_ABORTABLE, and STALE_MEMBER_EPOCH. */
+const KNOWN_FROM = { abortable: 4, staleEpoch: 6 }
 
 export const addOffsetsToTxn = kafkaApi('AddOffsetsToTxn', {
   scope: 'transaction',
@@ -62,7 +64,13 @@ export const txnOffsetCommit = kafkaApi('TxnOffsetCommit', {
       } catch (error) {
         if (hasCode(error, 'forbidden') && error.facts['hasOtherOwner'] === true)
           throw new KafkaError('TRANSACTIONAL_ID_AUTHORIZATION_FAILED', error.message)
-        throw coordinatorError(error)
+        if (
+          error instanceof KafkaError &&
+          error.code === 'STALE_MEMBER_EPOCH' &&
+          version < KNOWN_FROM.staleEpoch
+        )
+          throw new KafkaError('ILLEGAL_GENERATION', error.message)
+        throw coordinatorError(abortableError(error, version >= KNOWN_FROM.abortable))
       }
     }
     const askAgain = (error: unknown): never => {

@@ -7,10 +7,11 @@ import { kafkaApi, type KafkaCall } from '../handler.ts'
 import { askPartitions, findPartitions, type NamedPartition } from '../records/named-partitions.ts'
 import { KAFKA_ERROR, KafkaError, type KafkaFailure } from '../wire/errors.ts'
 import type { Request } from '../wire/messages.ts'
-import { coordinatorFailure, producerOf } from './producers.ts'
+import { abortableError, coordinatorFailure, producerOf } from './producers.ts'
 
 /** From this version on, Produce adds its partitions to the transaction implicitly (transaction protocol 2, KIP-890). */
 const PRODUCE_ENLISTS_FROM = 12
+const PRODUCE_KNOWS_ABORTABLE_FROM = 11
 /** From this version on, AddPartitionsToTxn has a list of transactions. */
 const BATCHED_FROM = 4
 /** The most producers in one DescribeProducers response. A single partition can have up to 10,000. */
@@ -71,7 +72,8 @@ export class ProduceTransaction {
 
   /** Converts a coordinator's error for a Produce response. Producers do not expect its transient codes there, so those are replaced. */
   #refusal(error: unknown): KafkaFailure {
-    const failure = coordinatorFailure(this.#call, error, Infinity)
+    const knowsAbortable = this.#call.version >= PRODUCE_KNOWS_ABORTABLE_FROM
+    const failure = coordinatorFailure(this.#call, abortableError(error, knowsAbortable), Infinity)
     return WORTH_A_RETRY.has(failure.errorCode) ? retriable(failure) : failure
   }
 }

@@ -36,6 +36,13 @@ export function coordinatorError(error: unknown, knowsFenced = false): unknown {
   return knowsFenced ? new KafkaError('PRODUCER_FENCED', error.message) : error
 }
 
+/** A write outside its transaction lets the producer abort and go on, if its version knows that error. The usual one is fatal. */
+export function abortableError(error: unknown, isKnown: boolean): unknown {
+  return isKnown && hasCode(error, 'transaction-ended')
+    ? new KafkaError('TRANSACTION_ABORTABLE', error.message)
+    : error
+}
+
 export function coordinatorFailure(
   call: KafkaCall,
   error: unknown,

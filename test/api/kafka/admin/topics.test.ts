@@ -86,6 +86,8 @@ test('a request that cannot be met gets Kafka’s error, with and without valida
   await cluster.topic('taken')
   const cases: [Asked, keyof typeof KAFKA_ERROR][] = [
     [{ name: 'taken' }, 'TOPIC_ALREADY_EXISTS'],
+    [{ name: 'taken', replicationFactor: 9 }, 'TOPIC_ALREADY_EXISTS'],
+    [{ name: 'taken', configs: [{ name: 'no.such', value: '1' }] }, 'TOPIC_ALREADY_EXISTS'],
     [{ name: 'a b' }, 'INVALID_TOPIC_EXCEPTION'],
     [{ name: 'x'.repeat(250) }, 'INVALID_TOPIC_EXCEPTION'],
     [{ name: '_synod.groups' }, 'INVALID_TOPIC_EXCEPTION'],
@@ -126,6 +128,21 @@ test('partitions are only added, and validateOnly adds none @long', async () => 
   }
   assert.equal(await grow('two', 3, true), 0)
   assert.equal(known('two')!.partitions.length, 2)
+})
+
+test('a topic with an invalid name is unknown, except to the requests for settings', async () => {
+  const resources = [{ resourceType: 2, resourceName: 'a b' }]
+  const results = [
+    ...(await client.call('DeleteTopics', { topics: [{ name: 'a b' }] })).responses,
+    ...(await client.call('CreatePartitions', { topics: [{ name: 'a b', count: 2 }] })).results,
+    ...(await client.call('DescribeConfigs', { resources })).results,
+    ...(await client.call('IncrementalAlterConfigs', { resources })).responses,
+  ]
+  const { UNKNOWN_TOPIC_OR_PARTITION: UNKNOWN, INVALID_TOPIC_EXCEPTION: INVALID } = KAFKA_ERROR
+  assert.deepEqual(
+    results.map(({ errorCode }) => errorCode),
+    [UNKNOWN, UNKNOWN, INVALID, INVALID],
+  )
 })
 
 test('an id deletes only the topic that has it', async () => {

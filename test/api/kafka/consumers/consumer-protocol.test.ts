@@ -5,6 +5,7 @@ import { KAFKA_ERROR } from '../../../../src/api/kafka/wire/errors.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { BY_OPERATOR } from '../../../support/operator.ts'
 import { produceTo, recordBatch } from '../support/record-batches.ts'
+import { WireProducer } from '../support/wire-producer.ts'
 import { client, cluster, configure } from './cluster.ts'
 import { WireConsumer, WireSharer } from './wire-consumers.ts'
 import { test } from '../../../support/runner/tiers.ts'
@@ -26,6 +27,16 @@ test('two members share a topic through any broker, and only a current epoch rea
   assert.deepEqual([(await describe()).groupState, await x.commit(topic, 1, 7)], ['Reconciling', 0])
   assert.deepEqual([await x.partitionsIn(topic), await y.partitionsIn(topic)], [[0], [1]])
   assert.equal(await x.commit(topic, 1, 3, first), KAFKA_ERROR.STALE_MEMBER_EPOCH)
+  const { fields } = await WireProducer.start(client, 'epochs', 2)
+  for (const [version, error] of [
+    [5, 'ILLEGAL_GENERATION'],
+    [6, 'STALE_MEMBER_EPOCH'],
+  ] as const) {
+    const topics = [{ name: topic.name, topicId: topic.kafkaId, partitions: [{ partitionIndex: 1 }] }]
+    const request = { ...fields, ...x.id, generationIdOrMemberEpoch: first, topics }
+    const response = await client.call('TxnOffsetCommit', request, version)
+    assert.equal(response.topics[0]!.partitions[0]!.errorCode, KAFKA_ERROR[error])
+  }
 
   const offsets = async (memberId: string | null, memberEpoch: number) => {
     const topics = [{ topicId: topic.kafkaId, partitionIndexes: [0, 1] }]

@@ -133,10 +133,10 @@ test('tools see each group once, and change it only while it has no members @lon
   assert.equal((await describe('managed')).groupState, 'Empty')
   assert.deepEqual([await deleteOffset(), await consumer.offsets()], ['NONE', [-1]])
   assert.deepEqual([await deleteGroup(), await deleteGroup()], ['NONE', 'GROUP_ID_NOT_FOUND'])
-  assert.equal(
-    (await client.call('DescribeGroups', { groups: ['managed'] }, 5)).groups[0]!.groupState,
-    'Dead',
-  )
+  for (const version of [5, 6]) {
+    const { groups } = await client.call('DescribeGroups', { groups: ['managed'] }, version)
+    assert.equal(groups[0]!.groupState, 'Dead')
+  }
 })
 
 test('FindCoordinator names a broker for every type of key', async () => {
@@ -161,6 +161,7 @@ test('FindCoordinator names a broker for every type of key', async () => {
 test('requests beyond the limits are rejected, and a repeated name is answered once @long', async () => {
   const joinError = async (group: string, join = {}) => errorName(await (await member(group, join)).join())
   assert.equal(await joinError(''), 'INVALID_GROUP_ID')
+  assert.equal((await client.call('JoinGroup', { groupId: '' })).protocolName, null)
   assert.equal(await joinError('é'.repeat(128)), 'INVALID_GROUP_ID')
   assert.equal(await joinError('g', { sessionTimeoutMs: 10 }), 'INVALID_SESSION_TIMEOUT')
   assert.equal(await joinError('g', { protocols: [] }), 'INCONSISTENT_GROUP_PROTOCOL')

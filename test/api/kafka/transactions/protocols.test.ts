@@ -63,13 +63,20 @@ test('protocol 1: a write needs its participant in the open transaction @long', 
   const topic = await cluster.topic('first', 2)
   await cluster.topic('refusing', 1, { transactions: false })
   const producer = await WireProducer.start(await cluster.connect(), 'first', 1)
-  const { INVALID_TXN_STATE, OPERATION_NOT_ATTEMPTED: SKIPPED, UNKNOWN_TOPIC_OR_PARTITION } = KAFKA_ERROR
+  const { TRANSACTION_ABORTABLE, OPERATION_NOT_ATTEMPTED: SKIPPED, UNKNOWN_TOPIC_OR_PARTITION } = KAFKA_ERROR
   assert.deepEqual(await producer.add(['first', 0, 2]), [SKIPPED, UNKNOWN_TOPIC_OR_PARTITION])
   assert.deepEqual(await producer.add(['first', 0], ['refusing', 0]), [SKIPPED, KAFKA_ERROR.POLICY_VIOLATION])
-  assert.equal(await producer.send(topic, 'early'), INVALID_TXN_STATE)
+  assert.equal(await producer.send(topic, 'early'), TRANSACTION_ABORTABLE)
   assert.deepEqual(await producer.add(['first', 0]), [0])
-  assert.equal(await producer.send(topic, 'other', 1), INVALID_TXN_STATE)
-  assert.equal(await producer.commitOffset('first', topic, 3), INVALID_TXN_STATE)
+  assert.equal(await producer.send(topic, 'other', 1), TRANSACTION_ABORTABLE)
+  assert.equal(await producer.commitOffset('first', topic, 3), TRANSACTION_ABORTABLE)
+  const topics = [{ name: 'first', partitions: [{ committedOffset: 3 }] }]
+  const older = await producer.client.call(
+    'TxnOffsetCommit',
+    { ...producer.fields, groupId: 'first', topics },
+    3,
+  )
+  assert.equal(older.topics[0]!.partitions[0]!.errorCode, KAFKA_ERROR.INVALID_TXN_STATE)
   assert.equal(
     (await producer.client.call('AddOffsetsToTxn', { ...producer.fields, groupId: 'first' })).errorCode,
     0,
@@ -79,7 +86,7 @@ test('protocol 1: a write needs its participant in the open transaction @long', 
   assert.equal(await producer.commitOffset('first', topic, 3), 0)
   assert.equal(await producer.send(topic, 'a'), 0)
   assert.equal(await producer.end(true), 0)
-  assert.equal(await producer.send(topic, 'late'), INVALID_TXN_STATE)
+  assert.equal(await producer.send(topic, 'late'), TRANSACTION_ABORTABLE)
   assert.deepEqual(await offsetOf('first', topic), [0, 3])
   await expectCommitted(producer.client, topic, ['a'])
 })

@@ -53,7 +53,7 @@ export function checkCommitter(
   // Check the commit as one from a non-member. A consumer with manually assigned partitions may send an instance id without joining.
   if (generation < 0 && !hasKafkaMembers(group))
     return checkCommitter(state, { ...command, member: '', instance: undefined }, isTransactional)
-  if (group?.protocol === 'consumer') return checkConsumer(state, group, command, isTransactional)
+  if (group?.protocol === 'consumer') return checkConsumer(state, group, command)
   const found = findInGeneration(group, command)
   if (isKafkaRejection(found)) return found
   return found.group.phase === 'syncing' && !isTransactional
@@ -66,11 +66,10 @@ function checkConsumer(
   state: ShardState,
   group: KafkaGroup,
   { topics, generation, ...id }: Omit<StoreCommand, 'kind' | 'mayCreate'>,
-  isTransactional: boolean,
 ): KafkaRejection | undefined {
   const consumer = findConsumer(group, id)
   if (isKafkaRejection(consumer)) return consumer
-  const stale: KafkaRejection = { rejected: isTransactional ? 'ILLEGAL_GENERATION' : 'STALE_MEMBER_EPOCH' }
+  const stale: KafkaRejection = { rejected: 'STALE_MEMBER_EPOCH' }
   if (consumer.isAway || generation > consumer.epoch) return stale
   const holdings = holdingsOf(consumer, state.groupsNamed(group.name))
   for (const { topicId, offsets } of topics) {
