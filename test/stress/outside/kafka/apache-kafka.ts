@@ -10,6 +10,7 @@ export async function formatApacheKafka(
   folder: string,
   count: number,
   jvmFlags?: string[],
+  settings: Parameters<typeof writeProperties>[1] = {},
 ): Promise<{ readonly addresses: readonly string[]; readonly commands: readonly Command[] }> {
   const free = (await freePorts(2 * count, '127.0.0.1', new Set())).map((port) => `127.0.0.1:${port}`)
   const [addresses, controllers] = [free.slice(0, count), free.slice(count)]
@@ -25,6 +26,7 @@ export async function formatApacheKafka(
       'log.dirs': join(folder, name),
       'min.insync.replicas': Math.floor(count / 2) + 1,
       'offsets.topic.replication.factor': count,
+      ...settings,
     })
     const format = java('kafka.tools.StorageTool', ['format', `--cluster-id=${clusterId}`, '--config', file])
     await new Program(format, folder).finish()

@@ -5,6 +5,7 @@ import { checkWithKafkaCommands } from './commands.ts'
 import { checkWithConnect } from './connect.ts'
 import { checkWithDebezium } from './pipelines/debezium.ts'
 import { checkWithFlink } from './pipelines/flink.ts'
+import { checkDifferences } from './differential/check.ts'
 import { checkWithFranzGo } from './franz-go.ts'
 import { checkWithKafkatop } from './kafkatop.ts'
 import { checkWithKarapace } from './karapace.ts'
@@ -18,6 +19,7 @@ import { checkWithCopier, checkWithVerifiableConsumers } from './verifiable.ts'
 
 export const KAFKA_CHECKS: Readonly<Record<string, () => Promise<CheckOutcome>>> = {
   'kafka-codec': checkKafkaCodec,
+  'kafka-differential': checkDifferences,
   ...Object.fromEntries(
     Object.entries(CLIENTS).map(([name, client]) => [`kafka-client-${name}`, () => checkClient(client)]),
   ),

@@ -10,12 +10,22 @@ export function codeOfPage(page: string, language: string, index = 0): string {
   return textOf(page).split(`\`\`\`${language}\n`)[index + 1]!.split('```')[0]!
 }
 
+/** The cells of the rows of all tables on a page, without their heads. */
+export function tableRows(page: string): string[][] {
+  const lines = textOf(page).split('\n')
+  return lines
+    .filter((line, at) => line.startsWith('| ') && lines[at + 1]?.startsWith('|-') !== true)
+    .map((line) =>
+      line
+        .split('|')
+        .slice(1, -1)
+        .map((cell) => cell.trim()),
+    )
+}
+
 /** The tests that may fail, from rows of the form "| suite | `test`, `test` | reason |". */
 export function excusedTests(suite: string): string[] {
-  const rows = textOf('kafka-tests.md')
-    .split('\n')
-    .map((line) => line.split('|'))
-  return rows.flatMap(([, name, tests = '']) =>
-    name?.trim() === suite ? (tests.match(/(?<=`)\w+(?=`)/g) ?? []) : [],
+  return tableRows('kafka-tests.md').flatMap(([name, tests = '']) =>
+    name === suite ? (tests.match(/(?<=`)\w+(?=`)/g) ?? []) : [],
   )
 }
