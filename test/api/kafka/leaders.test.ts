@@ -81,6 +81,25 @@ test('a broker that turns a request away names the leader and its address @long'
   })
 })
 
+test('a fetch that waited at a former leader gets no records, because its client may have asked the new one too @long', async () => {
+  const topic = await cluster.topic('twice')
+  const waiting = await cluster.connect()
+  const fetchWith = async (currentLeaderEpoch: number) => {
+    const partitions = [{ fetchOffset: 0, partitionMaxBytes: 1_000, currentLeaderEpoch }]
+    const request = { minBytes: 1, maxWaitMs: 60_000, topics: [{ topicId: topic.kafkaId, partitions }] }
+    const { errorCode, records } = (await waiting.call('Fetch', request)).responses[0]!.partitions[0]!
+    return [errorCode, records!.length > 0]
+  }
+  const outdated = fetchWith(await leadFrom(1, 'twice'))
+  await leadFrom(2, 'twice')
+  await eventually(async () =>
+    assert.equal((await produceTo(client, topic, recordBatch(['a']))).errorCode, 0),
+  )
+  assert.deepEqual(await outdated, [KAFKA_ERROR.NOT_LEADER_OR_FOLLOWER, false])
+  await eventually(async () => assert.deepEqual(await fetchWith(await leadFrom(2, 'twice')), [0, true]))
+  await eventually(async () => assert.deepEqual(await fetchWith(-1), [0, true]))
+})
+
 test('a stopped leader gets a successor with a higher epoch, and a partition without a majority none @long', async () => {
   await cluster.topic('failing')
   const alone = { partitions: 1, replicationFactor: 1, replicas: [[brokerId(1)]], config: {} }

@@ -58,14 +58,27 @@ export class LeaderHints {
   /** Adds `currentLeader` to the result of a partition. The caller must have the right to see the topic. */
   add<Result extends object>(topic: Topic | undefined, partition: number, result: Result): Result {
     if (!('errorCode' in result) || result.errorCode !== KAFKA_ERROR.NOT_LEADER_OR_FOLLOWER) return result
-    const placement = topic?.partitions[partition]
-    if (topic === undefined || placement === undefined) return result
-    const leaders = (this.#leaders ??= new KafkaLeaders(this.#call))
-    const currentLeader = leaders.of(topic, placement)
-    if (currentLeader.leaderEpoch === UNKNOWN || currentLeader.leaderId === leaders.nodes.self.nodeId)
-      return result
+    const currentLeader = topic && this.#leaderElsewhere(topic, partition)
+    if (currentLeader === undefined) return result
     this.#hinted.add(currentLeader.leaderId)
     return { ...result, currentLeader }
+  }
+
+  /** Whether another broker has been named as the leader since the epoch that a client has sent. */
+  hasMoved(topic: Topic, partition: number, sentEpoch: number): boolean {
+    const epoch =
+      this.#call.caller.ports.namedLeaders.of(topic.partitions[partition]!.group)?.epoch ?? UNKNOWN
+    return sentEpoch !== UNKNOWN && sentEpoch < epoch && this.#leaderElsewhere(topic, partition) !== undefined
+  }
+
+  #leaderElsewhere(topic: Topic, partition: number): typeof NO_LEADER | undefined {
+    const placement = topic.partitions[partition]
+    if (placement === undefined) return undefined
+    const leaders = (this.#leaders ??= new KafkaLeaders(this.#call))
+    const leader = leaders.of(topic, placement)
+    return leader.leaderEpoch === UNKNOWN || leader.leaderId === leaders.nodes.self.nodeId
+      ? undefined
+      : leader
   }
 
   /** The addresses of the leaders that were added. */

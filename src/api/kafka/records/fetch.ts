@@ -11,6 +11,8 @@ const FETCH_IDS_FROM = 13
 const ZSTD_FROM = 10
 /** The isolation level that is the default of most clients. */
 export const READ_UNCOMMITTED = 0
+/** Replaces the records of a former leader. The client may have asked the new one too, and kafka-python's iterator would return both copies. */
+const MOVED = { errorCode: KAFKA_ERROR.NOT_LEADER_OR_FOLLOWER, errorMessage: '' }
 
 /** Fetch sessions only make requests smaller, so the broker always declines them by returning session id 0. */
 export const fetchRecords = kafkaApi('Fetch', {
@@ -52,13 +54,14 @@ export const fetchRecords = kafkaApi('Fetch', {
     const responses = request.topics.map(({ topic, topicId }, index) => ({
       topic,
       topicId,
-      partitions: found[index]!.map(({ topic: known, partition, failure }) => {
+      partitions: found[index]!.map(({ topic: known, partition, entry, failure }) => {
         const preferredReadReplica = nearer[asked++]
         if (preferredReadReplica !== undefined)
           return { ...notFetched(partition, { errorCode: KAFKA_ERROR.NONE }), preferredReadReplica }
-        return failure === undefined
-          ? hints.add(known, partition, fetched(call, results[position++]!, isUncommitted))
-          : notFetched(partition, failure)
+        if (failure !== undefined) return notFetched(partition, failure)
+        const result = fetched(call, results[position++]!, isUncommitted)
+        const hasMoved = hints.hasMoved(known, partition, entry.currentLeaderEpoch)
+        return hints.add(known, partition, hasMoved ? notFetched(partition, MOVED) : result)
       }),
     }))
     return { responses, nodeEndpoints: hints.nodeEndpoints }

@@ -50,11 +50,8 @@ def python_consume():
     from kafka import KafkaConsumer
 
     consumer = KafkaConsumer(topic, bootstrap_servers=brokers.split(","), group_id=topic, auto_offset_reset="earliest")
-    # Not the iterator: when both the old and the new leader answer a fetch, that returns the records of both.
-    while True:
-        for messages in consumer.poll(1000).values():
-            for message in messages:
-                show(message.key, message.value)
+    for message in consumer:
+        show(message.key, message.value)
 
 
 async def aiokafka_produce():
