@@ -299,7 +299,8 @@ test('the hanging webhooks of one caller hold at most half of the room, and catc
     .send({ ...spec, url: healthy.url })
     .expect(201)
   await healthy.request(40)
-  assert.ok(hanging.requests.length <= 128, `${hanging.requests.length} requests hang`)
+  // Half of the 20 MiB for requests, at 64 KiB each.
+  assert.ok(hanging.requests.length <= 160, `${hanging.requests.length} requests hang`)
   hanging.respond = () => 200
   for (const respond of held) respond()
   await within(60_000, () =>

@@ -6,7 +6,7 @@ import {
   CODEC,
   KafkaBatchError,
 } from '../../../base/codec/kafka/batch-format.ts'
-import { widenZstdWindow } from '../../../base/codec/kafka/zstd.ts'
+import { withUsableHeader } from '../../../base/codec/kafka/zstd.ts'
 import { readKafkaRecords, type KafkaRecords } from '../../../services/log/port/kafka-records.ts'
 import type { RecordSpans } from '../../../services/log/port/record-spans.ts'
 import { RECORDS_PER_APPEND_MAX } from '../../../services/log/port/record.ts'
@@ -72,9 +72,9 @@ export function readBatchRecords(sent: SentBatch, usesAppendTime = false): Recor
     throw new KafkaError('CORRUPT_MESSAGE', 'The checksum of the batch is wrong.')
   const { spans, isPortable } = recordsOf(bytes)
   const isKept = isPortable && (codec !== CODEC.none || bytes.length >= KEPT_BYTES_MIN)
-  if (isKept) prepareForConsumers(sent, spans, usesAppendTime)
+  const kafkaBatch = isKept ? forConsumers(sent, spans, usesAppendTime) : undefined
   if (usesAppendTime) spans.timestamps.fill(NaN)
-  return isKept ? { ...spans, kafkaBatch: bytes } : spans
+  return kafkaBatch === undefined ? spans : { ...spans, kafkaBatch }
 }
 
 function recordsOf(batch: Buffer): KafkaRecords {
@@ -86,14 +86,22 @@ function recordsOf(batch: Buffer): KafkaRecords {
 }
 
 /** Removes the producer, because the log deals with retries and transactions. It computes the highest timestamp, which sarama omits. */
-function prepareForConsumers({ bytes, codec }: SentBatch, spans: RecordSpans, usesAppendTime: boolean): void {
+function forConsumers(
+  { bytes: sent, codec }: SentBatch,
+  spans: RecordSpans,
+  usesAppendTime: boolean,
+): Buffer {
+  const records = sent.subarray(BATCH_AT.records)
+  const usable = codec === CODEC.zstd ? withUsableHeader(records, spans.bytes.length) : records
+  const bytes = usable === records ? sent : Buffer.concat([sent.subarray(0, BATCH_AT.records), usable])
+  writeU32(bytes, bytes.length - BATCH_AT.leaderEpoch, BATCH_AT.length)
   let highestMs = 0
   for (const timestampMs of spans.timestamps) if (timestampMs > highestMs) highestMs = timestampMs
   writeU16(bytes, codec | (usesAppendTime ? BATCH_ATTRIBUTE.appendTime : 0), BATCH_AT.attributes)
   writeU64(bytes, highestMs, BATCH_AT.maxTimestamp)
   bytes.fill(0xff, BATCH_AT.producerId, BATCH_AT.recordCount)
-  if (codec === CODEC.zstd) widenZstdWindow(bytes.subarray(BATCH_AT.records), spans.bytes.length)
   writeU32(bytes, batchChecksum(bytes), BATCH_AT.checksum)
+  return bytes
 }
 
 function readInt64(bytes: Buffer, at: number): number {

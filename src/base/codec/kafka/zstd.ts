@@ -15,7 +15,11 @@ interface Library {
 // The header of a frame: https://www.rfc-editor.org/rfc/rfc8878#section-3.1.1.1
 const MAGIC = 0xfd2fb528
 const [DESCRIPTOR_AT, WINDOW_AT] = [4, 5]
-const FLAG = { dictionary: 3, unused: 16, singleSegment: 32 }
+const FLAG = { dictionary: 3, checksum: 4, unused: 16, singleSegment: 32 }
+/** The length of the content's size in a frame with a window, by the two highest bits of the descriptor. */
+const SIZE_FIELD_BYTES = [0, 2, 4, 8]
+/** The most content that kafka-python 2 reads from a frame that does not declare its size. */
+const UNDECLARED_BYTES_MAX = 1024 * 1024
 /** The RFC asks every decoder to support a window of this size. */
 const WINDOW_BYTES_MAX = 8 * 1024 * 1024
 /** The positions of the 32-bit fields of ZSTD_inBuffer and ZSTD_outBuffer, which lie one after the other. */
@@ -72,10 +76,19 @@ function windowBytesOf(frame: Buffer): number {
 }
 
 /**
- * Makes the window of a portable frame cover all of its content, in place. The reference library tolerates some references beyond
- * the declared window, but the library of the Go clients rejects them.
+ * Returns a portable frame with a header that all clients accept for its content: the same frame, or a copy that declares its size instead of a
+ * window. The Go clients reject references beyond the window, which the reference library tolerates. kafka-python 2 needs the size of large content.
  */
-export function widenZstdWindow(frame: Buffer, contentBytes: number): void {
-  if (frame[DESCRIPTOR_AT]! & FLAG.singleSegment) return
-  while (windowBytesOf(frame) < contentBytes) frame[WINDOW_AT]!++
+export function withUsableHeader(frame: Buffer, contentBytes: number): Buffer {
+  const descriptor = frame[DESCRIPTOR_AT]!
+  const sizeBytes = SIZE_FIELD_BYTES[descriptor >> 6]!
+  if (descriptor & FLAG.singleSegment) return frame
+  if (contentBytes <= windowBytesOf(frame) && (sizeBytes > 0 || contentBytes <= UNDECLARED_BYTES_MAX))
+    return frame
+  const header = Buffer.alloc(WINDOW_AT + 4)
+  header.writeUInt32LE(MAGIC)
+  header[DESCRIPTOR_AT] =
+    (SIZE_FIELD_BYTES.indexOf(4) << 6) | FLAG.singleSegment | (descriptor & FLAG.checksum)
+  header.writeUInt32LE(contentBytes, WINDOW_AT)
+  return Buffer.concat([header, frame.subarray(WINDOW_AT + 1 + sizeBytes)])
 }

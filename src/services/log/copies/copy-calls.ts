@@ -122,6 +122,7 @@ async function store(partition: Partition, segments: readonly Segment[], timeout
 
 /** A backup does not say which records were compressed. Stored uncompressed, they could exceed the disk, or the topic's retention. */
 function storedForm(segment: Segment, config: TopicConfig): Buffer {
-  if (config.compression === 'none' || hasKeyIndex(config)) return segment.bytes
+  if (config.retentionBytes === null && (config.compression === 'none' || hasKeyIndex(config)))
+    return segment.bytes
   return segmentBytes(segment, gzipped(segment.bytes.subarray(SEGMENT_HEAD_BYTES)))
 }

@@ -64,7 +64,9 @@ class RecordParser {
     this.#fields.push(headerCount)
     for (let index = 0; index < headerCount; index++) {
       this.#field(0)
-      this.#isPortable &&= this.#isLastFieldText()
+      // Translation would keep such a name, and kafka-python cannot get past it.
+      if (!this.#isLastFieldText())
+        throw new KafkaBatchError('INVALID_RECORD', 'The name of a header is not UTF-8.')
       this.#field(ABSENT)
     }
     if (this.#at !== this.#end) throw lyingLength()

@@ -13,7 +13,6 @@ import {
   recordCountOf,
   RECORDS_PER_BATCH_MAX,
   SPARSE,
-  SPARSE_ROW_BYTES,
   writeFixedHeader,
 } from './record-batch.ts'
 import {
@@ -24,6 +23,7 @@ import {
   readUint53,
   writeInt53,
 } from './record-codec.ts'
+import { SPARSE_ROW_BYTES, unpackRows } from './sparse-rows.ts'
 
 /** The records of one append: consecutive offsets, and one time. */
 class DenseBatch implements CommittedBatch {
@@ -111,6 +111,36 @@ class SparseBatch extends DenseBatch {
   }
 }
 
+/** A sparse batch whose rows are stored as runs. No cache accounts for the expanded rows, so it holds them weakly. */
+class PackedSparseBatch extends SparseBatch {
+  #rows: WeakRef<Buffer> | undefined
+  #endOffset: number | undefined
+
+  override get endOffset(): number {
+    return (this.#endOffset ??= super.endOffset)
+  }
+
+  override offsetOf(index: number): number {
+    return readUint53(this.#expanded(), index * SPARSE_ROW_BYTES)
+  }
+
+  override appendedAtMsOf(index: number): number {
+    return readUint53(this.#expanded(), index * SPARSE_ROW_BYTES + 8)
+  }
+
+  #expanded(): Buffer {
+    let rows = this.#rows?.deref()
+    if (rows === undefined) this.#rows = new WeakRef((rows = rowsOfPacked(this.body)))
+    return rows
+  }
+}
+
+/** The offsets and times of a packed sparse batch, as an unpacked one has them. Throws `MalformedBatchError`. */
+export function rowsOfPacked(body: Buffer): Buffer {
+  const runs = body.subarray(BATCH_FIXED_BYTES + 2, peekBatch(body, true).contentStart)
+  return unpackRows(runs, recordCountOf(body))
+}
+
 /** A placeholder for a range of offsets without records. It is encoded as a transaction marker, so reads skip it. */
 class GapBatch extends DenseBatch {
   static readonly #body = encodeMarker({ producerId: 0, serial: 0, isCommit: false, takesOffset: true })
@@ -146,7 +176,8 @@ export function committedBatch(body: Uint8Array, baseOffset: number, slotRef: Sl
     'An offset is a whole number from 0.',
     baseOffset,
   )
-  return new (body[1] === SPARSE ? SparseBatch : DenseBatch)(asBuffer(body), baseOffset, slotRef)
+  const Batch = body[1] !== SPARSE ? DenseBatch : body[0] === PACKED ? PackedSparseBatch : SparseBatch
+  return new Batch(asBuffer(body), baseOffset, slotRef)
 }
 
 /** The bytes that were passed to `committedBatch`. Do not modify them. */

@@ -1,23 +1,32 @@
 // Decides which batches are stored packed, packs them, and opens them again (../batches/DESIGN.md#packed-batches).
 import { gunzipSync, gzipSync } from 'node:zlib'
-import { asBuffer } from '../../../base/codec/bytes.ts'
+import { asBuffer, writeU16 } from '../../../base/codec/bytes.ts'
 import { BATCH_AT, BATCH_ATTRIBUTE } from '../../../base/codec/kafka/batch-format.ts'
 import { hasKeyIndex, type TopicConfig } from '../../../base/topic-settings.ts'
 import { readKafkaRecords } from '../port/kafka-records.ts'
 import { ABSENT, nextSpan, SPAN, type RecordSpans } from '../port/record-spans.ts'
 import { isOversized, splitBatch } from './batch-parts.ts'
-import { committedBatch, encodedRecords, isKeysTombstone } from './committed-batch.ts'
+import { committedBatch, encodedRecords, isKeysTombstone, rowsOfPacked } from './committed-batch.ts'
 import { summaryOf } from './duplicates.ts'
 import { isPacked, PAYLOAD, payloadOf, readPacking, writePacked } from './packed-batch.ts'
-import { peekBatch, startBatch, SUMMARY_BYTES, UNPACKED, type BatchFields } from './record-batch.ts'
+import {
+  BATCH_FIXED_BYTES,
+  peekBatch,
+  SPARSE,
+  startBatch,
+  SUMMARY_BYTES,
+  UNPACKED,
+  type BatchFields,
+} from './record-batch.ts'
 import { encodeSpans, spansLength } from './span-codec.ts'
+import { packRows } from './sparse-rows.ts'
 
 /** A smaller batch hardly shrinks, and stays able to share a slot with others. */
 const GZIP_BYTES_MIN = 4 * 1024
 /** Compression must save this part of a batch, because each reader pays for opening it. */
 const SAVED_PART_MIN = 1 / 8
-/** For JSON, this level is twice as fast as the default, and its output is a tenth larger. */
-const GZIP_LEVEL = 4
+/** A producer waits for its append, so that gets a faster level. A copy should be no larger than its source was. */
+const GZIP_LEVEL = { append: 4, copy: 6 }
 
 /** Encodes the records of a binary protocol. It keeps the batch that a Kafka producer sent, if the topic allows that. */
 export function encodeSent(fields: BatchFields, spans: RecordSpans, config: TopicConfig): Buffer {
@@ -58,16 +67,26 @@ export function onlyDeletes(body: Uint8Array): boolean {
   )
 }
 
-/** Packs a batch with gzip, if that is worthwhile. The offsets and times of a sparse batch stay in its header. */
+/** Packs a batch with gzip, if that is worthwhile. */
 export function gzipped(body: Buffer): Buffer {
   if (body.length < GZIP_BYTES_MIN) return body
   const header = peekBatch(body, true)
-  const payload = gzipSync(body.subarray(header.contentStart), { level: GZIP_LEVEL })
-  const length = header.contentStart + SUMMARY_BYTES + payload.length
+  const level = body[1] === SPARSE ? GZIP_LEVEL.copy : GZIP_LEVEL.append
+  const payload = gzipSync(body.subarray(header.contentStart), { level })
+  const head = packedHeader(body.subarray(0, header.contentStart))
+  const length = head.length + SUMMARY_BYTES + payload.length
   if (length > body.length * (1 - SAVED_PART_MIN)) return body
   const packed = Buffer.allocUnsafe(length)
-  body.copy(packed, 0, 0, header.contentStart)
+  head.copy(packed)
   return writePacked(packed, summaryOf(body, header), PAYLOAD.gzip, payload)
+}
+
+function packedHeader(header: Buffer): Buffer {
+  if (header[1] !== SPARSE) return header
+  const runs = packRows(header.subarray(BATCH_FIXED_BYTES))
+  const packed = Buffer.concat([header.subarray(0, BATCH_FIXED_BYTES + 2), runs])
+  writeU16(packed, runs.length, BATCH_FIXED_BYTES)
+  return packed
 }
 
 /**
@@ -91,7 +110,11 @@ function unpacked(body: Buffer): Buffer {
     maxOutputLength: openedBytes,
     chunkSize: openedBytes,
   })
-  const opened = Buffer.concat([body.subarray(0, header.contentStart), content])
+  const head =
+    body[1] === SPARSE
+      ? [body.subarray(0, BATCH_FIXED_BYTES), rowsOfPacked(body)]
+      : [body.subarray(0, header.contentStart)]
+  const opened = Buffer.concat([...head, content])
   opened[0] = UNPACKED
   return opened
 }

@@ -18,6 +18,7 @@ import {
   writeInt53,
   writeRecord,
 } from './record-codec.ts'
+import { SPARSE_ROW_BYTES } from './sparse-rows.ts'
 
 /** The most records in a batch that readers get. A larger ("long") batch is split, so that no reader decodes or sends more at once. */
 export const RECORDS_PER_BATCH_MAX = 1_000
@@ -43,6 +44,7 @@ const FINGERPRINT_BYTES = 32
  * |    | 2 + n, 32  | or idempotency key, fingerprint of the request                                     |
  * |    | 8          | expected offset of the first record                                                |
  * |    | 8 + 8 each | sparse, without other flags: the offset and append time of each record             |
+ * |    | 2 + n      | or, if it is packed too: the same as runs (sparse-rows.ts)                         |
  * |    | 4 each     | record lengths                                                                     |
  * |    |            | records (record-codec.ts)                                                          |
  */
@@ -57,7 +59,6 @@ const EXPECTS_OFFSET = 4
 const WITH_GAPS = 8
 /** Flag: each record has its own offset and append time. Such a batch holds copies of stored records; producers never send one. */
 export const SPARSE = 16
-export const SPARSE_ROW_BYTES = 16
 export const LONG = 32
 /** Flag: duplicates are detected by Kafka's rules. Valid only together with `BY_PRODUCER`. */
 const BY_KAFKA_RULES = 64
@@ -340,7 +341,8 @@ export function peekBatch(body: Uint8Array, mayBeSparse = false): BatchHeader {
       isLong === recordCount > RECORDS_PER_BATCH_MAX,
     'A batch has an invalid number of records.',
   )
-  let at = BATCH_FIXED_BYTES + (isLong ? 4 : flags === SPARSE ? recordCount * SPARSE_ROW_BYTES : 0)
+  let at = BATCH_FIXED_BYTES + (isLong ? 4 : 0)
+  if (flags === SPARSE) at += bytes[0] === PACKED ? 2 + readU16(bytes, at) : recordCount * SPARSE_ROW_BYTES
   const transaction = flags & IN_TRANSACTION ? transactionOf(bytes) : undefined
   if (transaction !== undefined) at += TRANSACTION_BYTES
   let idempotency: Idempotency | undefined

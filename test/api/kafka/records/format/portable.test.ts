@@ -5,15 +5,24 @@ import { readBatchHeader, readBatchRecords } from '../../../../../src/api/kafka/
 import { CODEC } from '../../../../../src/base/codec/kafka/batch-format.ts'
 import { loadCodec } from '../../../../../src/base/codec/kafka/compression.ts'
 import { DEFAULT_TOPIC_CONFIG } from '../../../../../src/base/topic-settings.ts'
+import {
+  batchBody,
+  committedBatch,
+  encodedRecords,
+  sparseBatch,
+} from '../../../../../src/services/log/records/committed-batch.ts'
 import { readOffered } from '../../../../../src/services/log/records/duplicates.ts'
 import { encodeSent, gzipped, openBatch } from '../../../../../src/services/log/records/packing.ts'
+import { peekBatch } from '../../../../../src/services/log/records/record-batch.ts'
 import { encodeSpans } from '../../../../../src/services/log/records/span-codec.ts'
+import { upTo } from '../../../../support/lists.ts'
 import { test } from '../../../../support/runner/tiers.ts'
 import { GZIPPED, recordBatch, withChecksum } from '../../support/record-batches.ts'
 import { JAVA_BATCHES } from '../samples.ts'
 
 await loadCodec(CODEC.zstd)
 
+const NO_FIELDS = { appendedAtMs: 0, idempotency: undefined, expectedOffset: undefined }
 const spansOf = (batch: Buffer) => readBatchRecords(readBatchHeader(Buffer.from(batch)))
 const isKept = (batch: Buffer) => spansOf(batch).kafkaBatch !== undefined
 const hex = (text: string) => Buffer.from(text.replaceAll(' ', ''), 'hex')
@@ -62,7 +71,6 @@ test('a batch that some client could not read is translated', () => {
     'an offset delta of 50': withRecord('00 00 64 01 0261 00'),
     'a padded number': withRecord('00 00 00 01 820061 00'),
     'attributes of a record': withRecord('01 00 00 01 0261 00'),
-    'a header name that is not UTF-8': withRecord('00 00 00 01 0261 02 02ff 01'),
     'no timestamp': recordBatch([{ timestamp: -1 }], GZIPPED),
     'junk after gzip': sent(CODEC.gzip, (records) => Buffer.concat([gzipSync(records), hex('00ff')])),
     'two gzip members': sent(CODEC.gzip, inHalves(gzipSync)),
@@ -81,20 +89,60 @@ test('a batch that some client could not read is translated', () => {
     'a zstd window of 16 MiB': sent(CODEC.zstd, zstd('0070')),
   }
   for (const [fault, batch] of Object.entries(cases)) assert.equal(isKept(batch), false, fault)
+  assert.throws(() => spansOf(withRecord('00 00 00 01 0261 02 02ff 01')), /header is not UTF-8/)
 })
 
-test('zstd gets a window that covers its content, and a block above the limit of the format is refused', () => {
-  const inBlocks = (records: Buffer) =>
-    Buffer.concat([
-      hex('28b52ffd 0000'),
-      uint(8 * 1_000, 3),
-      records.subarray(0, 1_000),
-      zstd('0000')(records.subarray(1_000)).subarray(6),
+test('a zstd frame declares its size if that exceeds its window or a MiB, and an oversized block is refused @long', () => {
+  const inBlocks = (header: string) => (records: Buffer) => {
+    const blocks = upTo(Math.ceil(records.length / 1_000)).map((at) =>
+      records.subarray(1_000 * at, 1_000 * at + 1_000),
+    )
+    const framed = blocks.flatMap((block) => [
+      uint(8 * block.length + Number(block === blocks.at(-1)), 3),
+      block,
     ])
-  assert.equal(spansOf(sent(CODEC.zstd, inBlocks, 'a'.repeat(1_500))).kafkaBatch![61 + 5], 4)
+    return Buffer.concat([hex(`28b52ffd ${header}`), ...framed])
+  }
+  for (const [header, length, descriptor] of [
+    ['0000', 900, 0],
+    ['0000', 1_500, 0xa0],
+    ['0058', 1_100_000, 0xa0],
+  ] as const) {
+    const { bytes, kafkaBatch } = spansOf(sent(CODEC.zstd, inBlocks(header), 'a'.repeat(length)))
+    assert.equal(kafkaBatch![61 + 4], descriptor)
+    assert.ok(spansOf(kafkaBatch!).bytes.equals(bytes))
+  }
   assert.throws(() => spansOf(sent(CODEC.zstd, zstd('0058'), 'a'.repeat(140_000))), {
     code: 'INVALID_RECORD',
   })
+})
+
+test('a packed copy keeps any offsets and times, and needs a few bytes for those of one append @long', () => {
+  const [record] = encodedRecords(
+    committedBatch(encodeSpans(NO_FIELDS, spansOf(recordBatch(['a'.repeat(5_000)]))), 0),
+  )
+  const copyOf = (rows: readonly (readonly [number, number])[]) =>
+    batchBody(sparseBatch(rows.map(([offset, appendedAtMs]) => ({ ...record!, offset, appendedAtMs }))))
+  const offsets = fc.uniqueArray(
+    fc.oneof(
+      fc.nat(20),
+      fc.maxSafeNat().filter((n) => n < 2 ** 47),
+    ),
+    { minLength: 1 },
+  )
+  fc.assert(
+    fc.property(offsets, fc.infiniteStream(fc.oneof(fc.nat(2), fc.maxSafeNat())), (some, times) => {
+      const rows = some.sort((a, b) => a - b).map((offset) => [offset, times.next().value as number] as const)
+      const packed = committedBatch(gzipped(copyOf(rows)), some[0]!)
+      assert.ok(packed.packing)
+      assert.deepEqual(
+        rows.map((_, at) => [packed.offsetOf(at), packed.appendedAtMsOf(at)]),
+        rows,
+      )
+      assert.deepEqual(openBatch(batchBody(packed)), [copyOf(rows)])
+    }),
+  )
+  assert.ok(peekBatch(gzipped(copyOf(upTo(200).map((at) => [7 + at, 1e12]))), true).contentStart < 30)
 })
 
 test('a packed batch opens to the same bytes as an unpacked one, and gives the state machine the same facts @long', () => {
