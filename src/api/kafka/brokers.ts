@@ -25,6 +25,7 @@ export class KafkaNodes {
   /** All brokers that have a Kafka port, also dead ones. */
   readonly registered: readonly KafkaNode[]
   readonly #byId: ReadonlyMap<number, KafkaNode>
+  readonly #withKafkaPort: ReadonlySet<number>
   readonly #states: ReadonlyMap<number, MemberStatus['state']>
 
   constructor({ caller, options }: Pick<KafkaCall, 'caller' | 'options'>) {
@@ -36,6 +37,7 @@ export class KafkaNodes {
     }
     this.self = { nodeId: cluster.broker, ...options.address(), rack: rackOf(cluster.broker) }
     this.#states = new Map(members.map(({ id, state }) => [id, state]))
+    this.#withKafkaPort = new Set(members.flatMap(({ id, kafka }) => (kafka === undefined ? [] : id)))
     const nowMs = performance.now()
     const others = members.flatMap(({ id, [options.listener]: kafka }) =>
       kafka === undefined || id === cluster.broker || options.isOnlyAddress
@@ -53,6 +55,11 @@ export class KafkaNodes {
 
   isAlive(broker: number): boolean {
     return this.#states.get(broker) === 'alive'
+  }
+
+  /** Whether the broker serves Kafka clients now, although perhaps not on this client's listener. */
+  servesKafka(broker: number): boolean {
+    return this.has(broker) || (this.isAlive(broker) && this.#withKafkaPort.has(broker))
   }
 
   /** Whether a client should use this broker now. */

@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { connect } from 'node:tls'
 import { KAFKA_ERROR } from '../../../src/api/kafka/wire/errors.ts'
 import type { RunningBroker } from '../../../src/broker/broker.ts'
+import { brokerId } from '../../../src/base/ids.ts'
 import { eventually } from '../../support/eventually.ts'
 import { startLocalBroker } from '../../support/local-broker.ts'
 import { test } from '../../support/runner/tiers.ts'
@@ -44,7 +45,23 @@ test('a client learns only the addresses of its listener, and the brokers that h
     assert.deepEqual(await namedPorts(second), new Set(ports))
   })
   const topic = await cluster.topic('orders', 3)
-  const { topics } = await second.call('Metadata', { topics: [{ name: 'orders' }] })
+  const ask = () => second.call('Metadata', { topics: [{ name: 'orders' }] })
+  const { topics } = await ask()
+  // Broker 3 stays the recorded leader of its partition, however often clients of the second listener ask.
+  await eventually(
+    async () => {
+      await cluster.ports.topics.moveLeader(topic, 0, brokerId(3))
+      await cluster.brokers[2]!.ports.namedLeaders.claim()
+      await ask()
+      assert.equal(cluster.ports.namedLeaders.of(topic.partitions[0]!.group)?.broker, 3)
+      const { leaderId, leaderEpoch } = (await ask()).topics[0]!.partitions[0]!
+      assert.deepEqual(
+        [leaderId === 3, leaderEpoch],
+        [false, cluster.ports.namedLeaders.of(topic.partitions[0]!.group)!.epoch],
+      )
+    },
+    { timeoutMs: 30_000 },
+  )
   for (const { partitionIndex, leaderId } of topics[0]!.partitions) {
     assert.ok([1, 2].includes(leaderId))
     await produceTo(second, topic, recordBatch(['a']), partitionIndex)

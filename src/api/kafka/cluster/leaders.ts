@@ -39,8 +39,9 @@ export class KafkaLeaders {
     const leader = log.leaderOf(topic, partition)
     if (!nodes.hasMajority(replicas, leader)) return NO_LEADER
     const named = this.#call.options.isOnlyAddress ? undefined : namedLeaders.of(group)
-    return named !== undefined && nodes.has(named.broker)
-      ? { leaderId: named.broker, leaderEpoch: named.epoch }
+    // If the recorded leader only lacks this listener, another broker stands in under its epoch. It would claim a new record back.
+    return named !== undefined && nodes.servesKafka(named.broker)
+      ? { leaderId: nodes.for(named.broker, replicas).nodeId, leaderEpoch: named.epoch }
       : { leaderId: nodes.for(leader, replicas).nodeId, leaderEpoch: UNKNOWN }
   }
 }
