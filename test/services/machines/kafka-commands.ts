@@ -55,6 +55,7 @@ export function kafkaMakers(
           : { name: id.name, member: '', instance: undefined, generation: -1 }),
         topics: topics().map((topic) => ({ ...topic, offsets: offsets(topic.topicId) })),
         mayCreate: draw.chance(0.8),
+        creator: 7,
         transaction: draw.maybe(others.transaction(), 0.4),
       }
     },
@@ -104,6 +105,7 @@ export function kafkaMakers(
         profile,
         topics: wanted,
         owned: draw.maybe(indexes()),
+        creator: 7,
         mayCreate: draw.chance(0.9),
       }
     },

@@ -22,7 +22,7 @@ import {
 import { auditSuccess } from '../audit.ts'
 import type { Caller } from '../caller.ts'
 import { findTopics } from '../topics.ts'
-import { kafkaGroupRef, chargeGroupData } from './kafka-members.ts'
+import { creationBy, kafkaGroupRef, chargeGroupData } from './kafka-members.ts'
 import { groupChange } from './kafka-offsets.ts'
 import { consumeNeed, createOnFirstUse } from './lookup.ts'
 import { topicsMatching } from './topic-regex.ts'
@@ -56,11 +56,7 @@ export async function heartbeatAsConsumer(
   caller.meter.payPartitions(topics.length)
   if (chargeGroupData(caller, [known, beat, profile]) > KAFKA_GROUP_LIMITS.groupBytes)
     throw new SynodError('invalid-field', `The heartbeat to group '${group}' is too large.`)
-  const state = await kafkaConsumers.heartbeat(
-    ref,
-    { ...beat, profile, mayCreate: caller.options.autoCreateGroups },
-    topics,
-  )
+  const state = await kafkaConsumers.heartbeat(ref, { ...beat, profile, ...creationBy(caller) }, topics)
   if (isKafkaRejection(state)) return state
   chargeGroupData(caller, state)
   caller.meter.payScan(topics.reduce((sum, { partitions }) => sum + partitions.length, 0))

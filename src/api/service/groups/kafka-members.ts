@@ -1,4 +1,6 @@
 // The members of Kafka's classic protocol. Each call needs `join` on the group's name.
+import { crc32 } from 'node:zlib'
+import { turnOf } from '../../../base/pools/holder.ts'
 import { SynodError } from '../../../base/errors.ts'
 import { SMALL_COST } from '../../../services/access/limits/meter.ts'
 import { permits } from '../../../services/access/requirements.ts'
@@ -25,6 +27,11 @@ export function kafkaGroupRef(caller: Caller, name: string): KafkaGroupRef {
   checkName('group', name)
   checkRecordable(name)
   return { name, holder: caller.meter.holder }
+}
+
+/** The fields of a request that may create a group. */
+export function creationBy({ options, meter }: Caller) {
+  return { mayCreate: options.autoCreateGroups, creator: crc32(turnOf(meter.holder)) }
 }
 
 /** Charges the caller for data sent to or from a coordinator, and returns its size. */

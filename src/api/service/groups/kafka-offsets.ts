@@ -10,7 +10,7 @@ import {
 import { auditSuccess, isDenial, type AuditSubject } from '../audit.ts'
 import type { Caller } from '../caller.ts'
 import { findTopics } from '../topics.ts'
-import { kafkaGroupRef, chargeGroupData } from './kafka-members.ts'
+import { creationBy, kafkaGroupRef, chargeGroupData } from './kafka-members.ts'
 import { groupSegment } from './lookup.ts'
 import { authorizeOutflow } from './outflow.ts'
 
@@ -60,7 +60,7 @@ export async function commitKafkaOffsets(
     return { rejected: 'INVALID_COMMIT_OFFSET_SIZE' }
   const result = await caller.ports.kafkaGroups.commit(ref, {
     ...commit,
-    mayCreate: caller.options.autoCreateGroups,
+    ...creationBy(caller),
   })
   const created = new Set(isKafkaRejection(result) ? [] : result.created)
   for (const { topic } of topics) {

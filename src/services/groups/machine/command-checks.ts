@@ -204,6 +204,7 @@ export const COMMAND_SHAPES: {
       }),
     ),
     mayCreate: flag,
+    creator: optional(natural),
     transaction: optional(transaction),
   },
   unstore: {
@@ -248,6 +249,7 @@ export const COMMAND_SHAPES: {
     topics: list(object({ topicId: text(NAME_BYTES_MAX), partitions: partitionCount })),
     owned: optional(list(object({ topicId: text(NAME_BYTES_MAX), partitions: list(int32) }))),
     mayCreate: flag,
+    creator: optional(natural),
   },
   consumerLeave: { name: groupName, ...KAFKA_MEMBER, id: optional(natural), mayReturn: flag },
   configureKafkaGroup: {

@@ -45,7 +45,7 @@ export const ROW_FIELDS = {
   shard: ['now', 'serial', 'level'] satisfies (keyof ShardState)[],
   group: ['id', 'topicId', 'name', 'mode', 'createRequest', 'config', 'paused', 'revision', 'alterRequests',
     'actRequests', 'lost', 'turn', 'usedAtMs', 'longLeaseEndsAt', 'isNewFirst', 'rateAt',
-    'selection', 'failedInARow', 'isLosing', 'deadLetterOwner', 'kafkaSinceMs'] satisfies (keyof ConsumerGroup)[],
+    'selection', 'failedInARow', 'isLosing', 'deadLetterOwner', 'kafkaSinceMs', 'kafkaCreator'] satisfies (keyof ConsumerGroup)[],
   member: ['id', 'name', 'instance', 'former', 'isDraining', 'kafka'] satisfies (keyof StoredMember)[],
   partition: ['next', 'start', 'seekFence', 'fence', 'cause', 'leaseEnd', 'attempts', 'expiries', 'owner',
     'releaseBy', 'formerHolder', 'reason', 'retryAt', 'seekTo', 'isolateBelow', 'silence', 'isUnset', 'metadata',

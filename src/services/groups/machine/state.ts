@@ -48,6 +48,8 @@ export interface ConsumerGroup {
   deadLetterOwner: Owner | undefined
   /** When a Kafka consumer created the group. Undefined once another worker or an operator has used it: only Kafka's groups expire. */
   kafkaSinceMs: number | undefined
+  /** A hash of the caller whose Kafka consumer has created the group. */
+  kafkaCreator: number | undefined
 
   // The remaining fields are not part of the group's row.
   partitions: readonly GroupPartition[]
@@ -206,6 +208,7 @@ export function newGroup(
     isLosing: false,
     deadLetterOwner: undefined,
     kafkaSinceMs: undefined,
+    kafkaCreator: undefined,
     partitions: [],
     members: new Map(),
     deliveries: new Map(),

@@ -44,6 +44,8 @@ export interface ConsumerBeat extends KafkaMemberId {
   readonly owned?: readonly TopicPartitions[] | undefined
   /** Whether to create the consumer group in subscribed topics that do not have it yet. */
   readonly mayCreate: boolean
+  /** See `KafkaCommit`. */
+  readonly creator?: number | undefined
 }
 
 export interface ConsumerState {

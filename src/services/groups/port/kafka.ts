@@ -82,6 +82,8 @@ export interface KafkaCommit extends KafkaClaim {
   readonly topics: readonly { readonly topic: Topic; readonly offsets: readonly KafkaOffset[] }[]
   /** Whether to create the group in a topic that lacks it. */
   readonly mayCreate: boolean
+  /** A hash of the caller. A crowded shard evicts the groups of the caller that has left most behind. */
+  readonly creator?: number | undefined
   /**
    * If set, the offsets count only if this transaction commits. The group's shard (from `locate`) must already be a participant. The commit
    * can then also fail with 'transaction-ended', 'transaction-busy' or 'too-many-transactions'.

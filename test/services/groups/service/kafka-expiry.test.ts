@@ -3,7 +3,11 @@ import type { TestContext } from 'node:test'
 import { createMetrics } from '../../../../src/base/observability/metrics.ts'
 import { SCHEMA } from '../../../../src/broker/config/schema.ts'
 import { describeGroupMetrics } from '../../../../src/services/groups/metrics.ts'
-import { isKafkaRejection, type KafkaRejection } from '../../../../src/services/groups/port/kafka.ts'
+import {
+  isKafkaRejection,
+  type KafkaClaim,
+  type KafkaRejection,
+} from '../../../../src/services/groups/port/kafka.ts'
 import { GROUP_LIMITS } from '../../../../src/services/groups/port/settings.ts'
 import { kafkaIdempotency } from '../../../../src/services/log/port/record.ts'
 import { TestCluster } from '../../../support/cluster.ts'
@@ -16,6 +20,8 @@ const HOUR_MS = 3_600_000
 const DAY_MS = 24 * HOUR_MS
 const KAFKA = SCHEMA.shape.kafka.parse({ port: 0 })
 const CLIENT = { clientId: 'c', clientHost: 'h', rebalanceMs: 60_000 }
+
+const NO_MEMBER = { member: '', generation: -1 }
 
 const times = <Item>(count: number, make: (index: number) => Item) =>
   Array.from({ length: count }, (_, index) => make(index))
@@ -31,7 +37,7 @@ async function expiryScene(t: TestContext, groupShards = 1) {
   const topic = await cluster.topic()
   const { kafkaGroups, kafkaConsumers } = cluster.ports(1)
   const wait = { signal: new AbortController().signal, pay() {} }
-  const commit = async (name: string, offset = 1, claim = { member: '', generation: -1 }) => {
+  const commit = async (name: string, offset = 1, claim: KafkaClaim & { creator?: number } = NO_MEMBER) => {
     const topics = [{ topic, offsets: [{ partition: 0, offset }] }]
     accepted(await kafkaGroups.commit({ name }, { ...claim, mayCreate: true, topics }))
   }
@@ -138,21 +144,22 @@ test('a clock that is wrong at the start of a broker expires no offsets at once 
   assert.deepEqual(names(), ['idle'])
 })
 
-test('a crowded shard drops its longest idle short-lived groups, and keeps one that has been in use for long @long', async (t) => {
+test('a crowded shard drops its longest idle short-lived groups, and keeps one that has been in use for long, and that of another caller @long', async (t) => {
   const { cluster, commit, names, skip } = await expiryScene(t)
   await cluster.finish(commit('nightly'))
   await skip(DAY_MS)
   await cluster.finish(commit('nightly'))
   await skip(HOUR_MS)
+  await cluster.finish(commit('bystander', 1, { ...NO_MEMBER, creator: 7 }))
   await cluster.finish(commit('oldest'))
-  await cluster.finish(Promise.all(times(GROUP_LIMITS.groupsPerTopic - 2, (index) => commit(`run-${index}`))))
+  await cluster.finish(Promise.all(times(GROUP_LIMITS.groupsPerTopic - 3, (index) => commit(`run-${index}`))))
   await cluster.pass(1_500)
   await cluster.refused(commit('new'), 'too-many-groups')
   await skip(10_000)
   await cluster.finish(commit('new'))
   assert.deepEqual(
     names().filter((name) => !name.startsWith('run-')),
-    ['new', 'nightly'],
+    ['bystander', 'new', 'nightly'],
   )
   assert.equal(names().length, 0.9 * GROUP_LIMITS.groupsPerTopic + 1)
 })

@@ -13,6 +13,8 @@ const CHECK_MS = { min: 1_000, max: 60_000 }
 const CROWDED_SHARE = 0.9
 /** Even a crowded shard keeps a group that was used this recently. By default, Kafka's consumers commit every 5 s. */
 const EVICTABLE_MS = 10_000
+/** A caller's newest groups of a topic that are never evicted. */
+const SPARED_COUNT = 2
 /** The most groups that one entry removes, because each of their partitions is a row. */
 const GROUPS_PER_ENTRY = 200
 const WARNING_PAUSE_MS = 10 * 60_000
@@ -55,7 +57,7 @@ function sizeOf({ partitionCount, kafka }: ShardMachine): number {
   return partitionCount + kafka.groups.size
 }
 
-/** The groups whose time is up, and those that must go early to make room. The latter are the short-lived ones, longest idle first. */
+/** The groups whose time is up, and those that must go early to make room. The latter are short-lived ones. */
 function choose({ machine, host }: ShardLeadership, own: readonly ConsumerGroup[]) {
   const nowMs = host.wallMs()
   const isIdleFor = (ms: number, { usedAtMs }: ConsumerGroup) =>
@@ -67,7 +69,7 @@ function choose({ machine, host }: ShardLeadership, own: readonly ConsumerGroup[
   const evicted: ConsumerGroup[] = []
   const shortLived = abandoned.filter((group) => !expired.has(group) && isShortLived(group))
   let isCrowded = false
-  for (const group of shortLived.sort((a, b) => a.usedAtMs - b.usedAtMs || a.id - b.id)) {
+  for (const group of inEvictionOrder(shortLived)) {
     if (!surplus.isReducedBy(group)) continue
     isCrowded = true
     if (!isIdleFor(EVICTABLE_MS, group)) break
@@ -75,6 +77,24 @@ function choose({ machine, host }: ShardLeadership, own: readonly ConsumerGroup[
     evicted.push(group)
   }
   return { expired, evicted, isCrowded }
+}
+
+/**
+ * The caller that has left the most groups in one topic loses its longest idle one first, and keeps its last few. So a flood of groups
+ * evicts only itself.
+ */
+function inEvictionOrder(groups: readonly ConsumerGroup[]): ConsumerGroup[] {
+  const counts = new Map<string, number>()
+  return groups
+    .toSorted((a, b) => b.usedAtMs - a.usedAtMs || b.id - a.id)
+    .map((group) => {
+      const origin = `${group.kafkaCreator} ${group.topicId}`
+      addToSum(counts, origin, 1)
+      return { group, rank: counts.get(origin)! }
+    })
+    .filter(({ rank }) => rank > SPARED_COUNT)
+    .sort((a, b) => b.rank - a.rank)
+    .map(({ group }) => group)
 }
 
 /** By how much a shard exceeds `CROWDED_SHARE` of each of its limits. */

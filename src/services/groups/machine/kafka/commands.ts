@@ -27,6 +27,7 @@ export interface StoredTopic {
 export interface StoreCommand extends ToName<'store'>, KafkaClaim {
   readonly topics: readonly StoredTopic[]
   readonly mayCreate: boolean
+  readonly creator?: number | undefined
   /** If set, the offsets are staged until this transaction's marker. */
   readonly transaction?: TransactionRef | undefined
 }

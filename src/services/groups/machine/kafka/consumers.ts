@@ -91,7 +91,7 @@ export class KafkaConsumerRules {
     if (blocker !== undefined) return blocker
     const created = topics.filter(({ topicId }) => !state.find(topicId, name)).map(({ topicId }) => topicId)
     for (const topic of topics) {
-      const found = offsets.findOrCreate(name, topic)
+      const found = offsets.findOrCreate(beat, topic)
       if (isRefusal(found)) return found
     }
     const group = registry.findOrAdd(name)

@@ -41,7 +41,7 @@ export class KafkaOffsets {
           error: 'group-not-found',
           detail: `One of the topics has no group '${name}', and autoCreateGroups is off.`,
         }
-      const group = this.findOrCreate(name, topic)
+      const group = this.findOrCreate(command, topic)
       if (isRefusal(group)) return group
       if (isNew) created.push(topic.topicId)
     }
@@ -68,7 +68,10 @@ export class KafkaOffsets {
   }
 
   /** The topic's ordered group, with all partitions of the topic. A new one has no offsets. */
-  findOrCreate(name: string, topic: Omit<StoredTopic, 'offsets'>): ConsumerGroup | ShardRefusal {
+  findOrCreate(
+    { name, creator }: Pick<Store, 'name' | 'creator'>,
+    topic: Omit<StoredTopic, 'offsets'>,
+  ): ConsumerGroup | ShardRefusal {
     const { topicId, partitions } = topic
     const state = this.#state
     const known = state.find(topicId, name)
@@ -78,6 +81,7 @@ export class KafkaOffsets {
     const result = this.#admin.create(create)
     if (isRefusal(result)) return result
     const group = state.find(topicId, name)!
+    group.kafkaCreator = creator
     for (const partition of group.partitions) partition.isUnset = true
     return group
   }
