@@ -1,4 +1,5 @@
-// Calls every operation that only reads, over HTTP and Kafka's protocol, and checks that no log has grown.
+// Calls every operation that only reads, over HTTP and Kafka's protocol, and checks that no log has grown. The one exception is the first
+// Metadata request for a partition, which gives its leader an epoch.
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { Registry } from '../../../src/replication/hosting/registry.ts'
@@ -44,7 +45,16 @@ async function start(t: TestContext) {
     assert.ok(response.ok, text)
     return JSON.parse(text) as Record<string, unknown>
   }
-  return { ...cluster, client: await cluster.connect(), logLengths, send }
+  const client = await cluster.connect()
+  /** Checks that the first Metadata request adds one entry to the metadata and nothing else. Returns the new lengths. */
+  const nameLeaders = async () => {
+    const [metadata, ...others] = logLengths()
+    await client.call('Metadata', { topics: null }, 12)
+    const grown = metadata!.replace(/\d+(?= slots)/, (count) => String(Number(count) + 1))
+    assert.deepEqual(logLengths(), [grown, ...others])
+    return logLengths()
+  }
+  return { ...cluster, client, logLengths, nameLeaders, send }
 }
 
 function expand(template: string): string[] {
@@ -103,19 +113,19 @@ async function lookOverKafka(client: WireClient): Promise<void> {
 }
 
 test('looking at a new cluster creates nothing', async (t) => {
-  const { url, client, topic, logLengths } = await start(t)
+  const { url, client, topic, logLengths, nameLeaders } = await start(t)
   await topic('table')
   await eventually(async () =>
     assert.equal((await call(url, '/v1/topics/table/partitions/0/offsets')).status, 200),
   )
-  const before = logLengths()
+  const before = await nameLeaders()
   await lookOverHttp(url)
   await lookOverKafka(client)
   assert.deepEqual(logLengths(), before)
 })
 
 test('looking changes no log, although groups have not heard of a trim and an erasure yet', async (t) => {
-  const { url, client, topic, send, logLengths } = await start(t)
+  const { url, client, topic, send, logLengths, nameLeaders } = await start(t)
   // Without the background work, each group has changes pending that a look could make for it.
   const follow = t.mock.method(LogFollower.prototype, 'follow', () => {})
   const removed = t.mock.method(LogFollower.prototype, 'removed', () => {})
@@ -140,7 +150,7 @@ test('looking changes no log, although groups have not heard of a trim and an er
     assert.equal(((await call(url, `/v1/operations/${String(id)}`)).body as { state: string }).state, 'done'),
   )
 
-  const before = logLengths()
+  const before = await nameLeaders()
   assert.ok((await lookOverHttp(url)) > 50)
   await lookOverKafka(client)
   assert.deepEqual(logLengths(), before)

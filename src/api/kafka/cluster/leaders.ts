@@ -39,7 +39,7 @@ export class KafkaLeaders {
     const leader = log.leaderOf(topic, partition)
     if (!nodes.hasMajority(replicas, leader)) return NO_LEADER
     const named = this.#call.options.isOnlyAddress ? undefined : namedLeaders.of(group)
-    // If the recorded leader only lacks this listener, another broker stands in under its epoch. It would claim a new record back.
+    // If the recorded leader only lacks this listener, name another broker under its epoch. The leader would replace a new record.
     return named !== undefined && nodes.servesKafka(named.broker)
       ? { leaderId: nodes.for(named.broker, replicas).nodeId, leaderEpoch: named.epoch }
       : { leaderId: nodes.for(leader, replicas).nodeId, leaderEpoch: UNKNOWN }
