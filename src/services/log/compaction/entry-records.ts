@@ -2,11 +2,11 @@
 import { CODEC } from '../../../base/codec/kafka/batch-format.ts'
 import { loadCodec } from '../../../base/codec/kafka/compression.ts'
 import { ENTRY_KIND, type Entry } from '../../../consensus/paxos/state.ts'
-import { batchBody, committedBatch, encodedRecords, type EncodedRecord } from './committed-batch.ts'
-import { decodeStep, isCompactionStep } from './compaction-steps.ts'
-import { batchOf } from './duplicates.ts'
-import { openBatch } from './packing.ts'
-import { batchesOfSegment, offeredSegment } from './segments.ts'
+import { batchBody, committedBatch, encodedRecords, type EncodedRecord } from '../records/committed-batch.ts'
+import { decodeStep, isCompactionStep } from '../records/compaction-steps.ts'
+import { batchOf } from '../records/duplicates.ts'
+import { openBatch } from '../records/packing.ts'
+import { batchesOfSegment, offeredSegment } from '../records/segments.ts'
 
 /** Yields the records in pages, because one entry may have too many to hash at once. Their offsets have no meaning. */
 export async function* recordsOfEntries(
