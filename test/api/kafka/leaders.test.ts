@@ -123,7 +123,7 @@ test('a stopped leader gets a successor with a higher epoch, and a partition wit
       [KAFKA_ERROR.LEADER_NOT_AVAILABLE, -1, -1, []],
     )
   })
-  // There is no controller to record an epoch now, but this partition still has its majority.
+  // No controller can record an epoch now, but this partition still has its majority.
   const { errorCode, leaderId, leaderEpoch } = await partitionOf('alone')
   assert.deepEqual([errorCode, leaderId, leaderEpoch], [0, 1, -1])
 })

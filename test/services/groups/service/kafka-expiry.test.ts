@@ -112,7 +112,7 @@ test('offsets expire a week after their last use, unless a member, another worke
 
   await skip(7 * DAY_MS - HOUR_MS)
   await cluster.finish(Promise.all([commit('nightly'), leave('left')]))
-  // Looking at a group is no use of it, and writes nothing.
+  // A request that only reads a group does not delay its expiry, and writes nothing.
   const { leadership } = cluster.services(1).coordinators.all()[0]!
   const slotBefore = leadership.appliedSlot
   const idle = { topic, name: 'idle' }
