@@ -6,7 +6,7 @@ import { build } from 'esbuild'
 
 const GZIP_BYTES_MAX = 188_000
 /** Larger blocks make the package smaller, but a broker decompresses a whole block to get one page. */
-const BLOCK_BYTES = 2_000_000
+const BLOCK_BYTES = 2_400_000
 
 const OPTIONS = {
   bundle: true,
@@ -37,7 +37,7 @@ export async function bundleConsole(file) {
     scripts,
     renderDocs(scripts.then(({ frame }) => frame)),
   ])
-  for (const [name, text] of siteFiles) files.set(name, gzipSync(text))
+  for (const [name, text] of siteFiles) files.set(name, gzipSync(text, { level: 9 }))
   const encoded = [...files].map(([name, bytes]) => [name, bytes.toString('base64')])
   mkdirSync(dirname(file), { recursive: true })
   writeFileSync(file, JSON.stringify({ files: Object.fromEntries(encoded), blocks: blocksOf(pages) }))
@@ -54,8 +54,8 @@ function blocksOf(pages) {
     block.texts.push(text)
     block.ranges.push([name, start, block.size])
   }
-  // The default quality would take many seconds.
-  const params = { [constants.BROTLI_PARAM_QUALITY]: 6 }
+  // A higher quality would take many seconds.
+  const params = { [constants.BROTLI_PARAM_QUALITY]: 9 }
   return blocks.map(({ texts, ranges }) => ({
     brotli: brotliCompressSync(texts.join(''), { params }).toString('base64'),
     pages: ranges,

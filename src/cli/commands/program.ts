@@ -9,6 +9,7 @@ import { printable } from '../process/text.ts'
 type AddCommand = (program: Command, output: Output) => void
 
 const light = () => import('./light.ts')
+const heavy = () => import('./heavy.ts')
 
 /** Commands are loaded on demand to keep the start fast. */
 const COMMANDS: Readonly<
@@ -56,16 +57,16 @@ const COMMANDS: Readonly<
   },
   doctor: {
     summary: 'check this machine, the settings and the cluster',
-    load: async () => (await import('./doctor.ts')).addDoctor,
+    load: async () => (await heavy()).addDoctor,
   },
   config: {
     summary: 'show the settings of a broker',
-    load: async () => (await import('./config.ts')).addConfig,
+    load: async () => (await heavy()).addConfig,
   },
   tls: { summary: 'create and inspect certificates', load: async () => (await import('./tls.ts')).addTls },
   'unsafe-recover': {
     summary: 'recover from one broker after the others are lost',
-    load: async () => (await import('./unsafe-recover.ts')).addUnsafeRecover,
+    load: async () => (await heavy()).addUnsafeRecover,
   },
   produce: {
     summary: 'store each input line as a record',

@@ -257,7 +257,7 @@ export const MUTANTS: readonly BrokersMutant[] = [
   {
     name: 'forgets-requests',
     about: 'A retried create or alter is recognized only if the topic has not changed since.',
-    firstSeed: 184,
+    firstSeed: 294,
     swarm: {
       ...FAST_IO,
       brokerCount: 3,
