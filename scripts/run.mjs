@@ -53,7 +53,7 @@ const PROGRAMS = {
       'bench/readers/catch-up',
       'reading from the beginning, and its effect on readers at the end',
     ],
-    chart: ['bench/compare/chart', 'draws the latest comparisons with NATS for the README'],
+    chart: ['bench/compare/chart', 'draws the latest comparisons with NATS'],
     console: [
       'bench/browser/console',
       'the console in Chromium: load time, bytes, long tasks, CPU and memory',
@@ -79,6 +79,7 @@ const PROGRAMS = {
     ],
     'key-readers': ['bench/keys/readers', '10,000 live readers with a key each, against W1 without readers'],
     'kill-all': ['bench/failures/kill-all', 'kill -9 of all brokers under load'],
+    latency: ['bench/compare/latency', 'latency up to p99.9 at fixed rates, against NATS'],
     overload: [
       'bench/throughput/overload',
       'throughput and memory when a broker is offered more than it can store',
@@ -109,6 +110,10 @@ const PROGRAMS = {
       'each broker is stopped and started again under load',
     ],
     scale: ['bench/topics/scale', 'the tables of docs/scale.md'],
+    soak: [
+      'bench/throughput/soak',
+      'an hour of mixed load: whether rate, p99, memory and descriptors stay flat',
+    ],
     subscribers: [
       'bench/readers/subscribers',
       '10,000 WebSocket subscribers on one broker, of which a tenth do not read',

@@ -1,12 +1,18 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { latencyChart, type Curves } from './latency-chart.ts'
 import { ratioOf, type Round, type Spread } from './table.ts'
 import { RESULTS } from '../support/run.ts'
 
 /**
- * Draws docs/pictures/speed.svg from the latest comparison with NATS on each version of Node.
- * `npm run bench -- W1 W3 W4 W5 --peers nats`, then `npm run bench -- chart`
+ * Draws docs/pictures/speed.svg from the latest comparison with NATS on each version of Node, and bench/latency.svg from the latest
+ * runs of `latency` with and without `--cloud`. `npm run bench -- chart`
  */
 const PICTURE = new URL('../../../docs/pictures/speed.svg', import.meta.url)
+const CURVES_PICTURE = new URL('../../../bench/latency.svg', import.meta.url)
+const CURVES = {
+  'On one machine': 'latency.json',
+  'With 2 ms more per sync, and 1 ms between brokers': 'latency-cloud.json',
+}
 const ROWS = {
   W1: ['One record per request', '64 in flight (W1)'],
   W3: ['100 records per request', '16 in flight (W3)'],
@@ -78,3 +84,7 @@ ${[...legend, ...rows].join('\n')}
 }
 
 writeFileSync(PICTURE, chartOf(readRuns()))
+const curves = Object.entries(CURVES).map(
+  ([title, file]) => [title, JSON.parse(readFileSync(new URL(file, RESULTS), 'utf8')) as Curves] as const,
+)
+writeFileSync(CURVES_PICTURE, latencyChart(Object.fromEntries(curves)))

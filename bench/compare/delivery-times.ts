@@ -1,7 +1,9 @@
 import { connect } from 'node:net'
 import { FrameSocket } from '../support/frame-socket.ts'
-import { quantile, requestBytes } from '../support/http-load.ts'
+import { requestBytes } from '../support/http-load.ts'
+import { sizedRecords } from '../support/json-records.ts'
 import { Client } from '../support/open-load.ts'
+import { resultOf } from './closed-loop.ts'
 import type { LoadResult, Work } from './system.ts'
 
 /**
@@ -18,7 +20,10 @@ export async function deliveryTimes(
   )
   await subscriber.opened
   const url = `${topicUrl}/records`
-  const request = requestBytes({ url, body: Buffer.alloc(bytes, 'x'), contentType: 'text/plain' })
+  const requests = sizedRecords(bytes).map((record) =>
+    requestBytes({ url, body: Buffer.from(record), contentType: 'application/json' }),
+  )
+  const latencies: number[] = []
   const { hostname, port } = new URL(url)
   const events = { answered: (_status: number): void => undefined, gone: (): void => undefined }
   const producer = new Client(connect({ host: hostname, port: Number(port), noDelay: true }), events)
@@ -26,9 +31,8 @@ export async function deliveryTimes(
     new Promise((resolve, reject) => {
       events.answered = resolve
       events.gone = () => reject(new Error('The broker has closed the connection.'))
-      producer.send(request, performance.now())
+      producer.send(requests[latencies.length % requests.length]!, performance.now())
     })
-  const latencies: number[] = []
   let failed = 0
   const startMs = performance.now()
   while (performance.now() - startMs < seconds * 1000) {
@@ -37,10 +41,7 @@ export async function deliveryTimes(
     if ((await post()) === 201) latencies.push((await arrival) - beganMs)
     else failed++
   }
-  const took = (performance.now() - startMs) / 1000
   subscriber.end()
   producer.end()
-  latencies.sort((a, b) => a - b)
-  const [p50Ms, p99Ms] = [quantile(latencies, 0.5), quantile(latencies, 0.99)]
-  return { ok: latencies.length, failed, seconds: took, p50Ms, p99Ms }
+  return resultOf(latencies, failed, startMs)
 }

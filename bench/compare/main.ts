@@ -3,8 +3,10 @@ import { mkdtemp } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
+import { enterCloud } from '../support/cloud.ts'
 import { cpuSeconds, ownMiB } from '../support/processes.ts'
 import { saveResult } from '../support/run.ts'
+import { warmUp } from '../support/warm-up.ts'
 import { Bodies } from './bodies.ts'
 import { deliverTo } from './followers.ts'
 import { startCeiling } from './systems/ceiling.ts'
@@ -23,14 +25,9 @@ const PEERS: Readonly<Record<string, (folder: string, bodies: Bodies) => Promise
   etcd: startEtcd,
 }
 const USAGE = `npm run bench -- [${WORKLOADS.map(({ name }) => name).join(' ')}] [--peers nats,etcd] [--rounds 3] [--seconds 4] [--syncs]
-  [--against CHECKOUT | --tls | --processes COUNT] [--warm-up SECONDS]
+  [--against CHECKOUT | --tls | --processes COUNT] [--cloud]
 Runs the same workloads on Synod and other systems in turn. See bench/README.md.`
-/**
- * Warm-up runs repeat until two in a row set no new record. V8 needs about 20 s to optimize hot code, and comparing a
- * warm system with a cold one would be unfair.
- */
-const WARM_UP_SECONDS = 4
-const WARM_UP_RUNS_MAX = 10
+const WARM_UP_SECONDS = 3
 
 interface Options {
   readonly workloads: readonly Workload[]
@@ -45,8 +42,8 @@ interface Options {
   readonly tls: boolean
   /** Compare one machine with so many processes against the same with one. They replace all systems. */
   readonly processes: number | undefined
-  /** A fixed warm-up per system and workload, in seconds. */
-  readonly warmUp: number | undefined
+  /** Slow down the syncs and the network of all systems. */
+  readonly cloud: boolean
 }
 
 async function main(): Promise<number> {
@@ -55,6 +52,7 @@ async function main(): Promise<number> {
     console.error(USAGE)
     return 2
   }
+  if (options.cloud) await enterCloud()
   const folder = await mkdtemp(join(tmpdir(), 'synod-bench-'))
   process.once('exit', () => rmSync(folder, { recursive: true, force: true, maxRetries: 3 }))
   const systems: System[] = []
@@ -98,7 +96,10 @@ async function main(): Promise<number> {
         await printSyncs(taking, workload, options.seconds, folder)
       results.push({ workload: workload.name, systems: Object.fromEntries(rounds) })
     }
-    await saveResult(`compare-node-${parseInt(process.versions.node)}.json`, results)
+    await saveResult(
+      `${options.cloud ? 'cloud' : 'compare'}-node-${parseInt(process.versions.node)}.json`,
+      results,
+    )
     return 0
   } finally {
     for (const system of systems) await system.stop()
@@ -112,7 +113,7 @@ function readOptions(): Options | undefined {
       peers: { type: 'string' },
       processes: { type: 'string' },
       against: { type: 'string' },
-      'warm-up': { type: 'string' },
+      cloud: { type: 'boolean', default: false },
       rounds: { type: 'string', default: '3' },
       seconds: { type: 'string', default: '4' },
       tls: { type: 'boolean', default: false },
@@ -121,50 +122,38 @@ function readOptions(): Options | undefined {
   })
   const names = positionals.length === 0 ? WORKLOADS.map(({ name }) => name) : positionals
   const workloads = WORKLOADS.filter(({ name }) => names.includes(name))
-  const { against, syncs, tls } = values
+  const { against, syncs, tls, cloud } = values
   const processes = values.processes === undefined ? undefined : Number(values.processes)
   const defaultPeers = against === undefined && !tls && processes === undefined ? Object.keys(PEERS) : []
   const peers = values.peers?.split(',').filter((name) => name !== '') ?? defaultPeers
-  const warmUp = values['warm-up'] === undefined ? undefined : Number(values['warm-up'])
   const [rounds, seconds] = [Number(values.rounds), Number(values.seconds)]
   const isKnown = workloads.length === new Set(names).size && peers.every((name) => name in PEERS)
-  const isCounted = [rounds, seconds, warmUp ?? 1, (processes ?? 2) - 1].every(
+  const isCounted = [rounds, seconds, (processes ?? 2) - 1].every(
     (count) => Number.isInteger(count) && count > 0,
   )
   return isKnown && isCounted
-    ? { workloads, peers, rounds, seconds, syncs, against, tls, processes, warmUp }
+    ? { workloads, peers, rounds, seconds, syncs, against, tls, processes, cloud }
     : undefined
 }
 
 /** Systems alternate within each round, so that changes in the machine's load affect all of them. */
 async function compare(systems: readonly System[], workload: Workload, options: Options): Promise<Rounds> {
-  for (const system of systems) {
-    if (options.warmUp === undefined) await warmUpUntilStable(loadOf(system, workload), workload.work)
-    else await measure(system, workload, options.warmUp)
-  }
+  for (const system of systems)
+    await warmUp(system.name, async () => (await measure(system, workload, WARM_UP_SECONDS)).recordsPerSecond)
   const rounds = new Map<string, Round[]>(systems.map(({ name }) => [name, []]))
   for (let round = 0; round < options.rounds; round++)
-    for (const system of systems)
+    for (const system of round % 2 === 0 ? systems : systems.toReversed())
       rounds.get(system.name)!.push(await measure(system, workload, options.seconds))
   return rounds
 }
 
-async function warmUpUntilStable(load: System['load'], work: Workload['work']): Promise<void> {
-  let [fastest, slowerCount] = [0, 0]
-  for (let run = 0; run < WARM_UP_RUNS_MAX && slowerCount < 2; run++) {
-    const { ok, seconds } = await load({ ...work, seconds: WARM_UP_SECONDS })
-    slowerCount = ok / seconds > fastest ? 0 : slowerCount + 1
-    fastest = Math.max(fastest, ok / seconds)
-  }
-}
-
-function canTake(system: System, { reading }: Workload): boolean {
-  if (reading === undefined) return true
+function canTake(system: System, { reading, via }: Workload): boolean {
+  if (reading === undefined) return via !== 'library' || system.library !== undefined
   return reading === 'times' ? system.deliver !== undefined : system.follow !== undefined
 }
 
-function loadOf({ load, session }: System, { isBySession }: Workload): System['load'] {
-  return isBySession === true && session !== undefined ? session : load
+function loadOf(system: System, { via }: Workload): System['load'] {
+  return system[via ?? 'load'] ?? system.load
 }
 
 async function measure(system: System, workload: Workload, forSeconds: number): Promise<Round> {

@@ -6,9 +6,12 @@ import { delimiter, join } from 'node:path'
 import type { Readable, Writable } from 'node:stream'
 import { fileURLToPath } from 'node:url'
 import { eventually } from '../../test/support/eventually.ts'
+import type { LoadResult } from './system.ts'
+
+type Flags = Readonly<Record<string, string | number>>
 
 const PEERS = fileURLToPath(new URL('../../../bench/peers', import.meta.url))
-const CACHE = join(PEERS, '../.cache')
+export const CACHE = join(PEERS, '../.cache')
 const STARTED_WITHIN_MS = 30_000
 
 /** Finds a program that bench/peers/install.sh installs. */
@@ -79,6 +82,19 @@ export async function run(
   running.delete(child)
   if (code !== 0) throw new Error(`${program} ended with ${code}.`)
   return text
+}
+
+/** Runs the load generator in bench/peers/load, and returns the JSON that it prints. */
+export async function runLoad<Result = LoadResult>(
+  flags: Flags,
+  ...words: readonly string[]
+): Promise<Result> {
+  return JSON.parse(await run(...loadCommand(flags, ...words))) as Result
+}
+
+export function loadCommand(flags: Flags, ...words: readonly string[]): [program: string, args: string[]] {
+  const args = Object.entries(flags).map(([name, value]) => `-${name}=${value}`)
+  return [join(CACHE, 'load'), [...args, ...words]]
 }
 
 /** Waits until the port accepts connections. */

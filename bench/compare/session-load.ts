@@ -1,5 +1,6 @@
 import { FrameSocket } from '../support/frame-socket.ts'
-import { quantile } from '../support/http-load.ts'
+import { sizedRecords } from '../support/json-records.ts'
+import { resultOf } from './closed-loop.ts'
 import { BINARY_SUBPROTOCOL, headerOf, sessionFrame } from './session-frames.ts'
 import type { LoadResult, Work } from './system.ts'
 
@@ -7,12 +8,15 @@ import type { LoadResult, Work } from './system.ts'
 export async function sessionLoad(topicUrl: string, work: Work): Promise<LoadResult> {
   const { origin, pathname } = new URL(topicUrl)
   const topic = pathname.split('/').at(-1)!
-  const value = Buffer.alloc(work.bytes, 'x')
-  const values = Array.from({ length: work.records }, () => value)
-  const records = values.map(({ length: size }) => ({ form: 'text', size }))
-  const frames = Array.from({ length: work.inFlight }, (_, id) =>
-    sessionFrame({ type: 'produce', id: String(id), topic, records }, values),
-  )
+  const all = sizedRecords(work.bytes).map((record) => Buffer.from(record))
+  const frames = Array.from({ length: work.inFlight }, (_, id) => {
+    const values = Array.from(
+      { length: work.records },
+      (_, at) => all[(id * work.records + at) % all.length]!,
+    )
+    const records = values.map(({ length: size }) => ({ form: 'json', size }))
+    return sessionFrame({ type: 'produce', id: String(id), topic, records }, values)
+  })
   const sentAtMs = frames.map(() => 0)
   const latencies: number[] = []
   let failed = 0
@@ -39,9 +43,6 @@ export async function sessionLoad(topicUrl: string, work: Work): Promise<LoadRes
   await socket.opened
   for (const id of frames.keys()) send(id)
   await answered
-  const seconds = (performance.now() - startMs) / 1000
   socket.end()
-  latencies.sort((a, b) => a - b)
-  const [p50Ms, p99Ms] = [quantile(latencies, 0.5), quantile(latencies, 0.99)]
-  return { ok: latencies.length, failed, seconds, p50Ms, p99Ms }
+  return resultOf(latencies, failed, startMs)
 }

@@ -13,15 +13,20 @@ export interface LoadResult {
   readonly seconds: number
   readonly p50Ms: number
   readonly p99Ms: number
+  readonly p999Ms: number
 }
 
 /** Three local nodes that acknowledge a write only when it is durable on a majority. */
 export interface System {
   readonly name: string
   readonly pids: readonly number[]
-  load(work: Work): Promise<LoadResult>
+  readonly load: (work: Work) => Promise<LoadResult>
   /** Like `load`, but multiplexed over one socket. Undefined if unsupported, or if `load` already does that. */
   readonly session?: (work: Work) => Promise<LoadResult>
+  /** Like `load`, with one record per call of the system's own JavaScript client. */
+  readonly library?: (work: Work) => Promise<LoadResult>
+  /** Sends single records at a fixed rate per second. `inFlight` is only a limit. */
+  readonly atRate?: (work: Work, perSecond: number) => Promise<LoadResult>
   /** Sends one record at a time and measures until it arrives at a subscriber. */
   readonly deliver?: (work: Work) => Promise<LoadResult>
   /** Starts subscribers at the tail. */

@@ -8,8 +8,8 @@ export interface Workload {
   readonly partitions?: readonly number[]
   /** Measure deliveries instead of responses: their latency ('times'), or the throughput to many subscribers. */
   readonly reading?: 'times' | { readonly subscribers: number; readonly isBinary: boolean }
-  /** Produce to Synod over one session instead of HTTP. */
-  readonly isBySession?: boolean
+  /** Produce over one session of Synod, or through each system's JavaScript client, instead of with the load generators. */
+  readonly via?: 'session' | 'library'
 }
 
 const KIB = 1024
@@ -24,7 +24,13 @@ export const WORKLOADS: readonly Workload[] = [
     name: 'W1-session',
     question: 'W1 over one WebSocket session in its binary form',
     work: { inFlight: 64, records: 1, bytes: KIB },
-    isBySession: true,
+    via: 'session',
+  },
+  {
+    name: 'W1-library',
+    question: "W1 as 64 concurrent calls of each system's JavaScript client",
+    work: { inFlight: 64, records: 1, bytes: KIB },
+    via: 'library',
   },
   {
     name: 'W2',
@@ -41,7 +47,7 @@ export const WORKLOADS: readonly Workload[] = [
     name: 'W3-session',
     question: 'W3 over one WebSocket session in its binary form',
     work: { inFlight: 16, records: 100, bytes: KIB },
-    isBySession: true,
+    via: 'session',
   },
   {
     name: 'W4',

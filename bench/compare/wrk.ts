@@ -1,12 +1,11 @@
 import { POST_LUA, programOf, run } from './programs.ts'
 import type { LoadResult, Work } from './system.ts'
 
-/** POSTs one body repeatedly with wrk, which needs a tenth of the CPU of a load generator in Node. */
+/** POSTs the lines of a file in turn with wrk, which needs a tenth of the CPU of a load generator in Node. */
 export async function wrk(
   request: {
     readonly url: string
     readonly bodyFile: string
-    readonly contentType: string
     readonly key?: string | undefined
   },
   { inFlight, seconds }: Pick<Work, 'inFlight' | 'seconds'>,
@@ -16,7 +15,7 @@ export async function wrk(
   const text = await run(
     program,
     ['-t1', `-c${inFlight}`, `-d${seconds}s`, '--timeout', '10s', '-s', POST_LUA, request.url],
-    { BODY: request.bodyFile, TYPE: request.contentType, KEY: request.key ?? '' },
+    { BODIES: request.bodyFile, KEY: request.key ?? '' },
   )
   const line = text.split('\n').find((each) => each.startsWith('{'))
   if (line === undefined) throw new Error(`wrk printed no result: ${text}`)

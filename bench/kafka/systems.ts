@@ -1,6 +1,7 @@
 import { ChaosCluster } from '../../test/stress/chaos/chaos-cluster.ts'
 import { formatApacheKafka } from '../../test/stress/outside/kafka/apache-kafka.ts'
 import { Program } from '../../test/stress/outside/kafka/program.ts'
+import { launchMachine, machinePorts, processIds } from '../../test/support/machine.ts'
 
 /** The flags of Kafka's own start script. */
 const KAFKA_JVM = [
@@ -13,8 +14,11 @@ const KAFKA_JVM = [
   '-XX:MaxInlineLevel=15',
 ]
 
-/** Three brokers with the ids 1 to 3, in this order. They may not be ready yet. */
+/** The brokers of one system, in the order of their ids. They may not be ready yet. */
 export interface Brokers {
+  readonly folder: string
+  /** Of each partition. */
+  readonly replicas: number
   readonly startedAtMs: number
   readonly addresses: readonly string[]
   readonly pids: readonly number[]
@@ -26,11 +30,30 @@ export async function startSynod(folder: string): Promise<Brokers> {
   const startedAtMs = performance.now()
   const cluster = await ChaosCluster.start({ folder, brokers: 3, isDirect: true, hasKafkaPort: true })
   return {
+    folder,
+    replicas: 3,
     startedAtMs,
     addresses: cluster.kafkaAddresses,
     pids: cluster.ids.map((id) => cluster.memoryOf(id)!.pid),
     kill: (id) => cluster.end(id, 'SIGKILL'),
     stop: () => cluster.stop(),
+  }
+}
+
+/** One machine with `synod serve --processes`. Partitions have one replica, so that each record is stored once, as on each of three machines. */
+export async function startMachine(folder: string, processes: number): Promise<Brokers> {
+  const startedAtMs = performance.now()
+  const [ports, spare] = await machinePorts(2)
+  const args = ['--memory', `${processes}GiB`, '--kafka-port', String(spare!.public)]
+  const machine = await launchMachine(folder, ports!, processes, args)
+  return {
+    folder,
+    replicas: 1,
+    startedAtMs,
+    addresses: [`127.0.0.1:${spare!.public}`],
+    pids: [machine.pid, ...processIds(machine).values()],
+    kill: () => Promise.reject(new Error('A partition with one replica cannot fail over.')),
+    stop: async () => void (await machine.stop()),
   }
 }
 
@@ -40,6 +63,8 @@ export async function startApacheKafka(folder: string): Promise<Brokers> {
   const startedAtMs = performance.now()
   const nodes = commands.map((command) => new Program(command, folder))
   return {
+    folder,
+    replicas: 3,
     startedAtMs,
     addresses,
     pids: nodes.map(({ pid }) => pid),

@@ -1,6 +1,7 @@
 #!/bin/sh
 # Installs pinned versions of the systems to compare with into bench/.cache, and reports which are available:
-# nats-server and its load generator with Go, etcd and wrk with Debian's apt-get (as root).
+# nats-server and the load generator with Go, NATS' JavaScript client with npm, the program for --cloud with a C compiler, and
+# etcd and wrk with Debian's apt-get (as root).
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 cache=$here/../.cache
@@ -10,10 +11,11 @@ nats=v2.15.2
 if command -v go >/dev/null; then
   [ -x "$cache/nats-server" ] ||
     GOBIN=$cache GOFLAGS=-mod=mod go install "github.com/nats-io/nats-server/v2@$nats" || true
-  if [ ! -x "$cache/nats-load" ] || [ "$here/load/main.go" -nt "$cache/nats-load" ]; then
-    (cd "$here/load" && go build -buildvcs=false -o "$cache/nats-load" .) || true
-  fi
+  (cd "$here/load" && go build -buildvcs=false -o "$cache/load" .) || true
 fi
+[ -d "$cache/node_modules" ] ||
+  npm install --silent --prefix "$cache" --save-exact @nats-io/jetstream@3.4.0 @nats-io/transport-node@3.4.0 || true
+cc -O2 -Wall -pthread -o "$cache/cloud" "$here/cloud.c" || true
 if ! { command -v wrk && command -v etcd; } >/dev/null && [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
   # A package must not start a service of its own.
   policy=/usr/sbin/policy-rc.d
@@ -23,6 +25,6 @@ if ! { command -v wrk && command -v etcd; } >/dev/null && [ "$(id -u)" = 0 ] && 
   [ -z "$made" ] || rm -f $policy
 fi
 
-for program in "$cache/nats-server" "$cache/nats-load" etcd wrk; do
+for program in "$cache/nats-server" "$cache/load" "$cache/cloud" etcd wrk; do
   if command -v "$program" >/dev/null; then echo "$(basename "$program"): here"; else echo "$(basename "$program"): missing"; fi
 done

@@ -38,3 +38,18 @@ export function jsonRecords(count: number): string[] {
     }),
   )
 }
+
+const sized = new Map<number, readonly string[]>()
+
+/** About 1,000 different order events, each filled up with a note to exactly this size. */
+export function sizedRecords(bytes: number): readonly string[] {
+  const random = new Random(2)
+  const fill = (record: string): string[] => {
+    const start = `${record.slice(0, -1)},"note":"`
+    const length = bytes - Buffer.byteLength(start) - '"}'.length
+    const note = Array.from({ length: bytes / 4 }, () => random.pick(WORDS)).join(' ')
+    return length < 0 ? [] : [`${start}${note.slice(0, length)}"}`]
+  }
+  if (!sized.has(bytes)) sized.set(bytes, jsonRecords(1_000).flatMap(fill))
+  return sized.get(bytes)!
+}

@@ -6,7 +6,7 @@ import { WORKLOADS } from './workloads.ts'
 /**
  * Counts the function calls and the allocated bytes that a record costs three brokers, and fails if a count has grown beyond
  * the one in figures.json. The counts do not depend on the speed or the load of the machine.
- * `npm run bench -- work [W1 W4 W5 queue] [--top] [--record]`
+ * `npm run bench -- work [W1 W4 W5 queue kafka-produce kafka-fetch] [--top] [--record]`
  */
 const FILE = 'bench/work/figures.json'
 const GROWTH_PERCENT_MAX = 5
@@ -53,7 +53,7 @@ async function measure(names: readonly string[]): Promise<Map<string, readonly W
       const change = percent === undefined ? '' : `(${percent < 0 ? '' : '+'}${percent.toFixed(1)} %)`
       return `${total(brokers, unit).toLocaleString('en').padStart(8)} ${unit} ${change.padEnd(10)}`
     })
-    console.log(`${name.padEnd(6)}${columns.join('')} per record`)
+    console.log(`${name.padEnd(14)}${columns.join('')} per record`)
   }
   if (options.top) for (const [name, brokers] of results) printRoles(name, brokers)
   return results

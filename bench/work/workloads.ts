@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict'
+import { fetchFrom, produceTo, recordBatch } from '../../test/api/kafka/support/record-batches.ts'
+import { WireClient } from '../../test/api/kafka/support/wire-client.ts'
 import type { DevCluster } from '../../test/support/dev-cluster.ts'
 import { within } from '../../test/support/eventually.ts'
 import { call, json, topicOf } from '../../test/system/api.ts'
 import { Connection, deliveryOf, put } from '../groups/workers.ts'
 import { FrameSocket } from '../support/frame-socket.ts'
 import { produceLoad, requestBytes } from '../support/http-load.ts'
+import { sizedRecords } from '../support/json-records.ts'
 
 /** A workload whose topic exists. */
 export interface Load {
@@ -21,12 +24,16 @@ export interface Load {
 export const WARM_UP_STEPS = 4
 const SETUP_MS = 60_000
 const QUEUE = { workers: 12, limit: 10, steps: 10, text: 'x'.repeat(100) }
+/** Batches of 16 KiB with five in flight, as Kafka's Java client sends them by default. */
+const KAFKA = { records: 15, inFlight: 5, steps: 8, batchesPerFetch: 20 }
 
 export const WORKLOADS: Readonly<Record<string, (cluster: DevCluster) => Promise<Load>>> = {
   W1: (cluster) => producers(cluster, 'w1', 64, 8),
   W4: (cluster) => producers(cluster, 'w4', 1, 40),
   W5: subscribed,
   queue,
+  'kafka-produce': kafkaProducer,
+  'kafka-fetch': kafkaConsumer,
 }
 
 function startingWith(cluster: DevCluster, ...first: readonly string[]): string[] {
@@ -115,4 +122,48 @@ function groupAwayFrom(url: string, leader: string): Promise<{ path: string; coo
     assert.ok(typeof coordinator === 'string' && coordinator !== leader)
     return { path, coordinator }
   })
+}
+
+/** An idempotent producer at the leader of a new topic. `send` writes its request before it returns. */
+async function kafkaTopic(cluster: DevCluster, name: string) {
+  const leader = await settledTopic(cluster, name)
+  const client = await WireClient.connect(cluster.broker(leader).kafka)
+  const { topics } = await client.call('Metadata', { topics: [{ name }] })
+  const topic = { name, kafkaId: topics[0]!.topicId }
+  const { producerId: id, producerEpoch: epoch } = await within(SETUP_MS, async () => {
+    const response = await client.call('InitProducerId', { transactionalId: null })
+    assert.equal(response.errorCode, 0)
+    return response
+  })
+  const records = sizedRecords(1_024).slice(0, KAFKA.records)
+  let batchCount = 0
+  const send = async (): Promise<void> => {
+    const batch = recordBatch(records, { producer: { id, epoch, seq: KAFKA.records * batchCount++ } })
+    assert.equal((await produceTo(client, topic, batch)).errorCode, 0)
+  }
+  const load = { order: startingWith(cluster, leader), steps: KAFKA.steps, connect: () => Promise.resolve() }
+  return { client, topic, send, load, batchBytes: recordBatch(records).length }
+}
+
+async function kafkaProducer(cluster: DevCluster): Promise<Load> {
+  const { send, load } = await kafkaTopic(cluster, 'kafka-produce')
+  const step = () => Promise.all(Array.from({ length: KAFKA.inFlight }, send))
+  return { ...load, recordsPerStep: KAFKA.inFlight * KAFKA.records, step }
+}
+
+/** A consumer reads a backlog from the disk. */
+async function kafkaConsumer(cluster: DevCluster): Promise<Load> {
+  const { client, topic, send, load, batchBytes } = await kafkaTopic(cluster, 'kafka-fetch')
+  for (let count = 0; count < (WARM_UP_STEPS + KAFKA.steps + 1) * KAFKA.batchesPerFetch; count++) await send()
+  const recordsPerStep = KAFKA.batchesPerFetch * KAFKA.records
+  let offset = 0
+  const step = async (): Promise<void> => {
+    for (const end = offset + recordsPerStep; offset < end;) {
+      const partitionMaxBytes = Math.round(((end - offset) / KAFKA.records + 0.5) * batchBytes)
+      const [fetched] = await fetchFrom(client, topic, [offset], { partitionMaxBytes })
+      assert.equal(fetched!.errorCode, 0)
+      offset += fetched!.values.length
+    }
+  }
+  return { ...load, recordsPerStep, step }
 }

@@ -29,12 +29,8 @@ export async function startCeiling(folder: string, bodies: Bodies): Promise<Syst
     pids: nodes.map(({ pid }) => pid),
     load: async (work) => {
       // One body of the same total size, since the ceiling does not parse records.
-      const bytes = work.records * work.bytes
-      const bodyFile = await bodies.file(`value-${bytes}`, () => 'x'.repeat(bytes))
-      return wrk(
-        { url: `http://127.0.0.1:${leader}/`, bodyFile, contentType: 'application/octet-stream' },
-        work,
-      )
+      const bodyFile = await bodies.requests('ceiling', work, (records) => records.join(''))
+      return wrk({ url: `http://127.0.0.1:${leader}/`, bodyFile }, work)
     },
     stop: async () => void (await Promise.all(nodes.map((node) => node.stop()))),
   }

@@ -40,10 +40,10 @@ export async function startEtcd(folder: string, bodies: Bodies): Promise<System 
   return {
     name: 'etcd',
     pids: nodes.map(({ pid }) => pid),
-    load: async ({ inFlight, records, bytes, seconds }) => {
-      const bodyFile = await bodies.file(`etcd-${records}-${bytes}`, () => bodyOf(records, bytes))
-      const path = records === 1 ? '/v3/kv/put' : '/v3/kv/txn'
-      return wrk({ url: url + path, bodyFile, contentType: 'application/json' }, { inFlight, seconds })
+    load: async (work) => {
+      const bodyFile = await bodies.requests('etcd', work, bodyOf)
+      const path = work.records === 1 ? '/v3/kv/put' : '/v3/kv/txn'
+      return wrk({ url: url + path, bodyFile }, work)
     },
     stop: async () => void (await Promise.all(nodes.map((node) => node.stop()))),
   }
@@ -59,10 +59,8 @@ async function leaderUrl(ports: readonly number[]): Promise<string> {
   throw new Error('etcd has no leader yet.')
 }
 
-function bodyOf(records: number, bytes: number): string {
-  const value = Buffer.alloc(bytes, 'x').toString('base64')
-  const put = (index: number) => ({ key: Buffer.from(`key-${index}`).toString('base64'), value })
-  if (records === 1) return JSON.stringify(put(0))
-  const success = Array.from({ length: records }, (_, index) => ({ requestPut: put(index) }))
-  return JSON.stringify({ success })
+function bodyOf(records: readonly string[]): string {
+  const base64 = (text: string) => Buffer.from(text).toString('base64')
+  const puts = records.map((record, index) => ({ key: base64(`key-${index}`), value: base64(record) }))
+  return JSON.stringify(puts.length === 1 ? puts[0] : { success: puts.map((requestPut) => ({ requestPut })) })
 }

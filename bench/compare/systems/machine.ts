@@ -3,7 +3,7 @@ import { launchMachine, machinePorts, processIds } from '../../../test/support/m
 import { busiestLeader, call, json } from '../../../test/system/api.ts'
 import type { Bodies } from '../bodies.ts'
 import type { System } from '../system.ts'
-import { produceWithWrk, type Synod } from './synod.ts'
+import { produceWithLibrary, produceWithWrk, type Synod } from './synod.ts'
 
 const PARTITIONS = 24
 
@@ -25,8 +25,15 @@ export async function startMachine(folder: string, bodies: Bodies, processes: nu
       name: `${name}, ${partitions} partitions`,
       pids,
       load: (work) => produceWithWrk({ topicUrl: `${machine.url}/v1/topics/${topic}` }, bodies, work),
+      library: (work) => produceWithLibrary([machine.url], topic, work),
       stop: () => Promise.resolve(),
     }
   }
-  return { ...(await on(PARTITIONS)), name, on, stop: async () => void (await machine.stop()) }
+  return {
+    ...(await on(PARTITIONS)),
+    name,
+    urls: [machine.url],
+    on,
+    stop: async () => void (await machine.stop()),
+  }
 }

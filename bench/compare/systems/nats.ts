@@ -1,17 +1,21 @@
 import { mkdir, writeFile } from 'node:fs/promises'
+import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { freePorts } from '../../../src/cli/dev/ports.ts'
 import { eventually } from '../../../test/support/eventually.ts'
+import { sizedRecords } from '../../support/json-records.ts'
+import type { Bodies } from '../bodies.ts'
+import { closedLoop } from '../closed-loop.ts'
 import { startFollowers } from '../followers.ts'
-import { listens, programOf, run, serve } from '../programs.ts'
-import type { LoadResult, System } from '../system.ts'
+import { CACHE, listens, loadCommand, programOf, runLoad, serve } from '../programs.ts'
+import type { LoadResult, System, Work } from '../system.ts'
 
 const READY_MS = 60_000
 
 /** NATS JetStream with a sync before each acknowledgement, through its own protocol at the stream's leader. */
-export async function startNats(folder: string): Promise<System | undefined> {
-  const [server, load] = [programOf('nats-server'), programOf('nats-load')]
-  if (server === undefined || load === undefined) return undefined
+export async function startNats(folder: string, bodies: Bodies): Promise<System | undefined> {
+  const server = programOf('nats-server')
+  if (server === undefined) return undefined
   const ports = await freePorts(6, '127.0.0.1', new Set())
   const [clientPorts, routePorts] = [ports.slice(0, 3), ports.slice(3)]
   const base = join(folder, 'nats')
@@ -26,33 +30,44 @@ export async function startNats(folder: string): Promise<System | undefined> {
   const urlOf = (index: number): string => `nats://127.0.0.1:${clientPorts[index]}`
   const leader = await eventually(
     async () => {
-      const { leader: name } = JSON.parse(await run(load, ['-url', urlOf(0), 'create'])) as { leader: string }
+      const { leader: name } = await runLoad<{ leader: string }>({ url: urlOf(0) }, 'create')
       return Number(name.slice('node-'.length))
     },
     { timeoutMs: READY_MS },
   )
   const url = urlOf(leader)
+  const flagsOf = async (work: Work) => {
+    const { inFlight, records, seconds } = work
+    return { url, 'in-flight': inFlight, records, seconds, file: await bodies.records(work) }
+  }
   return {
     name: 'NATS',
     pids: nodes.map(({ pid }) => pid),
-    load: async ({ inFlight, records, bytes, seconds }) =>
-      resultOf(load, { url, 'in-flight': inFlight, records, bytes, seconds }),
-    deliver: async ({ bytes, seconds }) => resultOf(load, { url, bytes, seconds }, 'deliver'),
-    follow: ({ subscribers }) => startFollowers(load, [...flags({ url, subscribers }), 'follow']),
+    load: async (work) => runLoad(await flagsOf(work)),
+    library: (work) => publishWithLibrary(url, work),
+    atRate: async (work, rate) => runLoad({ ...(await flagsOf(work)), rate }),
+    deliver: async (work) => runLoad(await flagsOf(work), 'deliver'),
+    follow: ({ subscribers }) => startFollowers(...loadCommand({ url, subscribers }, 'follow')),
     stop: async () => void (await Promise.all(nodes.map((node) => node.stop()))),
   }
 }
 
-function flags(options: Readonly<Record<string, string | number>>): string[] {
-  return Object.entries(options).map(([name, value]) => `-${name}=${value}`)
+/** The part of NATS' JavaScript client that the benchmark uses. `install.sh` installs it. */
+interface Library {
+  connect(options: { servers: string }): Promise<{ close(): Promise<void> }>
+  jetstream(connection: object): { publish(subject: string, payload: string): Promise<unknown> }
 }
 
-async function resultOf(
-  program: string,
-  options: Readonly<Record<string, string | number>>,
-  ...words: readonly string[]
-): Promise<LoadResult> {
-  return JSON.parse(await run(program, [...flags(options), ...words])) as LoadResult
+async function publishWithLibrary(url: string, work: Work): Promise<LoadResult> {
+  const require = createRequire(join(CACHE, 'package.json')) as (name: string) => Library
+  const connection = await require('@nats-io/transport-node').connect({ servers: url })
+  const stream = require('@nats-io/jetstream').jetstream(connection)
+  const values = sizedRecords(work.bytes).map((text): unknown => JSON.parse(text))
+  const publish = (number: number) =>
+    stream.publish('bench.0', JSON.stringify(values[number % values.length]))
+  const result = await closedLoop(work, publish)
+  await connection.close()
+  return result
 }
 
 function configuration(node: {

@@ -1,11 +1,15 @@
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { createSynodClient } from 'synod-client'
 import { launchDev, MAIN, type DevCluster } from '../../../test/support/dev-cluster.ts'
 import { busiestLeader, call, json } from '../../../test/system/api.ts'
+import { sizedRecords } from '../../support/json-records.ts'
 import { pidsOf } from '../../support/processes.ts'
 import type { Bodies } from '../bodies.ts'
+import { closedLoop } from '../closed-loop.ts'
 import { deliveryTimes } from '../delivery-times.ts'
 import { startFollowers } from '../followers.ts'
+import { runLoad } from '../programs.ts'
 import { sessionLoad } from '../session-load.ts'
 import type { LoadResult, Reading, System, Work } from '../system.ts'
 import { wrk } from '../wrk.ts'
@@ -14,6 +18,7 @@ const FOLLOWER = fileURLToPath(new URL('../follower-process.js', import.meta.url
 
 /** One cluster. `on` creates a topic and presents it as a system of its own, which need not be stopped. */
 export interface Synod extends System {
+  readonly urls: readonly string[]
   on(partitions: number): Promise<System>
 }
 
@@ -29,6 +34,12 @@ export async function startSynod(folder: string, bodies: Bodies, main = MAIN): P
       name: `Synod, ${partitions.toLocaleString('en')} partition${partitions === 1 ? '' : 's'}`,
       pids,
       load: async (work) => produceWithWrk({ topicUrl: await url() }, bodies, work),
+      library: async (work) => produceWithLibrary([new URL(await url()).origin], topic, work),
+      async atRate(work, rate) {
+        const { inFlight, seconds } = work
+        const file = await bodies.records(work)
+        return runLoad({ url: `${await url()}/records`, 'in-flight': inFlight, seconds, file, rate })
+      },
       deliver: async (work) => deliveryTimes(await url(), work),
       session: async (work) => sessionLoad(await url(), work),
       follow: async (reading) =>
@@ -44,7 +55,7 @@ export async function startSynod(folder: string, bodies: Bodies, main = MAIN): P
     await cluster.stop()
     process.off('exit', end)
   }
-  return { ...one, name: 'Synod', on, stop }
+  return { ...one, name: 'Synod', urls: cluster.brokers().map(({ url }) => url), on, stop }
 }
 
 /** Kills the supervisor first, or it would restart the brokers. */
@@ -71,12 +82,19 @@ export async function produceWithWrk(
   bodies: Bodies,
   work: Work,
 ): Promise<LoadResult> {
-  const text = 'x'.repeat(work.bytes)
-  if (work.records === 1) {
-    const bodyFile = await bodies.file(`value-${work.bytes}`, () => text)
-    return wrk({ url: `${topicUrl}/records`, bodyFile, key, contentType: 'application/octet-stream' }, work)
-  }
-  const records = Array.from({ length: work.records }, () => ({ text }))
-  const bodyFile = await bodies.file(`synod-${work.records}-${work.bytes}`, () => JSON.stringify({ records }))
-  return wrk({ url: `${topicUrl}/batches`, bodyFile, key, contentType: 'application/json' }, work)
+  if (work.records === 1)
+    return wrk({ url: `${topicUrl}/records`, bodyFile: await bodies.records(work), key }, work)
+  const batchOf = (values: readonly string[]) =>
+    `{"records":[${values.map((value) => `{"value":${value}}`).join(',')}]}`
+  return wrk(
+    { url: `${topicUrl}/batches`, bodyFile: await bodies.requests('synod', work, batchOf), key },
+    work,
+  )
+}
+
+/** Produces one record per call, with one client for all calls. */
+export function produceWithLibrary(urls: readonly string[], topic: string, work: Work): Promise<LoadResult> {
+  const client = createSynodClient(urls)
+  const values = sizedRecords(work.bytes).map((text): unknown => JSON.parse(text))
+  return closedLoop(work, (number) => client.produce(topic, [{ value: values[number % values.length] }]))
 }

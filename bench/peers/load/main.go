@@ -1,12 +1,15 @@
-// A load generator for NATS JetStream, the counterpart of wrk in bench/compare. Prints lines of JSON.
+// A load generator for NATS JetStream, the counterpart of wrk in bench/compare. At a fixed rate it also drives Synod over HTTP, so
+// that the same code measures the latencies of both. Prints lines of JSON.
 package main
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"encoding/json"
 	"flag"
 	"fmt"
+	"net/url"
 	"os"
 	"sort"
 	"sync"
@@ -25,22 +28,42 @@ const (
 )
 
 var (
-	url      = flag.String("url", "nats://127.0.0.1:4222", "any server of the cluster")
+	address  = flag.String("url", "nats://127.0.0.1:4222", "any server of the cluster, or an HTTP URL that takes a record")
 	inFlight = flag.Int("in-flight", 64, "workers, each of which waits for its answers before it goes on")
 	records  = flag.Int("records", 1, "messages that a worker sends before it waits")
-	size     = flag.Int("bytes", 1024, "of a message")
+	file     = flag.String("file", "", "the messages, one per line")
+	rate     = flag.Float64("rate", 0, "messages per second, if they are sent at a fixed rate")
 	seconds  = flag.Float64("seconds", 4, "how long")
 
 	subscribers = flag.Int("subscribers", 100, "that read along")
 )
 
+var (
+	messages  [][]byte
+	sentCount atomic.Int64
+)
+
+func nextRecord() []byte {
+	return messages[int(sentCount.Add(1))%len(messages)]
+}
+
 func main() {
 	flag.Parse()
+	if *file != "" {
+		text, err := os.ReadFile(*file)
+		must(err)
+		messages = bytes.Split(text, []byte("\n"))
+	}
+	target, err := url.Parse(*address)
+	must(err)
+	if target.Scheme == "http" {
+		atFixedRate((&poster{target: target}).post)
+		return
+	}
 	connections := make([]*nats.Conn, connectionCount)
 	contexts := make([]jetstream.JetStream, connectionCount)
 	for i := range contexts {
-		var err error
-		connections[i], err = nats.Connect(*url)
+		connections[i], err = nats.Connect(*address)
 		must(err)
 		contexts[i], err = jetstream.New(connections[i], jetstream.WithPublishAsyncMaxPending(1<<16))
 		must(err)
@@ -57,13 +80,17 @@ func main() {
 	case "deliver":
 		deliver(contexts[0], contexts[1])
 	default:
-		publish(contexts)
+		if *rate > 0 {
+			atFixedRate(func() bool { return send(contexts[0]) })
+		} else {
+			publish(contexts)
+		}
 	}
 }
 
 // create creates a file-backed stream with three replicas and reports its leader.
 func create(js jetstream.JetStream) (string, error) {
-	ctx, stop := context.WithTimeout(context.Background(), 20*time.Second)
+	ctx, stop := context.WithTimeout(context.Background(), 2*time.Second)
 	defer stop()
 	made, err := js.CreateOrUpdateStream(ctx, jetstream.StreamConfig{
 		Name: stream, Subjects: []string{subject}, Replicas: 3, Storage: jetstream.FileStorage,
@@ -100,11 +127,10 @@ func publish(contexts []jetstream.JetStream) {
 
 // work repeatedly sends messages and waits for their acknowledgements. Latencies are in milliseconds.
 func work(js jetstream.JetStream, end time.Time) (latencies []float64, failed int) {
-	payload := make([]byte, *size)
 	for time.Now().Before(end) {
 		began := time.Now()
-		if send(js, payload) {
-			latencies = append(latencies, float64(time.Since(began).Microseconds())/1000)
+		if send(js) {
+			latencies = append(latencies, milliseconds(time.Since(began)))
 		} else {
 			failed++
 		}
@@ -112,16 +138,16 @@ func work(js jetstream.JetStream, end time.Time) (latencies []float64, failed in
 	return latencies, failed
 }
 
-func send(js jetstream.JetStream, payload []byte) bool {
+func send(js jetstream.JetStream) bool {
 	if *records == 1 {
 		ctx, stop := context.WithTimeout(context.Background(), answerTime)
 		defer stop()
-		_, err := js.Publish(ctx, subject, payload)
+		_, err := js.Publish(ctx, subject, nextRecord())
 		return err == nil
 	}
 	answers := make([]jetstream.PubAckFuture, 0, *records)
 	for range *records {
-		answer, err := js.PublishAsync(subject, payload)
+		answer, err := js.PublishAsync(subject, nextRecord())
 		if err != nil {
 			return false
 		}
@@ -172,17 +198,16 @@ func follow(connections []*nats.Conn) {
 func deliver(producer, consumer jetstream.JetStream) {
 	arrived := make(chan time.Time, 1)
 	subscribe(consumer, func() { arrived <- time.Now() })
-	payload := make([]byte, *size)
 	var latencies []float64
 	failed := 0
 	start := time.Now()
 	for time.Since(start).Seconds() < *seconds {
 		began := time.Now()
-		if !send(producer, payload) {
+		if !send(producer) {
 			failed++
 			continue
 		}
-		latencies = append(latencies, float64((<-arrived).Sub(began).Microseconds())/1000)
+		latencies = append(latencies, milliseconds((<-arrived).Sub(began)))
 	}
 	report(latencies, failed, time.Since(start))
 }
@@ -191,8 +216,12 @@ func report(latencies []float64, failed int, took time.Duration) {
 	sort.Float64s(latencies)
 	say(map[string]any{
 		"ok": len(latencies), "failed": failed, "seconds": took.Seconds(),
-		"p50Ms": quantile(latencies, 0.5), "p99Ms": quantile(latencies, 0.99),
+		"p50Ms": quantile(latencies, 0.5), "p99Ms": quantile(latencies, 0.99), "p999Ms": quantile(latencies, 0.999),
 	})
+}
+
+func milliseconds(took time.Duration) float64 {
+	return float64(took.Microseconds()) / 1000
 }
 
 func quantile(sorted []float64, share float64) float64 {
