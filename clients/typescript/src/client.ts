@@ -40,6 +40,7 @@ import { Reachability } from './reachability.ts'
 import type { Receipt, RecordBatch, RecordInput, RecordLine, RecordPage, SynodRecord } from './records.ts'
 import { Schedules, type Due, type ScheduledRecord, type ScheduleReceipt } from './schedules.ts'
 import { selectionFields, type RecordKey } from './selection.ts'
+import { mayShare, SharedRequests } from './shared-requests.ts'
 import { streamLines, streamRecords } from './stream.ts'
 import type { EachBatchOptions, EachRecordOptions } from './subscribe.ts'
 import { Table, type TableOptions } from './table.ts'
@@ -83,6 +84,7 @@ export interface SynodClient {
    * Stores up to 1,000 records and resolves with one receipt each, in order, once a majority has them on disk. Retries share
    * one idempotency key (remembered for 10 minutes by default), so they store nothing twice.
    * After a SynodProblem whose `sideEffects` are 'possible', or NoResponse, they may be stored.
+   * Concurrent calls share requests, unless they have a `signal`, `shouldRetry`, `idempotencyKey`, `from` or a condition.
    */
   produce(
     topic: string,
@@ -246,6 +248,9 @@ function writingCalls(
     const request = { method: 'POST', path, headers: { ...JSON_HEADERS, ...headers }, body }
     return (await callJson<{ results: readonly Receipt[] }>(brokers, request, more)).results
   }
+  const shared = new SharedRequests((path, body, more) =>
+    postBatch(path, body, { 'idempotency-key': drawKey() }, more),
+  )
   const withJson = (method: string, path: string, body: object) => ({
     method,
     path,
@@ -260,6 +265,7 @@ function writingCalls(
     async produce(topic, records, more = {}) {
       checked(more, OPTIONS.produce)
       const path = `${pathOf(topic)}/batches${queryOf({ acks: more.acks })}`
+      if (mayShare(records, more)) return shared.produce(path, records, more)
       const body = JSON.stringify({ records })
       return store(more, {
         topic,

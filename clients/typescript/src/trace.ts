@@ -1,5 +1,5 @@
 /** Carries OpenTelemetry's context to and from records. See "Traces" in clients/DESIGN.md. */
-import type { SynodRecord } from './records.ts'
+import type { RecordInput, SynodRecord } from './records.ts'
 
 type Carrier = Record<string, string>
 
@@ -42,6 +42,14 @@ export function withActiveTrace(headers: Readonly<Carrier> = {}): Readonly<Carri
   const injected: Carrier = {}
   propagation?.inject(context.active(), injected, ACCESS)
   return { ...traceIn(injected), ...headers }
+}
+
+/** Writes a trace into a record, by the rule with which a record inherits that of its request: its own headers win. */
+export function withTrace(record: RecordInput, trace: Readonly<Carrier>): RecordInput {
+  const own = traceIn({ ...record.headers, ...record.headersBase64 })
+  if ('traceparent' in own) return record
+  const missing = Object.entries(trace).filter(([name]) => !(name in own))
+  return { ...record, headers: { ...record.headers, ...Object.fromEntries(missing) } }
 }
 
 /**

@@ -12,6 +12,7 @@ export function startWriters(stage: Stage): void {
       stage.repeat(name, pauseMs, () => step(stage, client))
   }
   start('producer', stage.has('conditions') ? 1 : 2, produce)
+  start('producer with concurrent calls', 1, produceConcurrently)
   if (stage.has('http-transactions')) start('caller of transactions', 1, transact)
   if (stage.has('conditions')) start('conditional writer', 4, useKey)
 }
@@ -27,6 +28,17 @@ async function produce(stage: Stage, client: Client): Promise<void> {
   const options = { idempotencyKey: entries[0]!.id, signal: stage.signal }
   const receipts = await stage.must(() => client.produce(topic, records, options))
   for (const [index, entry] of entries.entries()) stage.model.settle(entry, 'stored', receipts[index]!.offset)
+}
+
+/** The library combines these calls into one request, which it retries under a key of its own. */
+async function produceConcurrently(stage: Stage, client: Client): Promise<void> {
+  const topic = stage.anyTopic()
+  const call = async (entry: Entry): Promise<void> => {
+    const result = await stage.attempt(client.produce(topic, [stage.recordOf(entry)], { triesMax: 4 }))
+    if (!(result instanceof Failure)) stage.model.settle(entry, 'stored', result[0]!.offset)
+    else if (result.isDefinite) stage.model.settle(entry, 'absent')
+  }
+  await Promise.all(upTo(2).map(() => call(draft(stage, { topic }))))
 }
 
 async function transact(stage: Stage, client: Client): Promise<void> {
