@@ -39,6 +39,9 @@ export function brokerProcess(
     `--initial-old-space-size=${Math.min(200, Math.floor(budgetMib / 10))}`,
     // A larger heap is collected whenever it has grown by this much. V8's own limit of 300 % would let garbage exceed the budget.
     '--heap-growing-percent=25',
+    // Node 20 has no mid-tier compiler, and by default takes a minute to optimize the code that runs once per batch. It takes as long again
+    // when another kind of load has deoptimized that code. Later versions reject this flag.
+    ...(process.versions.node.startsWith('20.') ? ['--interrupt-budget=20000'] : []),
     ...(heapMib < NODE_HEAP_MIB_MIN ? [`--max-old-space-size=${heapMib}`] : []),
   ]
   const missing = flags.filter((flag) => !isGiven(flag, given))

@@ -14,7 +14,12 @@ test('a second pass adds nothing, so a broker restarts itself only once', () => 
 
 test("the user's own values take precedence", () => {
   const env = { NODE_OPTIONS: '--max_old_space_size=64 --max-semi-space-size=1', MALLOC_ARENA_MAX: '8' }
-  const execArgv = ['--disable-proto=throw', '--heap-growing-percent=5', '--initial-old-space-size=9']
+  const execArgv = [
+    '--disable-proto=throw',
+    '--heap-growing-percent=5',
+    '--initial-old-space-size=9',
+    '--interrupt-budget=9',
+  ]
   assert.deepEqual(brokerProcess({ execArgv, env }, 160 * MIB, 200 * MIB), {
     execArgv,
     env: { ...env, UV_THREADPOOL_SIZE: '8' },
