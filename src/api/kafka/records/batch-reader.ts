@@ -74,7 +74,7 @@ export function readBatchRecords(sent: SentBatch, usesAppendTime = false): Recor
   const isKept = isPortable && (codec !== CODEC.none || bytes.length >= KEPT_BYTES_MIN)
   const kafkaBatch = isKept ? forConsumers(sent, spans, usesAppendTime) : undefined
   if (usesAppendTime) spans.timestamps.fill(NaN)
-  return kafkaBatch === undefined ? spans : { ...spans, kafkaBatch }
+  return kafkaBatch === undefined ? spans : { kafkaBatch, ...spans }
 }
 
 function recordsOf(batch: Buffer): KafkaRecords {

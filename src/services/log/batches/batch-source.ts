@@ -26,8 +26,8 @@ const TAIL_PART = 1 / 4
 /** The size of one read-ahead. A seek costs about as much as reading this many bytes. */
 export const AHEAD: ReadLimits = { recordsMax: 10_000, bytesMax: 1024 * 1024 }
 const NO_LIMITS: SizeLimits = { recordsMax: Infinity, bytesMax: Infinity }
-/** The limit of batch locations that one load reads from the index. */
-const LOCATIONS_COUNT_MAX = 512
+/** The limits of batch locations that one load reads from the index. */
+const LOCATIONS_COUNT = { min: 16, max: 512 }
 
 type Batches = readonly CommittedBatch[]
 
@@ -157,6 +157,10 @@ export class ReplicaBatches {
   #tail: Tail
   /** The cache that holds `#tail`. */
   #cache: TailCache
+  /** The average size of the entries of the last load, from which the next load estimates how many fill it. */
+  #entryBytes = 1
+  /** The one load that runs before its reader has asked for it. It never rejects. */
+  #prefetch: { readonly offset: number; readonly done: Promise<void> } | undefined
 
   constructor(owner: BatchOwner, shared: SharedParts) {
     this.#owner = owner
@@ -220,7 +224,8 @@ export class ReplicaBatches {
 
   /** Reads from the batch that holds a committed offset. A read whose caller leaves while it waits returns nothing. */
   from(offset: number, limits: ReadLimits): Batches | Promise<Batches> {
-    return this.inMemory(offset, limits) ?? this.#loadInTurn(offset, limits)
+    const found = () => this.inMemory(offset, limits) ?? this.#loadInTurn(offset, limits)
+    return this.#prefetch?.offset === offset ? this.#prefetch.done.then(found) : found()
   }
 
   /** Returns cached batches, starting with the one that holds `offset`, or undefined if they must be loaded from disk. */
@@ -229,7 +234,27 @@ export class ReplicaBatches {
     const newest = this.#tail.from(offset, limits)
     if (newest !== undefined) return newest
     const older = this.#shared.pages.from(this.#pageOwner, offset, limits)
-    return older && this.#continuedInTail(older, offset, limits)
+    if (older === undefined) return undefined
+    this.#prefetchAfter(older, limits)
+    return this.#continuedInTail(older, offset, limits)
+  }
+
+  /**
+   * Loads the next page while a reader that takes whole pages is busy with this one. A Kafka consumer fetches again only when it has used up
+   * its records, so it would otherwise wait for the disk each time. Readers that already wait for the disk come first.
+   */
+  #prefetchAfter(taken: Batches, { recordsMax, bytesMax, holder = this.#ownHolder() }: ReadLimits): void {
+    if (recordsMax < AHEAD.recordsMax || bytesMax < AHEAD.bytesMax || this.#prefetch !== undefined) return
+    const { loads, pages, store } = this.#shared
+    const offset = taken.at(-1)!.endOffset
+    const isOnlyOnDisk =
+      offset < store.indexedOffset(this.#owner.group) && this.#tail.find(offset) === undefined
+    if (!isOnlyOnDisk || loads.pool.used > 0 || pages.isUnread(this.#pageOwner, offset)) return
+    if (!pages.mayReadAhead(this.#pageOwner, offset, AHEAD.bytesMax)) return
+    const load = async () => pages.add(this.#pageOwner, await this.#load(offset, AHEAD), null)
+    // The reader meets any error again in its own load.
+    const end = (): void => void (this.#prefetch = undefined)
+    this.#prefetch = { offset, done: loads.run(holder, load).then(end, end) }
   }
 
   /** Extends a read with batches from the tail cache. Otherwise it would stop at the end of the index, before the newest records. */
@@ -319,6 +344,7 @@ export class ReplicaBatches {
       const batches = await this.#load(offset, isAhead ? AHEAD : limits)
       const taken = takeUpTo(batches, 0, offset, limits)
       pages.add(this.#pageOwner, batches, taken.at(-1))
+      if (isAhead) this.#prefetchAfter(taken, limits)
       // Pace the loads while others are pending. Otherwise they would lengthen every iteration of the event loop.
       if (loads.pool.used > 0)
         await pace?.(
@@ -332,9 +358,12 @@ export class ReplicaBatches {
   /** Loads batches from disk. The result may slightly exceed the limits. */
   async #load(offset: number, { recordsMax, bytesMax }: ReadLimits): Promise<Batches> {
     this.#owner.checkReadable(offset)
-    const locations = await this.locations(offset, Math.min(LOCATIONS_COUNT_MAX, recordsMax))
+    const enough = Math.max(LOCATIONS_COUNT.min, Math.ceil((1.5 * bytesMax) / this.#entryBytes))
+    const locations = await this.locations(offset, Math.min(LOCATIONS_COUNT.max, enough, recordsMax))
     const [first, last] = [locations[0]!.slot, locations.at(-1)!.slot]
     const entries = await this.#shared.store.readEntries(this.#owner.group, first, last, bytesMax)
+    this.#entryBytes =
+      1 + entries.reduce((sum, { body }) => sum + body.length, 0) / Math.max(1, entries.length)
     const offsets = new Map(locations.map((location) => [location.slot, location.baseOffset]))
     const batches: CommittedBatch[] = []
     for (const entry of entries) {

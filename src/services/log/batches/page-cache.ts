@@ -68,6 +68,12 @@ export class PageCache {
     return taken
   }
 
+  /** Whether `offset` is in a page that no reader has finished. */
+  isUnread(owner: PageOwner, offset: number): boolean {
+    const page = this.#pageAt(owner, offset)
+    return page !== undefined && this.#ahead.has(page)
+  }
+
   /** Whether a read at `offset` continues an earlier one, and the cache has capacity to load `bytes` for its next reads. */
   mayReadAhead(owner: PageOwner, offset: number, bytes: number): boolean {
     if (this.#byOwner.get(owner)?.some(({ end }) => end === offset) !== true) return false
@@ -80,8 +86,12 @@ export class PageCache {
     return aheadBytes <= this.#bytesMax * AHEAD_PART && this.#ahead.size < PAGES_MAX * AHEAD_PART
   }
 
-  /** Caches a non-empty list of batches as one page. `lastTaken` is the last batch that the reader has already received. */
-  add(owner: PageOwner, batches: readonly CommittedBatch[], lastTaken = batches.at(-1)): void {
+  /** Caches a non-empty list of batches as one page. `lastTaken` is the last batch that the reader has already received, if any. */
+  add(
+    owner: PageOwner,
+    batches: readonly CommittedBatch[],
+    lastTaken: CommittedBatch | null = batches.at(-1)!,
+  ): void {
     const bytes = batches.reduce((sum, batch) => sum + heldBytesOf(batch), 0)
     const page = {
       owner,
@@ -111,7 +121,7 @@ export class PageCache {
     return this.#byOwner.get(owner)?.findLast(({ start, end }) => start <= offset && offset < end)
   }
 
-  #used(page: Page, lastTaken: CommittedBatch | undefined): void {
+  #used(page: Page, lastTaken: CommittedBatch | null | undefined): void {
     if (!this.#ahead.delete(page)) return
     if (lastTaken === page.batches.at(-1)) this.#finished.add(page)
     else this.#ahead.set(page, this.#nowMs())

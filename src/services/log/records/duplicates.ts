@@ -27,7 +27,7 @@ export type OfferedBatch = BatchHeader & BatchSummary
 export function readOffered(body: Uint8Array): OfferedBatch {
   const bytes = asBuffer(body)
   const header = peekBatch(bytes)
-  return bytes[0] === PACKED ? { ...header, ...readSummary(bytes, header) } : summaryOf(bytes, header)
+  return bytes[0] === PACKED ? offered(header, readSummary(bytes, header)) : summaryOf(bytes, header)
 }
 
 /** Checks each record of a batch that is not packed, and adds their summary to the header. Throws `MalformedBatchError`. */
@@ -39,10 +39,19 @@ export function summaryOf(bytes: Buffer, header: BatchHeader): OfferedBatch {
     if (timestampMs === undefined) hasUntimed = true
     else if (highestMs === undefined || timestampMs > highestMs) highestMs = timestampMs
   })
-  const { appendedAtMs, recordCount, idempotency, expectedOffset, transaction, contentStart } = header
+  const { idempotency } = header
   const isCompared =
     idempotency !== undefined && !(idempotency.kind === 'producer' && idempotency.isKafka === true)
   const checksum = isCompared ? contentChecksum(bytes, header) : 0
+  return offered(header, { openedBytes: bytes.length, checksum, highestMs, hasUntimed })
+}
+
+/** Names each field, because V8 gives every result of a spread with added fields a new shape, which slows down all its readers. */
+function offered(
+  header: BatchHeader,
+  { openedBytes, checksum, highestMs, hasUntimed }: BatchSummary,
+): OfferedBatch {
+  const { appendedAtMs, recordCount, idempotency, expectedOffset, transaction, contentStart } = header
   return {
     appendedAtMs,
     recordCount,
@@ -50,7 +59,7 @@ export function summaryOf(bytes: Buffer, header: BatchHeader): OfferedBatch {
     expectedOffset,
     transaction,
     contentStart,
-    openedBytes: bytes.length,
+    openedBytes,
     checksum,
     highestMs,
     hasUntimed,

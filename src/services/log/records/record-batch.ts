@@ -352,10 +352,12 @@ export function peekBatch(body: Uint8Array, mayBeSparse = false): BatchHeader {
     const epoch = readUint53(bytes, at + 1 + length)
     const seq = readUint53(bytes, at + 9 + length)
     requireForm(seq <= Number.MAX_SAFE_INTEGER - (recordCount - 1), 'A sequence exceeds 2^53-1.')
-    idempotency = { kind: 'producer', id, epoch, seq }
+    idempotency =
+      flags & BY_KAFKA_RULES
+        ? { kind: 'producer', id, epoch, seq, isKafka: true }
+        : { kind: 'producer', id, epoch, seq }
     if (flags & WITH_GAPS)
-      idempotency = { ...idempotency, [flags & BY_KAFKA_RULES ? 'mayResume' : 'gaps']: true }
-    if (flags & BY_KAFKA_RULES) idempotency = { ...idempotency, isKafka: true }
+      Object.assign(idempotency, flags & BY_KAFKA_RULES ? { mayResume: true } : { gaps: true })
     at += 17 + length
   } else if (flags & BY_KEY) {
     requireForm(at + 2 <= bytes.length, 'A batch ends in its key.')
