@@ -50,8 +50,10 @@ async function work(stage: Stage, group: (typeof KINDS)[number]['feature'], outp
     if (isTransactional) await transact(stage, client, records, jobs)
     else {
       const job = jobs[0]!
-      const entry = outputs.get(job) ?? stage.draft({ topic: stage.outputs, job })
-      outputs.set(job, entry)
+      // After a restore, a schedule may append its record again. That is a second input, with an output of its own.
+      const input = `${job}@${records[0]!.offset}`
+      const entry = outputs.get(input) ?? stage.draft({ topic: stage.outputs, job })
+      outputs.set(input, entry)
       const sending = client.produce(entry.topic, [stage.recordOf(entry)], { from: records[0], signal })
       const result = await stage.attempt(sending, 'producer-fenced')
       if (result instanceof Failure) throw new JobFailed()
