@@ -96,7 +96,8 @@ class Runner {
     const { folder, bootstrap } = this.#scene
     const runner = this.#scene.start({
       name,
-      words: [this.#program, '-L', '-Q', '-V', '4.4.0'],
+      // Some builds of the runner exit without flushing their last table to a pipe.
+      words: ['stdbuf', '-oL', this.#program, '-L', '-Q', '-V', '4.4.0'],
       environment: {
         TEST_CONSUMER_GROUP_PROTOCOL: this.#protocol,
         KAFKA_PATH: folder,
