@@ -8,7 +8,6 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createSynodClient, type SynodClient } from 'synod-client'
 import { WebSocket } from 'ws'
-import { folderBytes } from '../../test/support/folder-bytes.ts'
 import { Bodies } from '../compare/bodies.ts'
 import { resultOf } from '../compare/closed-loop.ts'
 import type { LoadResult, System } from '../compare/system.ts'
@@ -106,7 +105,6 @@ async function main(folder: string): Promise<void> {
       'not read',
       'MiB',
       'descriptors',
-      'disk MiB',
       ...Object.keys(PROBES).map((name) => `${name}, of rested`),
     ],
   ]
@@ -114,7 +112,6 @@ async function main(folder: string): Promise<void> {
     const before = totals.produced
     const { seconds, p50Ms, p99Ms, failed } = await produce(client, 60 * counts.interval)
     const descriptors = worked.pids.reduce((sum, pid) => sum + readdirSync(`/proc/${pid}/fd`).length, 0)
-    const diskMiB = (await folderBytes(join(folder, 'worked'))) / 2 ** 20
     const figures = [
       minute,
       (totals.produced - before) / seconds,
@@ -124,7 +121,6 @@ async function main(folder: string): Promise<void> {
       totals.produced - totals.delivered,
       ownMiB(worked.pids),
       descriptors,
-      diskMiB,
     ]
     const row = figures.map((figure) => Math.round(figure).toLocaleString('en'))
     for (const { inFlight } of Object.values(PROBES)) row.push(await probe(worked, rested, inFlight))
