@@ -96,14 +96,17 @@ async function main(): Promise<number> {
         await printSyncs(taking, workload, options.seconds, folder)
       results.push({ workload: workload.name, systems: Object.fromEntries(rounds) })
     }
-    await saveResult(
-      `${options.cloud ? 'cloud' : 'compare'}-node-${parseInt(process.versions.node)}.json`,
-      results,
-    )
+    await saveResult(`${kindOf(options)}-node-${parseInt(process.versions.node)}.json`, results)
     return 0
   } finally {
     for (const system of systems) await system.stop()
   }
+}
+
+/** Names the file of results, so that other runs do not replace the one from which `chart` draws. */
+function kindOf({ cloud, peers }: Options): string {
+  if (cloud) return 'cloud'
+  return peers.includes('nats') ? 'compare' : 'synod'
 }
 
 function readOptions(): Options | undefined {
