@@ -1,12 +1,8 @@
 // Latency against throughput for Synod and NATS, as the OpenMessaging Benchmark draws it: single records of 1 KiB at fixed rates.
 // Usage: npm run bench -- latency [--rounds 3] [--seconds 4] [--cloud]
-import { rmSync } from 'node:fs'
-import { mkdtemp } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { enterCloud } from '../support/cloud.ts'
 import { benchOptions } from '../support/options.ts'
-import { saveResult } from '../support/run.ts'
+import { folderUntilExit, saveResult } from '../support/run.ts'
 import { warmUp } from '../support/warm-up.ts'
 import { Bodies } from './bodies.ts'
 import { PERCENTILES, type Curves } from './latency-chart.ts'
@@ -58,11 +54,8 @@ function report(curves: Curves): string[] {
   ])
 }
 
-// Run the exit handlers on a signal too, so that no server outlives this process.
-for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(130))
 if (switches.cloud) await enterCloud()
-const folder = await mkdtemp(join(tmpdir(), 'synod-bench-'))
-process.once('exit', () => rmSync(folder, { recursive: true, force: true, maxRetries: 3 }))
+const folder = folderUntilExit()
 const bodies = new Bodies(folder)
 const nats = await startNats(folder, bodies)
 if (nats === undefined) throw new Error('NATS and the load generator are missing: sh bench/peers/install.sh')

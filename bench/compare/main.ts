@@ -1,11 +1,8 @@
-import { rmSync } from 'node:fs'
-import { mkdtemp } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { enterCloud } from '../support/cloud.ts'
 import { cpuSeconds, ownMiB } from '../support/processes.ts'
-import { saveResult } from '../support/run.ts'
+import { folderUntilExit, saveResult } from '../support/run.ts'
 import { warmUp } from '../support/warm-up.ts'
 import { Bodies } from './bodies.ts'
 import { deliverTo } from './followers.ts'
@@ -53,8 +50,7 @@ async function main(): Promise<number> {
     return 2
   }
   if (options.cloud) await enterCloud()
-  const folder = await mkdtemp(join(tmpdir(), 'synod-bench-'))
-  process.once('exit', () => rmSync(folder, { recursive: true, force: true, maxRetries: 3 }))
+  const folder = folderUntilExit()
   const systems: System[] = []
   try {
     const bodies = new Bodies(folder)
@@ -204,6 +200,4 @@ async function printSyncs(
   }
 }
 
-// Run the exit handlers on a signal too, so that no server outlives this process.
-for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(130))
 process.exitCode = await main()

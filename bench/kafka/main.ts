@@ -1,12 +1,11 @@
 // Three Apache Kafka brokers against three of Synod, with Kafka's own load generators. README.md explains each figure.
 // Usage: npm run bench -- kafka [--rounds 3] [--seconds 4] [--partitions 6] [--zstd] [--cloud] [--no-kafka | --processes COUNT]
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { aligned, spreadOf } from '../compare/table.ts'
 import { enterCloud } from '../support/cloud.ts'
 import { benchOptions } from '../support/options.ts'
-import { saveResult } from '../support/run.ts'
+import { folderUntilExit, saveResult } from '../support/run.ts'
 import { warmUp } from '../support/warm-up.ts'
 import { Client, LoadedTopic, type Figures } from './loads.ts'
 import { createTopic, firstRecordMs, pauseMs } from './measures.ts'
@@ -125,10 +124,7 @@ async function main(folder: string): Promise<void> {
   }
 }
 
-// Exit normally on a signal, so that the exit handlers stop all child processes.
-for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(130))
 if (switches.cloud) await enterCloud()
-const folder = mkdtempSync(join(tmpdir(), 'synod-bench-'))
-await main(folder).finally(() => rmSync(folder, { recursive: true, force: true }))
+await main(folderUntilExit())
 const variants = (['zstd', 'cloud'] as const).filter((name) => switches[name])
 await saveResult(`${['kafka', ...variants].join('-')}.json`, { options: counts, results })

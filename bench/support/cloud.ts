@@ -18,8 +18,7 @@ export async function enterCloud(): Promise<void> {
   const delays = [SYNC_US, ROUND_TRIP_US].map(String)
   const env = { ...process.env, [MARK]: '1' }
   const child = spawn(cloud, [...delays, ...process.argv], { env, stdio: 'inherit' })
-  for (const signal of ['SIGINT', 'SIGTERM'] as const)
-    process.removeAllListeners(signal).on(signal, () => child.kill(signal))
+  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => child.kill(signal))
   const [code] = (await once(child, 'close')) as [number | null]
   process.exit(code ?? 1)
 }

@@ -1,7 +1,21 @@
+import { mkdtempSync, rmSync } from 'node:fs'
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { launchDev, type DevCluster } from '../../test/support/dev-cluster.ts'
+
+/** Makes a signal run the handlers of 'exit', which end the servers that a benchmark has started. */
+export function exitOnSignals(): void {
+  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(130))
+}
+
+/** Creates a temporary folder that is removed when this process exits, also at a signal. */
+export function folderUntilExit(): string {
+  exitOnSignals()
+  const folder = mkdtempSync(join(tmpdir(), 'synod-bench-'))
+  process.once('exit', () => rmSync(folder, { recursive: true, force: true, maxRetries: 3 }))
+  return folder
+}
 
 /** Runs a benchmark against three new brokers in a temporary folder, and removes both afterwards. */
 export async function withCluster(

@@ -1,9 +1,7 @@
 // Does a broker stay as fast and as small as a fresh one? One cluster works under a mixed load with retention and groups. At intervals,
 // it and a cluster that only rests in between take the same two workloads, so that a change in the machine's speed affects both.
 // Usage: npm run bench -- soak [--minutes 60] [--interval 5] [--rate 4000]
-import { readdirSync, rmSync } from 'node:fs'
-import { mkdtemp } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createSynodClient, type SynodClient } from 'synod-client'
@@ -15,8 +13,8 @@ import { startSynod } from '../compare/systems/synod.ts'
 import { aligned, spreadOf } from '../compare/table.ts'
 import { sizedRecords } from '../support/json-records.ts'
 import { benchOptions } from '../support/options.ts'
-import { ownMiB } from '../support/processes.ts'
-import { saveResult } from '../support/run.ts'
+import { cpuSeconds, ownMiB } from '../support/processes.ts'
+import { folderUntilExit, saveResult } from '../support/run.ts'
 import { warmUp } from '../support/warm-up.ts'
 
 const RETENTION = { partitions: 3, config: { retentionBytes: 32 * 2 ** 20 } }
@@ -88,6 +86,9 @@ async function main(folder: string): Promise<void> {
   const bodies = new Bodies(folder)
   const worked = await startSynod(join(folder, 'worked'), bodies)
   const rested = await startSynod(join(folder, 'rested'), bodies)
+  const startLineCount = worked.lines.length
+  // An election or a warning can explain a bad row, or the error that has ended the run.
+  process.once('exit', () => worked.lines.slice(startLineCount).forEach((line) => console.log(line)))
   const client = createSynodClient(worked.urls, { WebSocket })
   const stopping = new AbortController()
   for (const topic of Object.keys(TOPICS)) await client.createTopic(topic, RETENTION)
@@ -101,6 +102,7 @@ async function main(folder: string): Promise<void> {
       'records/s',
       'p50 ms',
       'p99 ms',
+      'CPU µs per record',
       'failed',
       'not read',
       'MiB',
@@ -109,7 +111,7 @@ async function main(folder: string): Promise<void> {
     ],
   ]
   for (let minute = counts.interval; minute <= counts.minutes; minute += counts.interval) {
-    const before = totals.produced
+    const [before, cpuBefore] = [totals.produced, cpuSeconds(worked.pids)]
     const { seconds, p50Ms, p99Ms, failed } = await produce(client, 60 * counts.interval)
     const descriptors = worked.pids.reduce((sum, pid) => sum + readdirSync(`/proc/${pid}/fd`).length, 0)
     const figures = [
@@ -117,6 +119,7 @@ async function main(folder: string): Promise<void> {
       (totals.produced - before) / seconds,
       p50Ms,
       p99Ms,
+      (1e6 * (cpuSeconds(worked.pids) - cpuBefore)) / (totals.produced - before),
       failed,
       totals.produced - totals.delivered,
       ownMiB(worked.pids),
@@ -137,8 +140,4 @@ async function main(folder: string): Promise<void> {
   await saveResult('soak.json', rows)
 }
 
-// Run the exit handlers on a signal too, so that no broker outlives this process.
-for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(130))
-const folder = await mkdtemp(join(tmpdir(), 'synod-bench-'))
-process.once('exit', () => rmSync(folder, { recursive: true, force: true, maxRetries: 3 }))
-await main(folder)
+await main(folderUntilExit())

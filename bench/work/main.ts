@@ -1,5 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
+import { exitOnSignals } from '../support/run.ts'
 import { countWork, type Tally, type Work } from './count.ts'
 import { WORKLOADS } from './workloads.ts'
 
@@ -109,8 +110,7 @@ async function check(names: readonly string[]): Promise<void> {
 
 const known = Object.keys(WORKLOADS)
 const unknown = positionals.find((name) => !known.includes(name))
-// Runs the handlers of 'exit', which end the brokers.
-for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => process.exit(1))
+exitOnSignals()
 if (unknown !== undefined) {
   console.error(`There is no workload '${unknown}'. Known: ${known.join(', ')}.`)
   process.exitCode = 2

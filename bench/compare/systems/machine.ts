@@ -33,6 +33,9 @@ export async function startMachine(folder: string, bodies: Bodies, processes: nu
     ...(await on(PARTITIONS)),
     name,
     urls: [machine.url],
+    get lines() {
+      return machine.stderr().split('\n')
+    },
     on,
     stop: async () => void (await machine.stop()),
   }

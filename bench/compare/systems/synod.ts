@@ -19,6 +19,8 @@ const FOLLOWER = fileURLToPath(new URL('../follower-process.js', import.meta.url
 /** One cluster. `on` creates a topic and presents it as a system of its own, which need not be stopped. */
 export interface Synod extends System {
   readonly urls: readonly string[]
+  /** What the brokers have printed so far. */
+  readonly lines: readonly string[]
   on(partitions: number): Promise<System>
 }
 
@@ -55,7 +57,8 @@ export async function startSynod(folder: string, bodies: Bodies, main = MAIN): P
     await cluster.stop()
     process.off('exit', end)
   }
-  return { ...one, name: 'Synod', urls: cluster.brokers().map(({ url }) => url), on, stop }
+  const urls = cluster.brokers().map(({ url }) => url)
+  return { ...one, name: 'Synod', urls, lines: cluster.lines, on, stop }
 }
 
 /** Kills the supervisor first, or it would restart the brokers. */

@@ -61,11 +61,25 @@ type poster struct {
 	idle   []connection
 }
 
+// connect fills the pool before the clock starts, as the client of NATS has connected by then too.
+func (p *poster) connect(count int) {
+	var opening sync.WaitGroup
+	for range count {
+		c, err := p.open()
+		must(err)
+		// A broker serves a connection on its fast path only if the first request follows at once.
+		opening.Go(func() { p.postOn(c) })
+	}
+	opening.Wait()
+}
+
 func (p *poster) post() bool {
 	c, err := p.take()
-	if err != nil {
-		return false
-	}
+	return err == nil && p.postOn(c)
+}
+
+func (p *poster) postOn(c connection) bool {
+	var err error
 	record := nextRecord()
 	head := "POST %s HTTP/1.1\r\nhost: %s\r\ncontent-type: application/json\r\ncontent-length: %d\r\n\r\n%s"
 	must(c.SetDeadline(time.Now().Add(answerTime)))
@@ -96,6 +110,10 @@ func (p *poster) take() (connection, error) {
 		return c, nil
 	}
 	p.mutex.Unlock()
+	return p.open()
+}
+
+func (p *poster) open() (connection, error) {
 	opened, err := net.Dial("tcp", p.target.Host)
 	return connection{opened, bufio.NewReader(opened)}, err
 }

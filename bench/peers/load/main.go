@@ -57,7 +57,9 @@ func main() {
 	target, err := url.Parse(*address)
 	must(err)
 	if target.Scheme == "http" {
-		atFixedRate((&poster{target: target}).post)
+		pool := &poster{target: target}
+		pool.connect(*inFlight)
+		atFixedRate(pool.post)
 		return
 	}
 	connections := make([]*nats.Conn, connectionCount)
