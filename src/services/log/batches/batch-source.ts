@@ -251,7 +251,7 @@ export class ReplicaBatches {
       offset < store.indexedOffset(this.#owner.group) && this.#tail.find(offset) === undefined
     if (!isOnlyOnDisk || loads.pool.used > 0 || pages.isUnread(this.#pageOwner, offset)) return
     if (!pages.mayReadAhead(this.#pageOwner, offset, AHEAD.bytesMax)) return
-    const load = async () => pages.add(this.#pageOwner, await this.#load(offset, AHEAD), null)
+    const load = async () => pages.add(this.#pageOwner, await this.#load(offset, AHEAD), 0)
     // The reader meets any error again in its own load.
     const end = (): void => void (this.#prefetch = undefined)
     this.#prefetch = { offset, done: loads.run(holder, load).then(end, end) }
@@ -343,7 +343,7 @@ export class ReplicaBatches {
       const isAhead = pages.mayReadAhead(this.#pageOwner, offset, AHEAD.bytesMax)
       const batches = await this.#load(offset, isAhead ? AHEAD : limits)
       const taken = takeUpTo(batches, 0, offset, limits)
-      pages.add(this.#pageOwner, batches, taken.at(-1))
+      pages.add(this.#pageOwner, batches, taken.length)
       if (isAhead) this.#prefetchAfter(taken, limits)
       // Pace the loads while others are pending. Otherwise they would lengthen every iteration of the event loop.
       if (loads.pool.used > 0)

@@ -96,7 +96,7 @@ export class OpenedBatches {
       this.#shared.pages.add(
         this.#pageOwner,
         page,
-        page.findLast(({ baseOffset }) => baseOffset < result.nextOffset),
+        page.findLastIndex(({ baseOffset }) => baseOffset < result.nextOffset) + 1,
       )
     return result
   }

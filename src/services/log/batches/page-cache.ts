@@ -86,12 +86,8 @@ export class PageCache {
     return aheadBytes <= this.#bytesMax * AHEAD_PART && this.#ahead.size < PAGES_MAX * AHEAD_PART
   }
 
-  /** Caches a non-empty list of batches as one page. `lastTaken` is the last batch that the reader has already received, if any. */
-  add(
-    owner: PageOwner,
-    batches: readonly CommittedBatch[],
-    lastTaken: CommittedBatch | null = batches.at(-1)!,
-  ): void {
+  /** Caches a non-empty list of batches as one page. `takenCount` says how many of them the reader has already received. */
+  add(owner: PageOwner, batches: readonly CommittedBatch[], takenCount = batches.length): void {
     const bytes = batches.reduce((sum, batch) => sum + heldBytesOf(batch), 0)
     const page = {
       owner,
@@ -106,7 +102,7 @@ export class PageCache {
     pages.push(page)
     this.#bytes += bytes
     this.#ahead.set(page, this.#nowMs())
-    this.#used(page, lastTaken)
+    this.#used(page, batches[takenCount - 1])
     while (this.#bytes > this.#bytesMax || this.#ahead.size + this.#finished.size > PAGES_MAX) {
       const [oldest] = this.#finished.size > 0 ? this.#finished : this.#ahead.keys()
       this.#remove(oldest!)
@@ -121,7 +117,7 @@ export class PageCache {
     return this.#byOwner.get(owner)?.findLast(({ start, end }) => start <= offset && offset < end)
   }
 
-  #used(page: Page, lastTaken: CommittedBatch | null | undefined): void {
+  #used(page: Page, lastTaken: CommittedBatch | undefined): void {
     if (!this.#ahead.delete(page)) return
     if (lastTaken === page.batches.at(-1)) this.#finished.add(page)
     else this.#ahead.set(page, this.#nowMs())
