@@ -2,7 +2,13 @@ import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
 import { trace } from '@opentelemetry/api'
 import { NodeTracerProvider } from '@opentelemetry/sdk-trace-node'
-import { createSynodClient, SynodProblem, type ProduceOptions, type RecordInput } from 'synod-client'
+import {
+  createSynodClient,
+  NoResponse,
+  SynodProblem,
+  type ProduceOptions,
+  type RecordInput,
+} from 'synod-client'
 import { SynodError } from '../../src/base/errors.ts'
 import { openGateway } from '../api/http/support/open-gateway.ts'
 import { upTo } from '../support/lists.ts'
@@ -79,6 +85,13 @@ test('a call for a healthy partition gets its receipt while the others are still
   )
 })
 
+test('a success with too few receipts fails every call', async () => {
+  const client = createSynodClient('http://localhost:1', {
+    fetch: () => Promise.resolve(Response.json({ results: [{ partition: 0, offset: 0 }] })),
+  })
+  await Promise.all(upTo(2).map(() => assert.rejects(client.produce('t', [{ text: '' }]), NoResponse)))
+})
+
 test('calls with a name, a condition or a signal go alone, and a shared request stays within the limits of a batch', async (t) => {
   const { client, network } = await openClient(t)
   const requestsFor = async (
@@ -114,4 +127,10 @@ test('each record of a shared request keeps the trace of its own call', async (t
   const records = await stored()
   assert.equal(records.length, 3)
   for (const { text, headers } of records) assert.equal(headers?.['traceparent']?.split('-')[1], text)
+  const malformed = { headers: 'abc' } as unknown as RecordInput
+  await assert.rejects(
+    trace.getTracer('test').startActiveSpan('call', () => client.produce('t', [malformed])),
+    SynodProblem,
+    'Adding a trace must not repair malformed headers.',
+  )
 })

@@ -3,8 +3,10 @@ import { WebSocket } from 'ws'
 import {
   bytesOf,
   createSynodClient,
+  SynodProblem,
   type Receipt,
   type RecordInput,
+  type SynodClient,
   type SynodRecord,
 } from '../src/client.ts'
 import { decodeFrame } from '../src/frames.ts'
@@ -43,6 +45,7 @@ export function recordCases({ urls }: Shared): readonly Case[] {
         assertReceipts(receipts)
       },
     ],
+    ['shared-requests', () => sharedRequests(client)],
     [
       'page',
       async () => {
@@ -71,9 +74,7 @@ export function recordCases({ urls }: Shared): readonly Case[] {
   ]
 }
 
-type Client = ReturnType<typeof createSynodClient>
-
-async function create(client: Client): Promise<void> {
+async function create(client: SynodClient): Promise<void> {
   await client.createTopic('created', { partitions: PARTITIONS })
   await client.createTopic('created', { partitions: PARTITIONS })
   const topic = (await client.get('/v1/topics/created')) as { name: string; partitions: readonly unknown[] }
@@ -81,7 +82,31 @@ async function create(client: Client): Promise<void> {
   assert.equal(topic.partitions.length, PARTITIONS)
 }
 
-async function rawBytes(client: Client): Promise<void> {
+async function sharedRequests(client: SynodClient): Promise<void> {
+  const [topic, callCount, invalidCall] = ['shared-requests', 64, 7]
+  await client.createTopic(topic, { partitions: PARTITIONS })
+  const textAt = new Map<string, string>()
+  const receipts: Receipt[] = []
+  for (const round of ['valid', 'mixed']) {
+    const calling = Array.from({ length: callCount }, async (_, call) => {
+      const records = [0, 1].map((at) => ({ key: `${call}.${at}`, text: `${round} ${call}.${at}` }))
+      if (round === 'mixed' && call === invalidCall)
+        return assert.rejects(client.produce(topic, [...records, { partition: PARTITIONS }]), SynodProblem)
+      for (const [at, receipt] of (await client.produce(topic, records)).entries()) {
+        textAt.set(`${receipt.partition}@${receipt.offset}`, records[at]!.text)
+        receipts.push(receipt)
+      }
+    })
+    await Promise.all(calling)
+  }
+  assert.equal(textAt.size, 2 * (2 * callCount - 1))
+  const stored = new Map<string, string | undefined>()
+  for await (const { partition, offset, text } of client.stream(topic, { readAfter: receipts }))
+    stored.set(`${partition}@${offset}`, text)
+  assert.deepEqual(stored, textAt)
+}
+
+async function rawBytes(client: SynodClient): Promise<void> {
   const value = Uint8Array.from({ length: 256 }, (_, index) => index)
   const receipt = await client.produceBytes('created', value, { contentType: 'application/x-all-bytes' })
   const { partition, offset = 0 } = receipt

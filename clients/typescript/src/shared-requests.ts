@@ -1,7 +1,7 @@
 /** Lets concurrent `produce` calls share a request. See "Shared requests" in clients/DESIGN.md. */
 import { CALL_MS } from './calls.ts'
 import type { CallOptions, ProduceOptions } from './options.ts'
-import { SynodProblem, type Problem } from './problem.ts'
+import { NoResponse, SynodProblem, type Problem } from './problem.ts'
 import type { Receipt, RecordInput } from './records.ts'
 import { withActiveTrace, withTrace } from './trace.ts'
 
@@ -34,14 +34,21 @@ export function mayShare(records: readonly RecordInput[], options: ProduceOption
     (idempotencyKey ?? from ?? expectedOffset ?? signal ?? shouldRetry) === undefined &&
     Array.isArray(records) &&
     records.length > 0 &&
-    records.every(isUnconditional)
+    records.every(isPlain)
   )
 }
 
-function isUnconditional(record: unknown): boolean {
+/** A malformed record goes to the broker as it is, because adding a trace to its headers could make it look valid. */
+function isPlain(record: unknown): boolean {
   return (
-    typeof record === 'object' && record !== null && !('expectedKeyOffset' in record || 'ifMatch' in record)
+    isObject(record) &&
+    !('expectedKeyOffset' in record || 'ifMatch' in record) &&
+    (record['headers'] === undefined || isObject(record['headers']))
   )
+}
+
+function isObject(value: unknown): value is Record<string, unknown> {
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
 /** Combines the calls of one iteration of the event loop. No call waits for a timer or for an earlier response. */
@@ -101,7 +108,13 @@ export class SharedRequests {
       return true
     }
     try {
-      resolveStored(calls, await this.#send(path, body, { ...options, shouldRetry }))
+      const receipts = await this.#send(path, body, { ...options, shouldRetry })
+      const recordCount = calls.reduce((sum, call) => sum + call.recordCount, 0)
+      if (receipts.length !== recordCount)
+        throw new NoResponse(
+          `The response has ${receipts.length} receipts for ${recordCount} records, so it is unknown which are stored.`,
+        )
+      resolveStored(calls, receipts)
     } catch (error) {
       if (calls.length === 1) return calls[0]!.reject(error)
       if (!isRefusal(error)) return rejectRest(calls, error)
@@ -138,7 +151,7 @@ function resolveStored(calls: readonly Call[], results: readonly Result[]): void
     if (own.length > 0 && own.every(isReceipt)) call.resolve(own)
 }
 
-/** Rejects the calls that lack a receipt. Each error speaks only of the call's own records. */
+/** Rejects the calls that lack a receipt. If the error has results, each call gets only its own. Otherwise all get the same error. */
 function rejectRest(calls: readonly Call[], error: unknown): void {
   const results = resultsOf(error)
   resolveStored(calls, results)

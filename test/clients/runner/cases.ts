@@ -3,6 +3,7 @@ export const CASES = [
   'create',
   'raw-bytes',
   'batch',
+  'shared-requests',
   'page',
   'stream',
   'subscribe',
