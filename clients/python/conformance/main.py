@@ -13,6 +13,7 @@ from keys import keys, table
 from pipeline import batches, ingest, odd_text, page_wait
 from record_cases import RecordCases
 from schedules import lost_response, schedules
+from shared_requests import shared_requests
 from talk import ask, report
 from traces import traces
 
@@ -25,6 +26,7 @@ async def main(urls: list[str], stub_url: str) -> None:
         await report("create", lambda: cases.create(urls[0]))
         await report("raw-bytes", cases.raw_bytes)
         await report("batch", cases.batch)
+        await report("shared-requests", lambda: shared_requests(client))
         await report("page", cases.page)
         await report("stream", cases.stream)
         await report("subscribe", cases.subscribe)

@@ -4,7 +4,7 @@ import asyncio
 import random
 import re
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from urllib.parse import quote, urlencode
 
@@ -78,10 +78,12 @@ class Brokers:
         tries_max: int | None = None,
         is_stream: bool = False,
         is_repeatable: bool = True,
+        on_retry: Callable[[SynodError], None] | None = None,
     ) -> httpx.Response:
         """
         Returns a response with a status of success. `timeout`: seconds for all attempts together. With `is_stream`, the body is
         not buffered and the caller must close the response. Only with `is_repeatable` is an unknown outcome retried.
+        `on_retry` gets the error of each attempt that will be repeated.
         """
         # Any other path could change the host, which would then get the credentials.
         if not path.startswith("/"):
@@ -130,6 +132,8 @@ class Brokers:
                         raise _as_unclear(error) from error
                     raise
                 self.reachability.failed(url, error)
+                if on_retry is not None:
+                    on_retry(error)
             await asyncio.sleep(wait)
 
     async def _once(

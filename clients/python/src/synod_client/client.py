@@ -23,6 +23,7 @@ from .records import NewRecord, Page, Receipt, Record, key_member, places_of, wi
 from .schedules import ScheduleReceipt, Schedules
 from .selection import Key, Selection, selection_query
 from .session import Credit
+from .shared_requests import SharedRequests, may_share
 from .stream import lines_of, record_of
 from .subscription import BatchSubscription, Subscription
 from .table import OnChange, Table
@@ -64,6 +65,7 @@ class SynodClient(GroupCalls):
         # Brokers limits concurrency instead: leaked connections would eventually exhaust a limit in httpx.
         self._http = httpx.AsyncClient(limits=httpx.Limits(max_connections=None), verify=access.tls or True)
         super().__init__(Brokers(urls, self._http, try_timeout, access))
+        self._shared = SharedRequests(self._brokers)
 
     async def __aenter__(self) -> Self:
         return self
@@ -78,7 +80,10 @@ class SynodClient(GroupCalls):
         try:
             await asyncio.gather(*(consumer.close() for consumer in self._consumers))
         finally:
-            await self._http.aclose()
+            try:
+                await self._shared.close()
+            finally:
+                await self._http.aclose()
 
     async def create_topic(
         self,
@@ -116,6 +121,8 @@ class SynodClient(GroupCalls):
         """
         Stores up to 1,000 records and returns one receipt each, in order, once a majority has them on disk. After a
         SynodProblem with `side_effects_possible`, or NoResponse with `was_sent`, they may have been stored.
+        Concurrent calls share requests, unless they have a condition or one of the arguments below. Each call gets its own
+        receipts or error, and cancelling it does not affect the others.
 
         `idempotency_key` (default: random): repeating a call with the same key stores its records once, but only for
         10 minutes and while the key is among the partition's last 100,000 (topic settings `dedupWindowMs`,
@@ -126,6 +133,8 @@ class SynodClient(GroupCalls):
         With a record's `expected_key_offset`, the call is stored only if the latest record of that key has this offset, or with -1
         if the key has no value, else `key-changed`. All records must then go to one partition.
         """
+        if idempotency_key is None and from_record is None and expected_offset is None and may_share(records):
+            return await self._shared.produce(topic, records, acks, timeout, tries_max)
         payload = Payload.batch(records)
         call = Produce(self._brokers, topic, payload, acks, expected_offset, timeout, tries_max)
         return await call.run(idempotency_key, from_record)
@@ -146,7 +155,7 @@ class SynodClient(GroupCalls):
         timeout: float = CALL_TIMEOUT,
         tries_max: int | None = None,
     ) -> Receipt:
-        """Like `produce`, for one raw value. `idempotency_key` lasts 10 minutes by default."""
+        """Like `produce`, for one raw value, in a request of its own. `idempotency_key` lasts 10 minutes by default."""
         payload = Payload.raw(value, {**key_member(key), "partition": partition}, content_type, headers or {})
         call = Produce(self._brokers, topic, payload, acks, expected_offset, timeout, tries_max)
         return (await call.run(idempotency_key, from_record))[0]

@@ -1,13 +1,14 @@
 """One produce request, and the headers that make its retries safe."""
 
 import secrets
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Self
 
 from .brokers import Brokers, Query, topic_path
 from .groups.output import produce_once
 from .groups.record import GroupRecord
+from .problem import SynodError
 from .records import NewRecord, Receipt, base64_of, batch_body
 
 
@@ -23,7 +24,11 @@ class Payload:
 
     @classmethod
     def batch(cls, records: Sequence[NewRecord]) -> Self:
-        return cls("batches", {}, {"content-type": "application/json"}, batch_body(records), len(records))
+        return cls.encoded(batch_body(records), len(records))
+
+    @classmethod
+    def encoded(cls, body: bytes, record_count: int) -> Self:
+        return cls("batches", {}, {"content-type": "application/json"}, body, record_count)
 
     @classmethod
     def raw(cls, value: bytes, query: Query, content_type: str, headers: Mapping[str, str | bytes]) -> Self:
@@ -39,6 +44,7 @@ class Produce:
     expected_offset: int | None
     timeout: float
     tries_max: int | None
+    on_retry: Callable[[SynodError], None] | None = None
 
     async def run(self, idempotency_key: str | None, from_record: GroupRecord | None) -> Sequence[Receipt]:
         if from_record is None:
@@ -61,6 +67,7 @@ class Produce:
             content=self.payload.content,
             timeout=self.timeout,
             tries_max=self.tries_max,
+            on_retry=self.on_retry,
         )
         body = response.json()
         return [Receipt.of_json(each) for each in body.get("results", [body])]

@@ -1,12 +1,12 @@
 """Carries OpenTelemetry's context to and from records. See "Traces" in clients/DESIGN.md."""
 
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from contextlib import AbstractContextManager, contextmanager, nullcontext
 from functools import cache
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
-from .records import Record
+from .records import NewRecord, Record
 
 if TYPE_CHECKING:
     from opentelemetry.propagators.textmap import TextMapPropagator
@@ -18,6 +18,17 @@ def active_trace() -> dict[str, str]:
     if _is_in_use():
         _propagator().inject(headers)
     return headers
+
+
+def with_trace(record: NewRecord, trace: Mapping[str, str]) -> Mapping[str, Any]:
+    """The record's members with a trace, by the rule with which a record inherits that of its request: its own headers win."""
+    headers = record.members.get("headers") or {}
+    given = {**headers, **(record.members.get("headersBase64") or {})}
+    own = {name.lower() for name, value in given.items() if value is not None}
+    if "traceparent" in own:
+        return record.members
+    missing = {name: value for name, value in trace.items() if name not in own}
+    return {**record.members, "headers": {**headers, **missing}}
 
 
 def in_trace_of(record: Record) -> AbstractContextManager[None]:
