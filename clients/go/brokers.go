@@ -2,6 +2,7 @@ package synod
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -28,7 +29,13 @@ const (
 	placeholderOfURL = "http://broker"
 )
 
-type triesMaxKey struct{}
+type (
+	triesMaxKey struct{}
+	// startKey holds the time from which callTimeout counts, so that a call with two requests does not get it twice.
+	startKey struct{}
+	// onRetryKey holds a func(error) that sees each failure before its retry.
+	onRetryKey struct{}
+)
 
 // WithTriesMax limits the attempts of calls with this context. 1 disables retries.
 func WithTriesMax(ctx context.Context, triesMax int) context.Context {
@@ -83,7 +90,8 @@ func (b *brokers) Do(request *http.Request) (*http.Response, error) {
 	asked := waitOf(request.URL)
 	giveUpAt, hasDeadline := ctx.Deadline()
 	if !hasDeadline {
-		giveUpAt = time.Now().Add(callTimeout + asked)
+		start, _ := ctx.Value(startKey{}).(time.Time)
+		giveUpAt = cmp.Or(start, time.Now()).Add(callTimeout + asked)
 	}
 	triesMax, _ := ctx.Value(triesMaxKey{}).(int)
 	mayHaveHappened := false
@@ -111,6 +119,9 @@ func (b *brokers) Do(request *http.Request) (*http.Response, error) {
 		willRetry := !isOver && isWorthAnother && ctx.Err() == nil
 		if willRetry {
 			b.reachability.failed(target, err)
+			if onRetry, has := ctx.Value(onRetryKey{}).(func(error)); has {
+				onRetry(err)
+			}
 		}
 		if !willRetry || !sleep(ctx, wait) {
 			if mayHaveHappened {

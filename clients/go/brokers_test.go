@@ -73,7 +73,7 @@ func TestACallThatMayNotBeSentTwiceIsNotSentAgainAfterAConnectionThatBroke(t *te
 func TestNothingIsSentAgainBehindTheBackOfTheClient(t *testing.T) {
 	// On a reused connection, net/http would retry by itself when the second response breaks off.
 	url, count := answering(t, func(count int64, _ string) (int, string) {
-		return []int{201, 0, 503}[min(count, 3)-1], []string{`{"results":[]}`, "", passing}[min(count, 3)-1]
+		return []int{201, 0, 503}[min(count, 3)-1], []string{`{"results":[{}]}`, "", passing}[min(count, 3)-1]
 	})
 	client := clientOf(t, url)
 	records := []NewRecord{Text("a")}

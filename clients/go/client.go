@@ -31,13 +31,15 @@ type Client struct {
 	logger  *slog.Logger
 	brokers *brokers
 	api     *generated.ClientWithResponses
+	// shared is nil if each call needs a request of its own.
+	shared *sharedRequests
 }
 
 // Option changes how a client works.
 type Option func(*Client)
 
 // WithHTTPClient sets the HTTP client, for example for proxies. Do not set its Timeout, which would end
-// streams.
+// streams. Produce calls share requests only if its Transport is an *http.Transport.
 func WithHTTPClient(httpClient *http.Client) Option {
 	return func(client *Client) { client.http = httpClient }
 }
@@ -64,6 +66,7 @@ func New(addresses []string, options ...Option) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
+	client.shared = newSharedRequests(client)
 	client.api, err = generated.NewClientWithResponses(placeholderOfURL, generated.WithHTTPClient(client.brokers))
 	return client, err
 }
@@ -100,19 +103,31 @@ type ProduceOptions struct {
 // Produce stores up to 1,000 records and returns one receipt each, in order, once a majority has them on disk. Its retries
 // store nothing twice. After a *Problem with SideEffectsPossible, or a *NoResponse that WasSent, the records may have been
 // stored: call again with the same IdempotencyKey before it expires (10 minutes by default).
+//
+// Concurrent calls share a request, unless they have an IdempotencyKey, From or a condition. Each still gets its own receipts or
+// error. If a call's context ends, the request goes on for the other calls, and may still store that call's records.
 func (c *Client) Produce(
 	ctx context.Context, topic string, records []NewRecord, options ProduceOptions,
 ) ([]Receipt, error) {
+	if c.shared != nil && mayShare(records, options) {
+		return c.shared.produce(ctx, topic, records, options.AcksAll)
+	}
 	body, err := batchBody(records)
 	if err != nil {
 		return nil, err
 	}
+	return c.produceBody(ctx, topic, body, len(records), options)
+}
+
+func (c *Client) produceBody(
+	ctx context.Context, topic string, body []byte, recordCount int, options ProduceOptions,
+) ([]Receipt, error) {
 	params := &generated.ProduceBatchParams{ExpectedOffset: options.ExpectedOffset}
 	if options.AcksAll {
 		all := generated.ProduceBatchParamsAcks("all")
 		params.Acks = &all
 	}
-	return options.store(write{topic, len(records), body, func(identify generated.RequestEditorFn) ([]Receipt, error) {
+	return options.store(write{topic, recordCount, body, func(identify generated.RequestEditorFn) ([]Receipt, error) {
 		return c.postBatch(ctx, topic, params, body, identify)
 	}})
 }

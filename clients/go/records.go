@@ -219,10 +219,12 @@ func (n NewRecord) IfKeyAt(offset int64) NewRecord {
 	return n
 }
 
+const batchStart, batchEnd = `{"records":[`, `]}`
+
 // batchBody writes the values itself, because encoding/json would compact and escape them.
 func batchBody(records []NewRecord) ([]byte, error) {
 	var body bytes.Buffer
-	body.WriteString(`{"records":[`)
+	body.WriteString(batchStart)
 	for index, record := range records {
 		if record.err != nil {
 			return nil, fmt.Errorf("record %d: %w", index, record.err)
@@ -234,7 +236,7 @@ func batchBody(records []NewRecord) ([]byte, error) {
 			return nil, fmt.Errorf("record %d: %w", index, err)
 		}
 	}
-	body.WriteString(`]}`)
+	body.WriteString(batchEnd)
 	return body.Bytes(), nil
 }
 

@@ -2,6 +2,7 @@ package synod
 
 import (
 	"context"
+	"maps"
 	"net/http"
 	"strings"
 
@@ -22,6 +23,27 @@ func addTrace(request *http.Request) {
 	if request.Method != http.MethodGet && request.Header.Get("Traceparent") == "" {
 		w3c.Inject(request.Context(), propagation.HeaderCarrier(request.Header))
 	}
+}
+
+// withTrace returns copies of the records with the context's trace, by the rule with which a record inherits the trace of its
+// request: its own headers win.
+func withTrace(ctx context.Context, records []NewRecord) (traced []NewRecord, isTraced bool) {
+	trace := propagation.MapCarrier{}
+	if w3c.Inject(ctx, trace); len(trace) == 0 {
+		return records, false
+	}
+	for _, record := range records {
+		headers := maps.Clone(trace)
+		for name := range record.head.Headers {
+			if strings.EqualFold(name, "traceparent") {
+				clear(headers)
+			}
+			delete(headers, strings.ToLower(name))
+		}
+		maps.Copy(headers, record.head.Headers)
+		traced = append(traced, record.WithHeaders(headers))
+	}
+	return traced, true
 }
 
 // recordHeaders ignores the case of names, as brokers do.

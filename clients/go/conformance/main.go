@@ -33,6 +33,7 @@ func main() {
 	report("create", func() { records.create(ctx) })
 	report("raw-bytes", func() { records.rawBytes(ctx) })
 	report("batch", func() { records.batch(ctx) })
+	report("shared-requests", func() { sharedCalls(ctx, client) })
 	report("page", func() { records.page(ctx) })
 	report("stream", func() { records.stream(ctx) })
 	report("subscribe", func() { records.subscribe(ctx) })
