@@ -23,6 +23,7 @@ public final class Main {
       Talk.report("create", records::create);
       Talk.report("raw-bytes", records::rawBytes);
       Talk.report("batch", records::batch);
+      Talk.report("shared-requests", () -> SharedRequestsCase.run(client));
       Talk.report("page", records::page);
       Talk.report("stream", records::stream);
       Talk.report("subscribe", records::subscribe);

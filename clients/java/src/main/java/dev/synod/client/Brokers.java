@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -59,11 +60,14 @@ final class Brokers implements Interceptor {
     return addresses.stream().map(HttpUrl::get).toList();
   }
 
+  /** Idle threads exit by themselves, because clients share them and none can shut them down. */
+  static ExecutorService newThreadPool() {
+    return new ThreadPoolExecutor(0, Integer.MAX_VALUE, 1, TimeUnit.SECONDS, new SynchronousQueue<>());
+  }
+
   /** An HTTP client that records whether each request was sent. */
   static OkHttpClient connectionsOf(OkHttpClient given) {
-    // Idle threads exit by themselves, because clients share them and none can shut them down.
-    Dispatcher dispatcher =
-        new Dispatcher(new ThreadPoolExecutor(0, Integer.MAX_VALUE, 1, TimeUnit.SECONDS, new SynchronousQueue<>()));
+    Dispatcher dispatcher = new Dispatcher(newThreadPool());
     // A subscription is a long-running request, and OkHttp allows only 64 concurrent requests by default.
     dispatcher.setMaxRequests(Integer.MAX_VALUE);
     dispatcher.setMaxRequestsPerHost(Integer.MAX_VALUE);
@@ -90,6 +94,11 @@ final class Brokers implements Interceptor {
     int ownCount = (int) http.interceptors().stream().filter(Credentials.class::isInstance).count();
     http.interceptors().add(http.interceptors().size() - ownCount, this);
     return http.build();
+  }
+
+  /** As the tag of a request, it gets each problem after which the request is sent again. */
+  interface RetryListener {
+    void beforeRetry(SynodProblem problem);
   }
 
   private record Attempt(AtomicBoolean wasSent) {}
@@ -135,6 +144,10 @@ final class Brokers implements Interceptor {
           throw new IOException(mayHaveHappened && !isUnclear(failure) ? asUnclear(failure) : failure);
         }
         reachability.failed(urls.get(place), failure);
+        RetryListener listener = chain.request().tag(RetryListener.class);
+        if (listener != null && failure instanceof SynodProblem problem) {
+          listener.beforeRetry(problem);
+        }
         sleep(waitMs);
       }
     }
@@ -256,8 +269,7 @@ final class Brokers implements Interceptor {
     try {
       Thread.sleep(ms);
     } catch (InterruptedException interrupted) {
-      Thread.currentThread().interrupt();
-      throw new NoResponse("The thread was interrupted.", true, interrupted);
+      throw NoResponse.interrupted(interrupted);
     }
   }
 }

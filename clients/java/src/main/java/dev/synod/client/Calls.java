@@ -4,6 +4,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import okhttp3.Call;
 import okhttp3.HttpUrl;
 import okhttp3.MediaType;
 import okhttp3.OkHttpClient;
@@ -48,8 +49,16 @@ record Calls(OkHttpClient http, CallOptions options) {
   }
 
   Response send(Request.Builder request) {
+    return execute(prepare(request));
+  }
+
+  Call prepare(Request.Builder request) {
+    return http.newCall(request.tag(CallOptions.class, options).build());
+  }
+
+  static Response execute(Call call) {
     try {
-      return http.newCall(request.tag(CallOptions.class, options).build()).execute();
+      return call.execute();
     } catch (IOException failure) {
       SynodException reason = SynodException.reasonOf(failure);
       throw reason == null ? new NoResponse("No broker answered.", true, failure) : reason;

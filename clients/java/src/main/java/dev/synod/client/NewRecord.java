@@ -15,6 +15,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import okio.Buffer;
 import okio.ByteString;
 
 /** A record to produce: made by {@code json}, {@code text}, {@code bytes} or {@code tombstone}. */
@@ -104,6 +106,27 @@ public final class NewRecord {
     return with("topic", GSON.toJsonTree(topic));
   }
 
+  boolean hasCondition() {
+    return head.has("expectedKeyOffset");
+  }
+
+  /** Adds the headers of a trace, by the rule with which a record inherits those of its request: its own headers win. */
+  NewRecord withTrace(Map<String, String> trace) {
+    if (trace.isEmpty() || hasHeader("traceparent")) {
+      return this;
+    }
+    JsonObject headers = head.has("headers") ? head.getAsJsonObject("headers").deepCopy() : new JsonObject();
+    trace.keySet().stream().filter(name -> !hasHeader(name)).forEach(name -> headers.addProperty(name, trace.get(name)));
+    return with("headers", headers);
+  }
+
+  private boolean hasHeader(String name) {
+    return Stream.of("headers", "headersBase64")
+        .filter(head::has)
+        .flatMap(member -> head.getAsJsonObject(member).keySet().stream())
+        .anyMatch(name::equalsIgnoreCase);
+  }
+
   /** The body of a request that schedules this record. */
   ByteString scheduled(Timing timing) {
     JsonObject changed = head.deepCopy();
@@ -118,7 +141,20 @@ public final class NewRecord {
   }
 
   static ByteString batchOf(List<NewRecord> records) {
-    return encoded(records.stream().map(NewRecord::written).collect(Collectors.joining(",", "{\"records\":[", "]}")));
+    return batchOfJoined(List.of(joined(records)));
+  }
+
+  /** The JSON of the records, without the brackets of their array. */
+  static ByteString joined(List<NewRecord> records) {
+    return encoded(records.stream().map(NewRecord::written).collect(Collectors.joining(",")));
+  }
+
+  static ByteString batchOfJoined(List<ByteString> parts) {
+    Buffer body = new Buffer().writeUtf8("{\"records\":[");
+    for (int index = 0; index < parts.size(); index++) {
+      body.writeUtf8(index == 0 ? "" : ",").write(parts.get(index));
+    }
+    return body.writeUtf8("]}").readByteString();
   }
 
   private static ByteString encoded(String json) {

@@ -9,6 +9,18 @@ public final class NoResponse extends SynodException {
     this.wasSent = wasSent;
   }
 
+  /** A copy, with the stack trace of this thread. */
+  NoResponse(NoResponse original) {
+    super(original.getMessage(), original.getCause());
+    this.wasSent = original.wasSent;
+  }
+
+  /** Also restores the thread's interrupt status. */
+  static NoResponse interrupted(InterruptedException cause) {
+    Thread.currentThread().interrupt();
+    return new NoResponse("The thread was interrupted.", true, cause);
+  }
+
   /** Reports whether the request may have reached a broker and been executed. */
   public boolean wasSent() {
     return wasSent;

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -39,6 +40,7 @@ public final class SynodClient implements AutoCloseable {
 
   private final Brokers brokers;
   private final OkHttpClient connections;
+  private final SharedRequests shared;
   private final Calls calls;
   private final Selection selection;
   private final ApiClient api;
@@ -52,22 +54,27 @@ public final class SynodClient implements AutoCloseable {
     this(urls, new OkHttpClient(), access);
   }
 
-  /** Uses the settings of the given HTTP client, such as certificates and proxies. */
+  /** Uses the settings of the given HTTP client, such as certificates and proxies. With interceptors, calls share no requests. */
   public SynodClient(List<String> urls, OkHttpClient given) {
     this(urls, given, Access.ANONYMOUS);
   }
 
   public SynodClient(List<String> urls, OkHttpClient given, Access access) {
-    this(new Brokers(Brokers.parse(urls)), Credentials.secure(Brokers.connectionsOf(given), access));
+    this(urls, given, access, Brokers.newThreadPool());
   }
 
-  private SynodClient(Brokers brokers, OkHttpClient connections) {
-    this(brokers, connections, new Calls(brokers.inFrontOf(connections), CallOptions.DEFAULT), Selection.ALL);
+  SynodClient(List<String> urls, OkHttpClient given, Access access, Executor senders) {
+    this(new Brokers(Brokers.parse(urls)), Credentials.secure(Brokers.connectionsOf(given), access), new SharedRequests(given, senders));
   }
 
-  private SynodClient(Brokers brokers, OkHttpClient connections, Calls calls, Selection selection) {
+  private SynodClient(Brokers brokers, OkHttpClient connections, SharedRequests shared) {
+    this(brokers, connections, shared, new Calls(brokers.inFrontOf(connections), CallOptions.DEFAULT), Selection.ALL);
+  }
+
+  private SynodClient(Brokers brokers, OkHttpClient connections, SharedRequests shared, Calls calls, Selection selection) {
     this.brokers = brokers;
     this.connections = connections;
+    this.shared = shared;
     this.calls = calls;
     this.selection = selection;
     this.api = new ApiClient(calls.http()).setBasePath(PLACEHOLDER);
@@ -75,7 +82,7 @@ public final class SynodClient implements AutoCloseable {
 
   /** Returns this client with other retry limits. They do not apply to generated calls. */
   public SynodClient with(CallOptions options) {
-    return new SynodClient(brokers, connections, new Calls(calls.http(), options), selection);
+    return new SynodClient(brokers, connections, shared, new Calls(calls.http(), options), selection);
   }
 
   /**
@@ -83,7 +90,7 @@ public final class SynodClient implements AutoCloseable {
    * group that has another one throws {@code group-config-differs}. It does not apply to values, tables and erasures.
    */
   public SynodClient with(Selection selection) {
-    return new SynodClient(brokers, connections, calls, Objects.requireNonNull(selection));
+    return new SynodClient(brokers, connections, shared, calls, Objects.requireNonNull(selection));
   }
 
   /**
@@ -122,10 +129,14 @@ public final class SynodClient implements AutoCloseable {
    * Stores up to 1,000 records and returns one receipt each, in order, once a majority has them on disk. Its retries store
    * nothing twice. After a SynodProblem with {@code sideEffectsArePossible}, or NoResponse with {@code wasSent}, the records may
    * have been stored: call again with the same idempotency key before it expires (10 minutes by default).
+   * <p>Concurrent calls share requests, unless they have an idempotency key, an input or a condition.
    */
   public List<Receipt> produce(String topic, List<NewRecord> records, ProduceOptions options) {
-    Request.Builder request = producing(path(topic, "batches"), options).post(bodyOf(records));
-    return store(topic, records.size(), request, options, this::postBatch);
+    Request.Builder request = producing(path(topic, "batches"), options);
+    if (shared.mayShare(records, options)) {
+      return shared.produce(calls, request.build().url(), records);
+    }
+    return store(topic, records.size(), request.post(bodyOf(records)), options, this::postBatch);
   }
 
   /**

@@ -1,10 +1,12 @@
 package dev.synod.client;
 
+import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
 import java.time.Duration;
+import java.util.List;
 
 /** A broker answered with an error (RFC 9457). */
 public final class SynodProblem extends SynodException {
@@ -64,6 +66,36 @@ public final class SynodProblem extends SynodException {
   SynodProblem withSideEffectsPossible() {
     JsonObject changed = members();
     changed.addProperty("sideEffects", "possible");
+    return new SynodProblem(changed);
+  }
+
+  /** A receipt or a problem for each record, if the request went to several partitions. Otherwise empty. */
+  List<JsonElement> results() {
+    return members.get("results") instanceof JsonArray results ? results.asList() : List.of();
+  }
+
+  static boolean isReceipt(JsonElement result) {
+    return result instanceof JsonObject object && !object.has("problem");
+  }
+
+  /** Empty unless the results cover the whole range. */
+  static List<JsonElement> slice(List<JsonElement> results, int start, int count) {
+    return start + count <= results.size() ? results.subList(start, start + count) : List.of();
+  }
+
+  /** Returns a new exception that has only the results of these records of the request. */
+  SynodProblem forRecords(int start, int count) {
+    List<JsonElement> own = slice(results(), start, count);
+    if (own.isEmpty()) {
+      return new SynodProblem(members);
+    }
+    boolean isPartial = own.stream().anyMatch(SynodProblem::isReceipt);
+    JsonObject changed = new JsonObject();
+    (isPartial ? members : own.get(0).getAsJsonObject().getAsJsonObject("problem")).asMap().forEach(changed::add);
+    // An earlier attempt of the request may have stored what the last one did not.
+    changed.addProperty("sideEffects", text(members, "sideEffects"));
+    changed.add("results", new JsonArray());
+    own.forEach(changed.getAsJsonArray("results")::add);
     return new SynodProblem(changed);
   }
 

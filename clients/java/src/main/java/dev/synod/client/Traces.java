@@ -4,6 +4,7 @@ import io.opentelemetry.api.trace.propagation.W3CTraceContextPropagator;
 import io.opentelemetry.context.Context;
 import io.opentelemetry.context.propagation.TextMapGetter;
 import java.util.Map;
+import java.util.TreeMap;
 import okhttp3.Request;
 
 /** Carries OpenTelemetry's context to and from records. Without {@code opentelemetry-api} on the class path, it does nothing. */
@@ -32,9 +33,14 @@ public final class Traces {
 
   /** Adds the thread's trace to the headers of a write, unless they have one. See "Traces" in clients/DESIGN.md. */
   static void addTo(Request.Builder attempt, Request asked) {
-    if (HAS_API && !asked.method().equals("GET") && asked.header("traceparent") == null) {
-      Api.inject(attempt);
+    if (!asked.method().equals("GET") && asked.header("traceparent") == null) {
+      active().forEach(attempt::header);
     }
+  }
+
+  /** The headers of the thread's trace. Empty if it has none. */
+  static Map<String, String> active() {
+    return HAS_API ? Api.active() : Map.of();
   }
 
   private static boolean hasApi() {
@@ -48,8 +54,10 @@ public final class Traces {
 
   /** Only this class refers to OpenTelemetry, and the JVM loads it on first use. */
   private static final class Api implements TextMapGetter<Map<String, String>> {
-    static void inject(Request.Builder request) {
-      W3CTraceContextPropagator.getInstance().inject(Context.current(), request, Request.Builder::header);
+    static Map<String, String> active() {
+      Map<String, String> headers = new TreeMap<>();
+      W3CTraceContextPropagator.getInstance().inject(Context.current(), headers, Map::put);
+      return headers;
     }
 
     static Scope enter(Map<String, String> headers) {

@@ -1,0 +1,222 @@
+package dev.synod.client;
+
+import com.google.gson.JsonElement;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.FutureTask;
+import okhttp3.Authenticator;
+import okhttp3.Call;
+import okhttp3.HttpUrl;
+import okhttp3.OkHttpClient;
+import okhttp3.Request;
+import okhttp3.RequestBody;
+import okio.ByteString;
+
+/**
+ * Lets concurrent {@code produce} calls share a request. See "Shared requests" in clients/DESIGN.md.
+ * <p>A request is open until its sender thread runs. No caller sends it, because an interrupt of that caller would fail the others.
+ */
+final class SharedRequests {
+  private static final int RECORDS_MAX = 1_000;
+
+  /** Such a request fits the 256 KiB of a broker's fast path. */
+  private static final int BYTES_MAX = 200_000;
+
+  private final Executor senders;
+  private final boolean isEnabled;
+
+  // The lock of this object guards both maps and the fields of each SharedRequest.
+  private final Map<Kind, Integer> callsInProgress = new HashMap<>();
+  private final Map<Kind, SharedRequest> open = new HashMap<>();
+
+  /** Only calls of the same kind share a request. The URL has the topic and the acks. */
+  private record Kind(HttpUrl url, CallOptions options) {}
+
+  /** One call's part of a request. Its results are receipts, or it fails with the error of the whole request. */
+  private static final class Part {
+    final ByteString json;
+    final int recordCount;
+    final CompletableFuture<List<JsonElement>> results = new CompletableFuture<>();
+
+    /** The index of its first record in the closed request. */
+    int start;
+
+    Part(List<NewRecord> records) {
+      Map<String, String> trace = Traces.active();
+      json = NewRecord.joined(records.stream().map(record -> record.withTrace(trace)).toList());
+      recordCount = records.size();
+    }
+  }
+
+  private static final class SharedRequest {
+    /** The calls that still wait. */
+    final List<Part> parts = new ArrayList<>();
+
+    int recordCount;
+    int byteCount;
+    FutureTask<Void> sender;
+
+    /** Null unless the request is in flight or waits for a retry. */
+    Call http;
+  }
+
+  SharedRequests(OkHttpClient given, Executor senders) {
+    this.senders = senders;
+    // The program's own interceptors and authenticator may take credentials from the calling thread.
+    isEnabled = given.interceptors().isEmpty() && given.networkInterceptors().isEmpty() && given.authenticator() == Authenticator.NONE;
+  }
+
+  /** A call needs a request of its own if it names that request or puts a condition on it. */
+  boolean mayShare(List<NewRecord> records, ProduceOptions options) {
+    boolean isPlain = options.idempotencyKey() == null && options.input() == null && options.expectedOffset() == null;
+    return isEnabled && isPlain && !records.isEmpty() && records.stream().noneMatch(NewRecord::hasCondition);
+  }
+
+  /** Returns the receipts of these records. Only for calls that {@code mayShare}. */
+  List<Receipt> produce(Calls calls, HttpUrl url, List<NewRecord> records) {
+    Kind kind = new Kind(url, calls.options());
+    boolean isLone = count(kind, 1) == 1;
+    try {
+      // A lone call saves the switch to a sender thread. The records of an interrupted call must not get into a shared request.
+      boolean goesAlone = isLone || Thread.currentThread().isInterrupted();
+      List<JsonElement> results = goesAlone ? sendAlone(calls, url, records) : share(calls, kind, records);
+      return results.stream().map(result -> Receipt.of(result.getAsJsonObject())).toList();
+    } finally {
+      count(kind, -1);
+    }
+  }
+
+  private synchronized int count(Kind kind, int change) {
+    Integer count = callsInProgress.merge(kind, change, (before, added) -> before + added == 0 ? null : before + added);
+    return count == null ? 0 : count;
+  }
+
+  private List<JsonElement> share(Calls calls, Kind kind, List<NewRecord> records) {
+    long startNs = System.nanoTime();
+    Part part = new Part(records);
+    SharedRequest request = join(calls, kind, part);
+    Throwable failure;
+    try {
+      return part.results.get();
+    } catch (InterruptedException interrupted) {
+      throw NoResponse.interrupted(interrupted);
+    } catch (ExecutionException failed) {
+      failure = failed.getCause();
+    } finally {
+      leave(request, part);
+    }
+    // Each caller gets an exception of its own, because try-with-resources adds suppressed exceptions to it.
+    if (!(failure instanceof SynodProblem problem)) {
+      throw failure instanceof NoResponse none ? new NoResponse(none) : new NoResponse("The request failed.", true, failure);
+    }
+    if (part.recordCount == request.recordCount) {
+      throw new SynodProblem(problem.members());
+    }
+    if (problem.isRetryable() || problem.sideEffectsArePossible()) {
+      throw problem.forRecords(part.start, part.recordCount);
+    }
+    // Another call may be at fault. Nothing was stored, so this call can get a response of its own.
+    Duration left = kind.options.timeout().minusNanos(System.nanoTime() - startNs);
+    CallOptions options = new CallOptions(Duration.ofMillis(Math.max(1, left.toMillis())), kind.options.triesMax());
+    return sendAlone(new Calls(calls.http(), options), kind.url, records);
+  }
+
+  private synchronized SharedRequest join(Calls calls, Kind kind, Part part) {
+    SharedRequest request = open.get(kind);
+    if (request == null || request.recordCount + part.recordCount > RECORDS_MAX || request.byteCount + part.json.size() > BYTES_MAX) {
+      SharedRequest begun = new SharedRequest();
+      begun.sender = new FutureTask<>(() -> send(calls, kind, begun), null);
+      senders.execute(begun.sender);
+      open.put(kind, begun);
+      request = begun;
+    }
+    request.parts.add(part);
+    request.recordCount += part.recordCount;
+    request.byteCount += part.json.size();
+    return request;
+  }
+
+  private synchronized void leave(SharedRequest request, Part part) {
+    request.parts.remove(part);
+    if (request.parts.isEmpty() && request.http != null) {
+      // Only OkHttp's cancel ends a read from a socket, and only an interrupt ends the pause before a retry.
+      request.http.cancel();
+      request.sender.cancel(true);
+    }
+  }
+
+  /** Closes the request, sends it with retries, and settles all its calls. */
+  private void send(Calls calls, Kind kind, SharedRequest request) {
+    List<Part> parts = close(kind, request);
+    try {
+      // A call whose partitions work need not wait for the retries that another partition causes.
+      Brokers.RetryListener early = problem -> completeStored(parts, problem.results());
+      ByteString body = NewRecord.batchOfJoined(parts.stream().map(part -> part.json).toList());
+      Call http = calls.prepare(post(kind.url, body).tag(Brokers.RetryListener.class, early));
+      List<JsonElement> results;
+      try {
+        if (!setInFlight(request, http)) {
+          return;
+        }
+        results = resultsOf(http, request.recordCount);
+      } finally {
+        setInFlight(request, null);
+      }
+      completeStored(parts, results);
+    } catch (RuntimeException | Error failure) {
+      if (failure instanceof SynodProblem problem) {
+        completeStored(parts, problem.results());
+      }
+      parts.forEach(part -> part.results.completeExceptionally(failure));
+    }
+  }
+
+  private synchronized List<Part> close(Kind kind, SharedRequest request) {
+    open.remove(kind, request);
+    request.recordCount = 0;
+    for (Part part : request.parts) {
+      part.start = request.recordCount;
+      request.recordCount += part.recordCount;
+    }
+    return List.copyOf(request.parts);
+  }
+
+  /** Returns whether any call still waits. */
+  private synchronized boolean setInFlight(SharedRequest request, Call http) {
+    request.http = http;
+    return !request.parts.isEmpty();
+  }
+
+  private static void completeStored(List<Part> parts, List<JsonElement> results) {
+    for (Part part : parts) {
+      List<JsonElement> own = SynodProblem.slice(results, part.start, part.recordCount);
+      if (!own.isEmpty() && own.stream().allMatch(SynodProblem::isReceipt)) {
+        part.results.complete(own);
+      }
+    }
+  }
+
+  private static List<JsonElement> sendAlone(Calls calls, HttpUrl url, List<NewRecord> records) {
+    return resultsOf(calls.prepare(post(url, NewRecord.batchOf(records))), records.size());
+  }
+
+  private static Request.Builder post(HttpUrl url, ByteString body) {
+    String key = UUID.randomUUID().toString();
+    return new Request.Builder().url(url).header("Idempotency-Key", key).post(RequestBody.create(body, Calls.JSON));
+  }
+
+  private static List<JsonElement> resultsOf(Call http, int recordCount) {
+    List<JsonElement> results = Calls.jsonOf(Calls.execute(http)).getAsJsonArray("results").asList();
+    if (results.size() != recordCount || !results.stream().allMatch(SynodProblem::isReceipt)) {
+      throw new NoResponse("The response does not have one receipt for each of the " + recordCount + " records.", true, null);
+    }
+    return results;
+  }
+}
