@@ -1,6 +1,6 @@
 // Does a broker stay as fast and as small as a fresh one? One cluster works under a mixed load with retention and groups. At intervals,
 // it and a cluster that only rests in between take the same two workloads, so that a change in the machine's speed affects both.
-// Usage: npm run bench -- soak [--minutes 60] [--interval 5] [--rate 4000]
+// Usage: npm run bench -- soak [--minutes 60] [--interval 5] [--rate 2000]
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -24,7 +24,7 @@ const PROBES = { W1: { inFlight: 64 }, W4: { inFlight: 1 } }
 const PROBE = { records: 1, bytes: 1_024, seconds: 1 }
 const PROBE_ROUNDS = 5
 
-const { counts } = benchOptions({ minutes: 60, interval: 5, rate: 4_000 })
+const { counts } = benchOptions({ minutes: 60, interval: 5, rate: 2_000 })
 const values = sizedRecords(PROBE.bytes).map((text): unknown => JSON.parse(text))
 const totals = { produced: 0, delivered: 0 }
 
