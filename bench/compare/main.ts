@@ -1,6 +1,6 @@
 import { join, resolve } from 'node:path'
-import { parseArgs } from 'node:util'
 import { enterCloud } from '../support/cloud.ts'
+import { parseOrExit } from '../support/options.ts'
 import { cpuSeconds, ownMiB } from '../support/processes.ts'
 import { folderUntilExit, saveResult } from '../support/run.ts'
 import { warmUp } from '../support/warm-up.ts'
@@ -106,7 +106,7 @@ function kindOf({ cloud, peers }: Options): string {
 }
 
 function readOptions(): Options | undefined {
-  const { values, positionals } = parseArgs({
+  const { values, positionals } = parseOrExit({
     allowPositionals: true,
     options: {
       peers: { type: 'string' },

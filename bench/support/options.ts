@@ -1,4 +1,4 @@
-import { parseArgs } from 'node:util'
+import { parseArgs, type ParseArgsConfig } from 'node:util'
 
 /** Command line options: positive integers (`--times 20`), switches (`--silent`) and paths (`--from ../old`). */
 export interface BenchOptions<Counts extends string, Switches extends string, Paths extends string> {
@@ -20,7 +20,7 @@ export function benchOptions<
   const options: Record<string, { type: 'string' | 'boolean' }> = {}
   for (const name of [...Object.keys(defaults), ...pathNames]) options[name] = { type: 'string' }
   for (const name of switchNames) options[name] = { type: 'boolean' }
-  const values = parsed(options)
+  const values: Record<string, unknown> = parseOrExit({ options }).values
   const counts: Record<Counts, number> = { ...defaults }
   for (const name of Object.keys(defaults) as Counts[]) {
     counts[name] = Number(values[name] ?? defaults[name])
@@ -35,11 +35,14 @@ export function benchOptions<
   }
 }
 
-function parsed(options: Record<string, { type: 'string' | 'boolean' }>): Record<string, unknown> {
+/** Like `parseArgs`, but exits with the list of known options instead of throwing. */
+export function parseOrExit<Config extends ParseArgsConfig>(
+  config: Config,
+): ReturnType<typeof parseArgs<Config>> {
   try {
-    return parseArgs({ options }).values
+    return parseArgs(config)
   } catch (error) {
-    const names = Object.entries(options).map(
+    const names = Object.entries(config.options ?? {}).map(
       ([name, { type }]) => `--${name}${type === 'string' ? ' VALUE' : ''}`,
     )
     return refuse(`${(error as Error).message.split('.')[0]}. Known: ${names.join(', ')}.`)

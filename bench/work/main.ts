@@ -1,5 +1,5 @@
 import { readFileSync, writeFileSync } from 'node:fs'
-import { parseArgs } from 'node:util'
+import { parseOrExit } from '../support/options.ts'
 import { exitOnSignals } from '../support/run.ts'
 import { countWork, type Tally, type Work } from './count.ts'
 import { WORKLOADS } from './workloads.ts'
@@ -19,7 +19,7 @@ type Unit = (typeof UNITS)[number]
 type Figures = Readonly<Record<Unit, number>>
 type FiguresByWorkload = Readonly<Partial<Record<string, Figures>>>
 
-const { values: options, positionals } = parseArgs({
+const { values: options, positionals } = parseOrExit({
   options: { top: { type: 'boolean' }, record: { type: 'boolean' } },
   allowPositionals: true,
 })
