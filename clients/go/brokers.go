@@ -33,8 +33,8 @@ type (
 	triesMaxKey struct{}
 	// startKey holds the time from which callTimeout counts, so that a call with two requests does not get it twice.
 	startKey struct{}
-	// onRetryKey holds a func(error) that sees each failure before its retry.
-	onRetryKey struct{}
+	// shouldRetryKey holds a func(error) bool that is asked before each retry, and can prevent it.
+	shouldRetryKey struct{}
 )
 
 // WithTriesMax limits the attempts of calls with this context. 1 disables retries.
@@ -117,11 +117,11 @@ func (b *brokers) Do(request *http.Request) (*http.Response, error) {
 		wait := max(backoff(failures), min(retryAfter(err), backoffMax), limitedFor(err))
 		isOver := failures == triesMax || time.Now().Add(wait).After(giveUpAt)
 		willRetry := !isOver && isWorthAnother && ctx.Err() == nil
+		if shouldRetry, has := ctx.Value(shouldRetryKey{}).(func(error) bool); has && willRetry {
+			willRetry = shouldRetry(err)
+		}
 		if willRetry {
 			b.reachability.failed(target, err)
-			if onRetry, has := ctx.Value(onRetryKey{}).(func(error)); has {
-				onRetry(err)
-			}
 		}
 		if !willRetry || !sleep(ctx, wait) {
 			if mayHaveHappened {

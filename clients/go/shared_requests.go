@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
 	"net/http"
@@ -22,8 +21,10 @@ const (
 	sharedBytesMax = 200_000
 )
 
-// errSendAlone tells a call that no shared request stores its records. It never reaches the program.
-var errSendAlone = errors.New("the call needs a request of its own")
+// sendAlone tells a call that no shared request stores its records. It never reaches the program.
+type sendAlone struct{ triesUsed int }
+
+func (sendAlone) Error() string { return "the call needs a request of its own" }
 
 // sharedRequests lets concurrent Produce calls share a request. See "Shared requests" in clients/DESIGN.md.
 type sharedRequests struct {
@@ -45,6 +46,8 @@ type requestKind struct {
 	hasDeadline bool
 	// isTraced separates calls because a request carries its first call's trace, which records without a trace would inherit.
 	isTraced bool
+	// onlyDeletes separates calls because a full topic accepts tombstones only in a batch without values.
+	onlyDeletes bool
 }
 
 type sharedRequest struct {
@@ -67,12 +70,14 @@ type sharedCall struct {
 type callOutcome struct {
 	receipts []Receipt
 	err      error
+	// isUnstored means that the last attempt has certainly stored none of the call's records.
+	isUnstored bool
 }
 
 // settle ignores all outcomes but the first.
 func (c *sharedCall) settle(receipts []Receipt, err error) {
 	select {
-	case c.outcome <- callOutcome{receipts, err}:
+	case c.outcome <- callOutcome{receipts: receipts, err: err}:
 	default:
 	}
 }
@@ -98,13 +103,15 @@ func (s *sharedRequests) produce(ctx context.Context, topic string, records []Ne
 		return nil, err
 	}
 	kind := requestKind{topic: topic, acksAll: acksAll, isTraced: isTraced}
+	kind.onlyDeletes = !slices.ContainsFunc(records, func(record NewRecord) bool { return record.form != Tombstone().form })
 	kind.triesMax, _ = ctx.Value(triesMaxKey{}).(int)
 	if deadline, has := ctx.Deadline(); has {
 		kind.timeout, kind.hasDeadline = time.Until(deadline).Round(time.Second), true
 	}
 	ctx = context.WithValue(ctx, startKey{}, time.Now())
 	outcome := s.share(kind, &sharedCall{ctx, body, len(records), make(chan callOutcome, 1)})
-	if outcome.err == errSendAlone {
+	if alone, is := outcome.err.(sendAlone); is {
+		ctx = WithTriesMax(ctx, max(0, kind.triesMax-alone.triesUsed))
 		return s.send(ctx, kind, body, len(records))
 	}
 	return outcome.receipts, outcome.err
@@ -166,7 +173,7 @@ func (s *sharedRequests) close(kind requestKind, request *sharedRequest) {
 		}
 	}
 	if len(calls) == 1 {
-		calls[0].settle(nil, errSendAlone)
+		calls[0].settle(nil, sendAlone{})
 	} else if len(calls) > 1 {
 		var ctx context.Context
 		ctx, request.stop = contextFor(calls)
@@ -196,17 +203,26 @@ func (s *sharedRequests) store(ctx context.Context, kind requestKind, calls []*s
 		recordCount += call.recordCount
 	}
 	body := slices.Concat([]byte(batchStart), bytes.Join(parts, []byte(",")), []byte(batchEnd))
-	// A call whose partitions work need not wait for the retries that another partition causes.
-	ctx = context.WithValue(ctx, onRetryKey{}, func(err error) {
-		for index, outcome := range splitFailure(err, calls, recordCount) {
-			if outcome.err == nil {
-				calls[index].settle(outcome.receipts, nil)
-			}
-		}
+	retryCount, wasUnclear, isSplit := 0, false, false
+	ctx = context.WithValue(ctx, shouldRetryKey{}, func(err error) bool {
+		retryCount++
+		isSplit = !wasUnclear && isSeparable(splitFailure(err, calls, recordCount))
+		wasUnclear = wasUnclear || isUnclear(err)
+		return !isSplit
 	})
 	receipts, err := s.send(ctx, kind, body, recordCount)
 	if err != nil {
+		problem, _ := err.(*Problem)
+		isPermanent := problem != nil && !problem.Retryable
 		for index, outcome := range splitFailure(err, calls, recordCount) {
+			if outcome.err != nil && (isSplit || isPermanent && !problem.SideEffectsPossible()) {
+				// This call has stored nothing, so it can go on with a key of its own.
+				outcome.err = sendAlone{retryCount}
+			} else if isPermanent && wasUnclear && problem.AdditionalProperties["results"] == nil {
+				const detail = "The records may be stored. They shared a request whose retry was refused, perhaps because of another call:"
+				// Not as the Cause, in which errors.As would find a problem that may not be this call's.
+				outcome.err = &NoResponse{Detail: detail + " " + err.Error(), WasSent: true}
+			}
 			calls[index].settle(outcome.receipts, outcome.err)
 		}
 		return
@@ -226,6 +242,14 @@ func (s *sharedRequests) send(ctx context.Context, kind requestKind, body []byte
 	return receipts, err
 }
 
+// isSeparable reports whether some calls are stored, and the others have certainly stored nothing. Only then may a call return before
+// its request has ended, because a retry of the whole request could store its records again, for example in a recreated topic.
+func isSeparable(outcomes []callOutcome) bool {
+	isStored := func(outcome callOutcome) bool { return outcome.err == nil }
+	isUndecided := func(outcome callOutcome) bool { return outcome.err != nil && !outcome.isUnstored }
+	return slices.ContainsFunc(outcomes, isStored) && !slices.ContainsFunc(outcomes, isUndecided)
+}
+
 // splitFailure gives each call its receipts, or an error of its own that speaks only of its records.
 func splitFailure(err error, calls []*sharedCall, recordCount int) []callOutcome {
 	outcomes, start := make([]callOutcome, len(calls)), 0
@@ -240,11 +264,7 @@ func splitFailure(err error, calls []*sharedCall, recordCount int) []callOutcome
 			own.AdditionalProperties = maps.Clone(err.AdditionalProperties)
 			outcomes[index].err = &own
 			// A problem has a result for each record if the request went to several partitions.
-			results, _ := err.AdditionalProperties["results"].([]any)
-			if !err.Retryable && !err.SideEffectsPossible() {
-				// One call may be at fault. Nothing was stored, so each call can get a response of its own.
-				outcomes[index].err = errSendAlone
-			} else if len(results) == recordCount {
+			if results, _ := err.AdditionalProperties["results"].([]any); len(results) == recordCount {
 				outcomes[index] = outcomeOf(&own, slices.Clip(results[start:start+call.recordCount]))
 			}
 		}
@@ -264,10 +284,12 @@ func outcomeOf(problem *Problem, results []any) callOutcome {
 		return callOutcome{err: problem}
 	}
 	var receipts []Receipt
+	isUnstored := true
 	for _, result := range parsed {
 		if result.Problem == nil {
 			receipts = append(receipts, result.Receipt)
 		}
+		isUnstored = isUnstored && result.Problem != nil && !result.Problem.SideEffectsPossible()
 	}
 	if len(receipts) == len(results) {
 		return callOutcome{receipts: receipts}
@@ -278,5 +300,5 @@ func outcomeOf(problem *Problem, results []any) callOutcome {
 		problem = parsed[0].Problem
 		problem.Set("results", results)
 	}
-	return callOutcome{err: problem}
+	return callOutcome{err: problem, isUnstored: isUnstored}
 }

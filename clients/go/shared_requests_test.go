@@ -49,7 +49,7 @@ func testSharing(t *testing.T, run func(*sharingTest)) {
 		transport := &http.Transport{}
 		transport.RegisterProtocol("http", roundTripper(s.hold))
 		s.client, _ = New([]string{"http://a"}, WithHTTPClient(&http.Client{Transport: transport}), WithLogger(slog.New(slog.DiscardHandler)))
-		// The fake clock stands still until the test waits for a request, so all calls before that can join.
+		// The fake clock does not advance until the test waits for a request, so all calls before that can join.
 		s.client.shared.yield = func() { time.Sleep(time.Nanosecond) }
 		run(s)
 		time.Sleep(time.Minute)
@@ -80,7 +80,7 @@ func (s *sharingTest) start(ctx context.Context, topic string, options ProduceOp
 	outcome := make(chan callOutcome, 1)
 	go func() {
 		receipts, err := s.client.Produce(ctx, topic, records, options)
-		outcome <- callOutcome{receipts, err}
+		outcome <- callOutcome{receipts: receipts, err: err}
 	}()
 	synctest.Wait()
 	return outcome
@@ -210,6 +210,7 @@ func TestWhichCallsShare(t *testing.T) {
 		"key":              {twice(call{records: one, options: ProduceOptions{IdempotencyKey: "k"}}), 2},
 		"expected offset":  {twice(call{records: one, options: ProduceOptions{ExpectedOffset: new(int64)}}), 2},
 		"condition":        {twice(call{records: []NewRecord{Text("a").IfKeyAt(-1)}}), 2},
+		"tombstone":        {[2]call{{records: one}, {records: []NewRecord{Tombstone()}}}, 2},
 		"no records":       {twice(call{}), 2},
 		"1,000 records":    {twice(call{records: slices.Repeat(one, 500)}), 1},
 		"more records":     {twice(call{records: slices.Repeat(one, 501)}), 2},
@@ -299,17 +300,41 @@ func TestARefusalDoesNotExtendTheTimeOfACall(t *testing.T) {
 	})
 }
 
-func TestARefusalAfterAnUnknownOutcomeFailsAllCalls(t *testing.T) {
+func TestAfterAnUnknownOutcomeNoCallGetsTheRefusal(t *testing.T) {
 	testSharing(t, func(s *sharingTest) {
 		a, b := s.produce(s.Context(), "a"), s.produce(s.Context(), "b")
 		s.expect("ab").respond <- ""
 		s.expect("ab").respond <- refusal
-		first, second := (<-a).err.(*Problem), (<-b).err.(*Problem)
-		s.same([]bool{first.SideEffectsPossible(), second.SideEffectsPossible(), first == second}, []bool{true, true, false})
+		s.same(s.ended(a, nil, true) == s.ended(b, nil, true), false)
 	})
 }
 
-func TestPartialResultsGoToTheirOwnCalls(t *testing.T) {
+const secondFailed = `{"code":"partial-append","status":503,"retryable":true,"sideEffects":"possible",` +
+	`"results":[{"offset":7},{"problem":` + passing + `}]}`
+
+func TestAStoredCallIsNeverSentAgainAndAnUnstoredOneGoesOnAlone(t *testing.T) {
+	testSharing(t, func(s *sharingTest) {
+		ctx := WithTriesMax(s.Context(), 2)
+		healthy, failing := s.produce(ctx, "a"), s.produce(ctx, "b")
+		s.expect("ab").respond <- secondFailed
+		s.stored(healthy, 7)
+		s.expect("b").respond <- passing
+		s.same((<-failing).err.(*Problem).SideEffectsPossible(), false)
+	})
+}
+
+func TestAfterAnUnknownOutcomeTheRequestStaysTogether(t *testing.T) {
+	testSharing(t, func(s *sharingTest) {
+		a, b := s.produce(s.Context(), "a"), s.produce(s.Context(), "b")
+		for _, response := range []string{"", secondFailed, receiptsUpTo(2)} {
+			s.expect("ab").respond <- response
+		}
+		s.stored(a, 0)
+		s.stored(b, 1)
+	})
+}
+
+func TestAPartlyStoredCallKeepsTheRequestTogetherAndResultsGoToTheirOwnCalls(t *testing.T) {
 	const failed = `{"problem":` + passing + `}`
 	const partial = `{"code":"partial-append","status":503,"retryable":true,"sideEffects":"possible",` +
 		`"results":[` + failed + `,{"offset":7},{"offset":8},` + failed + `]}`
@@ -318,9 +343,9 @@ func TestPartialResultsGoToTheirOwnCalls(t *testing.T) {
 		failing, healthy, mixed := s.produce(ctx, "a"), s.produce(ctx, "b"), s.produce(ctx, "cd")
 		s.expect("abcd").respond <- partial
 		retry := s.expect("abcd")
-		s.same(len(healthy), 1)
-		s.stored(healthy, 7)
+		s.same(len(healthy), 0)
 		retry.respond <- partial
+		s.stored(healthy, 7)
 		describe := func(call chan callOutcome) string {
 			problem := (<-call).err.(*Problem)
 			return fmt.Sprintf("%s %s %d", problem.Code, problem.SideEffects, len(problem.AdditionalProperties["results"].([]any)))

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { AsyncLocalStorage } from 'node:async_hooks'
 import type { TestContext } from 'node:test'
 import { trace } from '@opentelemetry/api'
 import { NodeTracerProvider } from '@opentelemetry/sdk-trace-node'
@@ -21,6 +22,7 @@ async function openClient(t: TestContext) {
   const network = { requestCount: 0, lostCount: 0 }
   const client = createSynodClient(url, {
     onWarning: () => undefined,
+    shareRequests: true,
     async fetch(input, init) {
       network.requestCount++
       const response = await fetch(input, init)
@@ -62,9 +64,12 @@ test('an invalid record fails only its own call, with its own position', async (
   assert.deepEqual((await stored()).map(({ text }) => text).sort(), ['a', 'c'])
 })
 
-test('a call for a healthy partition gets its receipt while the others are still retried, and errors have only their own results', async (t) => {
-  const { client, network, ports } = await openClient(t)
+/** Partition 1 stores nothing. `appended` lists the partition of each append. */
+async function openWithoutQuorum(t: TestContext) {
+  const { client, ports } = await openClient(t)
+  const appended: number[] = []
   ports.log.beforeAppend = ({ partition }) => {
+    appended.push(partition)
     if (partition === 1) throw new SynodError('no-quorum', 'The test has taken the majority away.')
   }
   const produce = (...partitions: number[]) =>
@@ -73,10 +78,23 @@ test('a call for a healthy partition gets its receipt while the others are still
       partitions.map((partition) => ({ partition, text: '' })),
       { triesMax: 2 },
     )
+  return { produce, appended }
+}
+
+test('a call for a healthy partition returns at once and is never sent again, while the other one goes on alone', async (t) => {
+  const { produce, appended } = await openWithoutQuorum(t)
+  const [healthy, failing] = await Promise.allSettled([produce(0), produce(1)])
+  assert.equal(healthy.status, 'fulfilled')
+  assert.deepEqual([problemOf(failing).code, problemOf(failing).sideEffects], ['no-quorum', 'none'])
+  assert.deepEqual(appended, [0, 1, 1])
+})
+
+test('a call that is partly stored keeps the request together, and errors have only their own results', async (t) => {
+  const { produce, appended } = await openWithoutQuorum(t)
   const healthy = produce(0)
   const failing = Promise.allSettled([produce(1), produce(0, 1)])
   assert.equal((await healthy)[0]?.offset, 0)
-  assert.equal(network.requestCount, 1)
+  assert.deepEqual(appended, [0, 1, 0, 1], 'No attempt follows a receipt.')
   const [whole, partial] = (await failing).map(problemOf)
   assert.deepEqual([whole!.code, partial!.code], ['no-quorum', 'partial-append'])
   assert.deepEqual(
@@ -85,8 +103,41 @@ test('a call for a healthy partition gets its receipt while the others are still
   )
 })
 
+test('after a lost response, no call gets the refusal that another may have caused', async (t) => {
+  const { client, network } = await openClient(t)
+  network.lostCount = 1
+  const calls = [0, 9].map((partition) => client.produce('t', [{ partition, text: '' }]))
+  await Promise.all(calls.map((call) => assert.rejects(call, { name: 'NoResponse', mayHaveArrived: true })))
+})
+
+test('tombstones do not share with values, and fake timers do not hold a call back', async (t) => {
+  t.mock.method(globalThis, 'setImmediate', () => undefined)
+  const bodies: unknown[] = []
+  const fetch = (_: unknown, init?: RequestInit) => {
+    bodies.push(init?.body)
+    return Promise.resolve(Response.json({ results: [{}] }))
+  }
+  const client = createSynodClient('http://localhost:1', { fetch, shareRequests: true })
+  await Promise.all([client.produce('t', [{ key: 'a' }]), client.produce('t', [{ value: null }])])
+  assert.deepEqual(bodies, ['{"records":[{"key":"a"}]}', '{"records":[{"value":null}]}'])
+})
+
+test("a program's own fetch runs in the context of each call", async () => {
+  const user = new AsyncLocalStorage<string>()
+  const users: unknown[] = []
+  const client = createSynodClient('http://localhost:1', {
+    fetch() {
+      users.push(user.getStore())
+      return Promise.resolve(Response.json({ results: [{}] }))
+    },
+  })
+  await Promise.all(['Ann', 'Bob'].map((name) => user.run(name, () => client.produce('t', [{ text: '' }]))))
+  assert.deepEqual(users, ['Ann', 'Bob'])
+})
+
 test('a success with too few receipts fails every call', async () => {
   const client = createSynodClient('http://localhost:1', {
+    shareRequests: true,
     fetch: () => Promise.resolve(Response.json({ results: [{ partition: 0, offset: 0 }] })),
   })
   await Promise.all(upTo(2).map(() => assert.rejects(client.produce('t', [{ text: '' }]), NoResponse)))

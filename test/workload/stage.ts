@@ -119,6 +119,7 @@ export class Stage {
     const sockets: WebSocket[] = []
     const first = this.random.integer(urls.length)
     const client = createSynodClient([...urls.slice(first), ...urls.slice(0, first)], {
+      shareRequests: true,
       key,
       tryMs: TRY_MS,
       onWarning: () => {},

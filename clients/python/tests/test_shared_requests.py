@@ -124,6 +124,9 @@ class SharedRequestsTest(IsolatedAsyncioTestCase):
         await expect_sizes(
             [2, 1, 0], self.start("a"), self.start(conditional), self.start(""), self.start("c")
         )
+        await expect_sizes(
+            [2, 1], self.start("a"), self.start([NewRecord.tombstone(key="k")]), self.start("c")
+        )
         await expect_sizes([1_000, 1], self.start("a" * 999), self.start("b"), self.start("c"))
         await expect_sizes([2, 1], *(self.start([NewRecord.text("x" * 90_000)]) for _ in range(3)))
 
@@ -145,24 +148,40 @@ class SharedRequestsTest(IsolatedAsyncioTestCase):
         self.assertEqual((await errors(bad))[0].detail, "own")
         self.assertTrue(self.attempts.empty())
 
-    async def test_a_refusal_after_an_unknown_outcome_fails_all_calls(self) -> None:
+    async def test_after_an_unknown_outcome_no_call_gets_the_refusal(self) -> None:
         calls = self.start("a"), self.start("b")
         (await self.attempt()).lose()
         (await self.attempt()).fail(INVALID)
         first, second = await errors(*calls)
         self.assertIsNot(first, second)
         for error in (first, second):
-            self.assertEqual((error.code, error.side_effects_possible), ("invalid-request", True))
+            self.assertEqual((error.was_sent, error.__cause__.code), (True, "invalid-request"))
 
-    async def test_a_stored_call_returns_before_the_retry_and_errors_have_only_their_own_results(
+    async def test_a_stored_call_is_never_sent_again_and_an_unstored_one_goes_on_alone(self) -> None:
+        healthy, failing = self.start("a", tries_max=2), self.start("b", tries_max=2)
+        (await self.attempt()).fail(PARTIAL, results=[receipt(0), {"problem": NO_QUORUM}])
+        self.assertEqual(await offsets(healthy), [[0]])
+        (alone := await self.attempt()).fail(NO_QUORUM)
+        self.assertEqual((alone.texts, (await errors(failing))[0].side_effects_possible), ("b", False))
+
+    async def test_after_an_unknown_outcome_the_request_stays_together(self) -> None:
+        calls = self.start("a"), self.start("b")
+        (await self.attempt()).lose()
+        (await self.attempt()).fail(PARTIAL, results=[receipt(0), {"problem": NO_QUORUM}])
+        (await self.attempt()).store()
+        self.assertEqual(await offsets(*calls), [[0], [1]])
+
+    async def test_a_partly_stored_call_keeps_the_request_together_and_errors_have_only_their_own_results(
         self,
     ) -> None:
         healthy, *failing = (self.start(texts, tries_max=2) for texts in ("a", "b", "cd"))
         failed = {"problem": NO_QUORUM}
         results = [receipt(0), failed, receipt(1), failed]
         (await self.attempt()).fail(PARTIAL, results=results)
+        retry = await self.attempt()
+        self.assertFalse(healthy.done())
+        retry.fail(PARTIAL, results=results)
         self.assertEqual(await offsets(healthy), [[0]])
-        (await self.attempt()).fail(PARTIAL, results=results)
         self.assertEqual(
             [
                 (each.code, each.side_effects_possible, each.members["results"])

@@ -184,7 +184,8 @@ function isBrokerAtFault(error: unknown): boolean {
   return isUnclear(error) || (error.problem.retryable && !isLimited(error))
 }
 
-function isUnclear(error: unknown): boolean {
+/** Whether the attempt that failed with this error may have had an effect. */
+export function isUnclear(error: unknown): boolean {
   if (error instanceof NoResponse) return error.mayHaveArrived
   return !(error instanceof SynodProblem) || error.problem.sideEffects === 'possible'
 }

@@ -84,7 +84,7 @@ export interface SynodClient {
    * Stores up to 1,000 records and resolves with one receipt each, in order, once a majority has them on disk. Retries share
    * one idempotency key (remembered for 10 minutes by default), so they store nothing twice.
    * After a SynodProblem whose `sideEffects` are 'possible', or NoResponse, they may be stored.
-   * Concurrent calls share requests, unless they have a `signal`, `shouldRetry`, `idempotencyKey`, `from` or a condition.
+   * Concurrent calls have no order. They share requests, unless they have a `signal`, `shouldRetry`, `idempotencyKey`, `from` or a condition.
    */
   produce(
     topic: string,
@@ -190,13 +190,13 @@ export function createSynodClient(
   const reachability = new Reachability(urls, options.onWarning)
   const access = new Access(options)
   const brokers = new Brokers(urls, { ...options, access }, reachability)
-  const { fetch, WebSocket } = options
+  const { fetch, WebSocket, shareRequests = fetch === undefined } = options
   const linked = <More>(topic: string, more: More) => ({ fetch, WebSocket, ...more, urls, topic, access })
   return {
     get url() {
       return brokers.current
     },
-    ...writingCalls(brokers),
+    ...writingCalls(brokers, shareRequests),
     ...readingCalls(brokers),
     subscribe: (topic, more = {}) =>
       subscribeRecords(linked(topic, checked(more, OPTIONS.subscribe)), reachability),
@@ -238,6 +238,7 @@ export function createSynodClient(
 /** The client's methods that write. Each of their requests is safe to retry. */
 function writingCalls(
   brokers: Brokers,
+  shareRequests: boolean,
 ): Pick<SynodClient, 'createTopic' | 'produce' | 'ingest' | 'produceBytes' | 'createToken'> {
   const postBatch = async (
     path: string,
@@ -265,7 +266,7 @@ function writingCalls(
     async produce(topic, records, more = {}) {
       checked(more, OPTIONS.produce)
       const path = `${pathOf(topic)}/batches${queryOf({ acks: more.acks })}`
-      if (mayShare(records, more)) return shared.produce(path, records, more)
+      if (shareRequests && mayShare(records, more)) return shared.produce(path, records, more)
       const body = JSON.stringify({ records })
       return store(more, {
         topic,

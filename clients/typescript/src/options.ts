@@ -7,6 +7,11 @@ import type { WebSocketConstructor } from './socket.ts'
 
 export interface ClientOptions extends AccessOptions {
   readonly fetch?: typeof fetch | undefined
+  /**
+   * Whether concurrent `produce` calls share requests. Default: true, unless you pass `fetch`, which may take credentials from the
+   * context of each call.
+   */
+  readonly shareRequests?: boolean | undefined
   /** The WebSocket of `ws`, where there is no global one (Node 20). */
   readonly WebSocket?: WebSocketConstructor | undefined
   /** The timeout per attempt. The wait of a long poll is added to it. Default: 10 s. */

@@ -1,4 +1,5 @@
 /** Lets concurrent `produce` calls share a request. See "Shared requests" in clients/DESIGN.md. */
+import { isUnclear } from './brokers.ts'
 import { CALL_MS } from './calls.ts'
 import type { CallOptions, ProduceOptions } from './options.ts'
 import { NoResponse, SynodProblem, type Problem } from './problem.ts'
@@ -8,6 +9,12 @@ import { withActiveTrace, withTrace } from './trace.ts'
 const RECORDS_MAX = 1_000
 /** In characters. With mostly ASCII, such a request fits the 256 KiB of a broker's fast path. */
 const LENGTH_MAX = 200_000
+
+/**
+ * Node runs microtasks after each callback, so only `setImmediate` combines the calls of different sockets' handlers. It is looked up when
+ * this module loads, so that the fake timers of a test do not hold calls back.
+ */
+const soon = (globalThis as { setImmediate?: typeof queueMicrotask }).setImmediate ?? queueMicrotask
 
 /** Sends a batch with a new idempotency key, and retries it. */
 type Send = (path: string, body: string, options: CallOptions) => Promise<readonly Receipt[]>
@@ -20,6 +27,8 @@ interface Call {
   readonly resolve: (receipts: readonly Receipt[]) => void
   readonly reject: (error: unknown) => void
 }
+
+type CallResults = readonly [call: Call, own: readonly Result[]]
 
 interface OpenRequest {
   readonly calls: Call[]
@@ -47,6 +56,10 @@ function isPlain(record: unknown): boolean {
   )
 }
 
+function isTombstone({ value, text, base64 }: RecordInput): boolean {
+  return value === undefined && text === undefined && base64 === undefined
+}
+
 function isObject(value: unknown): value is Record<string, unknown> {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
@@ -54,8 +67,6 @@ function isObject(value: unknown): value is Record<string, unknown> {
 /** Combines the calls of one iteration of the event loop. No call waits for a timer or for an earlier response. */
 export class SharedRequests {
   readonly #send: Send
-  /** Node runs microtasks after each callback, so only `setImmediate` combines the calls of different sockets' handlers. */
-  readonly #soon = (globalThis as { setImmediate?: typeof queueMicrotask }).setImmediate ?? queueMicrotask
   readonly #open = new Map<string, OpenRequest>()
 
   constructor(send: Send) {
@@ -72,7 +83,8 @@ export class SharedRequests {
     )
     const { timeoutMs, triesMax, tryMs } = options
     // A request carries the trace of its first call, which records without a trace would inherit.
-    const kind = `${path} ${timeoutMs} ${triesMax} ${tryMs} ${isTraced}`
+    // A full topic accepts tombstones only in a batch without values.
+    const kind = `${path} ${timeoutMs} ${triesMax} ${tryMs} ${isTraced} ${records.every(isTombstone)}`
     const open = this.#open.get(kind)
     const fits =
       open !== undefined &&
@@ -89,8 +101,6 @@ export class SharedRequests {
   #begin(kind: string, path: string, options: CallOptions): OpenRequest {
     const request: OpenRequest = { calls: [], recordCount: 0, length: 0 }
     this.#open.set(kind, request)
-    // Browsers refuse to call `queueMicrotask` as a method of another object.
-    const soon = this.#soon
     soon(() => {
       if (this.#open.get(kind) === request) this.#open.delete(kind)
       void this.#store(path, request.calls, options)
@@ -102,10 +112,12 @@ export class SharedRequests {
   async #store(path: string, calls: readonly Call[], options: CallOptions): Promise<void> {
     const giveUpAtMs = Date.now() + (options.timeoutMs ?? CALL_MS)
     const body = `{"records":[${calls.map(({ json }) => json).join(',')}]}`
-    // A call whose partitions work need not wait for the retries that another partition causes.
+    let [retryCount, wasUnclear, isSplit] = [0, false, false]
     const shouldRetry = (error: unknown): boolean => {
-      if (calls.length > 1) resolveStored(calls, resultsOf(error))
-      return true
+      retryCount++
+      isSplit = !wasUnclear && isSeparable(calls, resultsOf(error))
+      wasUnclear ||= isUnclear(error)
+      return !isSplit
     }
     try {
       const receipts = await this.#send(path, body, { ...options, shouldRetry })
@@ -117,10 +129,13 @@ export class SharedRequests {
       resolveStored(calls, receipts)
     } catch (error) {
       if (calls.length === 1) return calls[0]!.reject(error)
-      if (!isRefusal(error)) return rejectRest(calls, error)
-      // One call may be at fault. Nothing was stored, so each call can get a response of its own.
-      const timeoutMs = Math.max(1, giveUpAtMs - Date.now())
-      for (const call of calls) void this.#store(path, [call], { ...options, timeoutMs })
+      const rest = resolveStored(calls, resultsOf(error))
+      if (isSplit || isRefusal(error)) {
+        // None of these calls has stored anything, so each can go on with a key of its own.
+        const timeoutMs = Math.max(1, giveUpAtMs - Date.now())
+        const triesMax = options.triesMax && options.triesMax - retryCount
+        for (const [call] of rest) void this.#store(path, [call], { ...options, timeoutMs, triesMax })
+      } else for (const [call, own] of rest) call.reject(errorOfCall(error, own, wasUnclear))
     }
   }
 }
@@ -134,10 +149,7 @@ function resultsOf(error: unknown): readonly Result[] {
   return (error instanceof SynodProblem && (error.problem.results as Result[] | undefined)) || []
 }
 
-function resultsByCall(
-  calls: readonly Call[],
-  results: readonly Result[],
-): (readonly [Call, readonly Result[]])[] {
+function resultsByCall(calls: readonly Call[], results: readonly Result[]): CallResults[] {
   let end = 0
   return calls.map((call) => [call, results.slice(end, (end += call.recordCount))])
 }
@@ -146,22 +158,38 @@ function isReceipt(result: Result): result is Receipt {
   return !('problem' in result)
 }
 
-function resolveStored(calls: readonly Call[], results: readonly Result[]): void {
-  for (const [call, own] of resultsByCall(calls, results))
-    if (own.length > 0 && own.every(isReceipt)) call.resolve(own)
+/**
+ * Whether some calls are stored, and the others have certainly stored nothing. Only then may a call return before its request has ended,
+ * because a retry of the whole request could store its records again, for example in a topic that has been recreated.
+ */
+function isSeparable(calls: readonly Call[], results: readonly Result[]): boolean {
+  const isUnstored = (result: Result) => !isReceipt(result) && result.problem.sideEffects === 'none'
+  return (
+    results.some(isReceipt) &&
+    resultsByCall(calls, results).every(([, own]) => own.every(isReceipt) || own.every(isUnstored))
+  )
 }
 
-/** Rejects the calls that lack a receipt. If the error has results, each call gets only its own. Otherwise all get the same error. */
-function rejectRest(calls: readonly Call[], error: unknown): void {
-  const results = resultsOf(error)
-  resolveStored(calls, results)
-  for (const [call, own] of resultsByCall(calls, results)) {
-    if (!(error instanceof SynodProblem) || own.length === 0) call.reject(error)
-    else if (own.some(isReceipt)) call.reject(new SynodProblem({ ...error.problem, results: own }))
-    else {
-      // Keep the request's `sideEffects`, because an earlier attempt may have stored what the last one did not.
-      const { problem } = own[0] as { readonly problem: Problem }
-      call.reject(new SynodProblem({ ...problem, sideEffects: error.problem.sideEffects, results: own }))
-    }
-  }
+/** Resolves the calls that have all their receipts, and returns the others with their results. */
+function resolveStored(calls: readonly Call[], results: readonly Result[]): CallResults[] {
+  const rest: CallResults[] = []
+  for (const [call, own] of resultsByCall(calls, results))
+    if (own.length === call.recordCount && own.every(isReceipt)) call.resolve(own)
+    else rest.push([call, own])
+  return rest
+}
+
+/** Narrows the error of a request to one of its calls. `wasUnclear`: an attempt before the last one may have stored records. */
+function errorOfCall(error: unknown, own: readonly Result[], wasUnclear: boolean): unknown {
+  if (!(error instanceof SynodProblem)) return error
+  if (own.length === 0 && wasUnclear && !error.problem.retryable)
+    return new NoResponse(
+      `The records may be stored. They shared a request whose retry was refused, perhaps because of another call: ${error.message}`,
+      { cause: error },
+    )
+  if (own.length === 0) return error
+  if (own.some(isReceipt)) return new SynodProblem({ ...error.problem, results: own })
+  // Keep the request's `sideEffects`, because an earlier attempt may have stored what the last one did not.
+  const { problem } = own[0] as { readonly problem: Problem }
+  return new SynodProblem({ ...problem, sideEffects: error.problem.sideEffects, results: own })
 }

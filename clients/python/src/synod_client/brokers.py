@@ -78,12 +78,12 @@ class Brokers:
         tries_max: int | None = None,
         is_stream: bool = False,
         is_repeatable: bool = True,
-        on_retry: Callable[[SynodError], None] | None = None,
+        should_retry: Callable[[SynodError], bool] | None = None,
     ) -> httpx.Response:
         """
         Returns a response with a status of success. `timeout`: seconds for all attempts together. With `is_stream`, the body is
         not buffered and the caller must close the response. Only with `is_repeatable` is an unknown outcome retried.
-        `on_retry` gets the error of each attempt that will be repeated.
+        `should_retry` is asked before each retry, and can prevent it.
         """
         # Any other path could change the host, which would then get the credentials.
         if not path.startswith("/"):
@@ -121,19 +121,18 @@ class Brokers:
                 failures += 1
                 if not is_unreachable(error):
                     self.reachability.reached()
-                may_have_happened = may_have_happened or _is_unclear(error)
+                may_have_happened = may_have_happened or is_unclear(error)
                 # Also when giving up, so that the next call starts at another broker.
                 if _is_worth_another(error) and not _is_limited(error):
                     self.move_on(url)
                 wait = max(backoff(failures), _retry_after(error))
                 is_over = failures == tries_max or time.monotonic() + wait > give_up_at
-                if is_over or not _is_worth_another(error) or (may_have_happened and not is_repeatable):
-                    if may_have_happened and not _is_unclear(error):
+                is_safe = _is_worth_another(error) and (is_repeatable or not may_have_happened)
+                if is_over or not is_safe or (should_retry is not None and not should_retry(error)):
+                    if may_have_happened and not is_unclear(error):
                         raise _as_unclear(error) from error
                     raise
                 self.reachability.failed(url, error)
-                if on_retry is not None:
-                    on_retry(error)
             await asyncio.sleep(wait)
 
     async def _once(
@@ -186,7 +185,7 @@ def wait_of(path: str) -> float:
     return min(_WAIT_MAX, int(match[1]) / (1000 if match[2] == "ms" else 1))
 
 
-def _is_unclear(error: SynodError) -> bool:
+def is_unclear(error: SynodError) -> bool:
     if isinstance(error, NoResponse):
         return error.was_sent
     return not isinstance(error, SynodProblem) or error.side_effects_possible

@@ -44,7 +44,7 @@ class Produce:
     expected_offset: int | None
     timeout: float
     tries_max: int | None
-    on_retry: Callable[[SynodError], None] | None = None
+    should_retry: Callable[[SynodError], bool] | None = None
 
     async def run(self, idempotency_key: str | None, from_record: GroupRecord | None) -> Sequence[Receipt]:
         if from_record is None:
@@ -67,7 +67,7 @@ class Produce:
             content=self.payload.content,
             timeout=self.timeout,
             tries_max=self.tries_max,
-            on_retry=self.on_retry,
+            should_retry=self.should_retry,
         )
         body = response.json()
         return [Receipt.of_json(each) for each in body.get("results", [body])]

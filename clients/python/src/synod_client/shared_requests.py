@@ -6,16 +6,16 @@ import json
 import time
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
-from functools import partial
 from typing import Any, TypeVar
 
-from .brokers import Brokers
-from .problem import NoResponse, SynodProblem
+from .brokers import Brokers, is_unclear
+from .problem import NoResponse, SynodError, SynodProblem
 from .produce import Payload, Produce
 from .records import NewRecord, Receipt
 from .trace import active_trace, with_trace
 
 _CONDITIONS = frozenset(("expectedKeyOffset", "ifMatch"))
+_VALUES = frozenset(("value", "text", "base64"))
 _RECORDS_MAX = 1_000
 _BYTES_MAX = 200_000
 """Such a request fits the 256 KiB of a broker's fast path."""
@@ -33,6 +33,8 @@ class _Kind:
     tries_max: int | None
     is_traced: bool
     """A request carries the trace of its first call, which records without a trace would inherit."""
+    only_deletes: bool
+    """A full topic accepts tombstones only in a batch without values."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,7 +43,7 @@ class _Call:
     """The JSON of its records, without the brackets of their array."""
     record_count: int
     outcome: asyncio.Future[Sequence[Receipt] | None] = field(default_factory=asyncio.Future)
-    """None: the broker has refused the shared request, so the call must go alone."""
+    """None: the shared request has stored nothing of this call, which must go on alone."""
 
 
 @dataclass(eq=False, slots=True)
@@ -54,6 +56,16 @@ class _Request:
     waiting_count: int = 0
     sent_to: str | None = None
     """The broker of the first attempt. None until the request is closed."""
+    retry_count: int = 0
+    was_unclear: bool = False
+    """An attempt before the last one may have stored records."""
+    is_split: bool = False
+
+    def should_retry(self, error: SynodError) -> bool:
+        self.retry_count += 1
+        self.is_split = not self.was_unclear and _is_separable(self.calls, error)
+        self.was_unclear = self.was_unclear or is_unclear(error)
+        return not self.is_split
 
     def fits(self, call: _Call) -> bool:
         return (
@@ -87,12 +99,14 @@ class SharedRequests:
         trace = active_trace()
         members = [with_trace(record, trace) if trace else record.members for record in records]
         call = _Call(json.dumps(members, allow_nan=False)[1:-1].encode(), len(records))
-        kind = _Kind(topic, acks, timeout, tries_max, bool(trace))
+        only_deletes = all(_VALUES.isdisjoint(record.members) for record in records)
+        kind = _Kind(topic, acks, timeout, tries_max, bool(trace), only_deletes)
         request = self._open.get(kind)
         if request is None or not request.fits(call):
             request = self._open[kind] = self._begin(kind)
         while (receipts := await self._join(request, call)) is None:
-            request = self._begin(replace(kind, timeout=give_up_at - time.monotonic()))
+            tries_left = tries_max and tries_max - request.retry_count
+            request = self._begin(replace(kind, timeout=give_up_at - time.monotonic(), tries_max=tries_left))
             call = _Call(call.encoded, call.record_count)
         return receipts
 
@@ -131,23 +145,28 @@ class SharedRequests:
         # An eager task factory starts the task before even the first call has joined.
         await asyncio.sleep(0)
         self._admit_no_more(request)
-        calls = [call for call in request.calls if not call.outcome.done()]
+        calls = request.calls = [call for call in request.calls if not call.outcome.done()]
         if not calls:
             return
         request.sent_to = self._brokers.current
         kind, count = request.kind, sum(call.record_count for call in calls)
         payload = Payload.encoded(b'{"records":[%b]}' % b",".join(call.encoded for call in calls), count)
-        # A call whose partitions work need not wait for the retries that another partition causes.
-        on_retry = partial(_resolve_stored, calls)
         send = Produce(
-            self._brokers, kind.topic, payload, kind.acks, None, kind.timeout, kind.tries_max, on_retry
+            self._brokers,
+            kind.topic,
+            payload,
+            kind.acks,
+            None,
+            kind.timeout,
+            kind.tries_max,
+            request.should_retry,
         )
         try:
             receipts = await send.run(None, None)
             if len(receipts) != count:
                 raise NoResponse(f"Expected {count} receipts, but got {len(receipts)}.", was_sent=True)
         except Exception as error:
-            _settle_failed(calls, error)
+            _settle_failed(request, error)
         else:
             for call, own in _waiting(calls, receipts):
                 call.outcome.set_result(own)
@@ -179,33 +198,47 @@ def _results_of(calls: Sequence[_Call], error: Exception) -> Sequence[Any]:
     return results if len(results) == sum(call.record_count for call in calls) else []
 
 
-def _resolve_stored(calls: Sequence[_Call], error: Exception) -> None:
-    for call, own in _waiting(calls, _results_of(calls, error)):
-        if own and not any("problem" in result for result in own):
-            call.outcome.set_result([Receipt.of_json(result) for result in own])
+def _is_separable(calls: Sequence[_Call], error: Exception) -> bool:
+    """
+    Whether some calls are stored, and the others have certainly stored nothing. Only then may a call return before its request has
+    ended, because a retry of the whole request could store its records again, for example in a topic that has been recreated.
+    """
+    results = _results_of(calls, error)
+    return any("problem" not in result for result in results) and all(
+        _is_stored(own) or all(result.get("problem", {}).get("sideEffects") == "none" for result in own)
+        for _, own in _waiting(calls, results)
+    )
 
 
-def _settle_failed(calls: Sequence[_Call], error: Exception) -> None:
-    _resolve_stored(calls, error)
+def _is_stored(own: Sequence[Any]) -> bool:
+    return len(own) > 0 and not any("problem" in result for result in own)
+
+
+def _settle_failed(request: _Request, error: Exception) -> None:
+    calls = request.calls
     is_refusal = isinstance(error, SynodProblem) and not (error.side_effects_possible or error.retryable)
     for call, own in _waiting(calls, _results_of(calls, error)):
         if len(calls) == 1:
             call.outcome.set_exception(error)
-        elif is_refusal:
-            # One call may be at fault. Nothing was stored, so each call can get a response of its own.
+        elif _is_stored(own):
+            call.outcome.set_result([Receipt.of_json(result) for result in own])
+        elif is_refusal or request.is_split:
             call.outcome.set_result(None)
         else:
-            own_error = _own_error(error, own)
+            own_error = _own_error(error, own, request.was_unclear)
             own_error.__cause__ = error
             call.outcome.set_exception(own_error)
 
 
-def _own_error(error: Exception, own: Sequence[Any]) -> Exception:
+def _own_error(error: Exception, own: Sequence[Any], was_unclear: bool) -> Exception:
     """Speaks only of one call's records. It is always a new object, because raising an error changes its traceback."""
     if isinstance(error, NoResponse):
         return NoResponse(str(error), was_sent=error.was_sent)
     if not isinstance(error, SynodProblem):
         return copy.copy(error)
+    if not own and was_unclear and not error.retryable:
+        message = "The records may be stored. They shared a request whose retry was refused, perhaps because of another call"
+        return NoResponse(f"{message}: {error}", was_sent=True)
     if not own:
         return SynodProblem(error.members)
     problem = own[0]["problem"] if all("problem" in result for result in own) else error.members

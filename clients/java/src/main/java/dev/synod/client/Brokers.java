@@ -96,9 +96,9 @@ final class Brokers implements Interceptor {
     return http.build();
   }
 
-  /** As the tag of a request, it gets each problem after which the request is sent again. */
-  interface RetryListener {
-    void beforeRetry(SynodProblem problem);
+  /** As the tag of a request, it is asked before each retry, and can prevent it. */
+  interface RetryCheck {
+    boolean shouldRetry(SynodException failure);
   }
 
   private record Attempt(AtomicBoolean wasSent) {}
@@ -140,14 +140,11 @@ final class Brokers implements Interceptor {
         long waitMs = Math.max(pauseMs(failures, failure), retryAfterMs(failure));
         boolean isOver =
             failures >= options.triesMax() || System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(waitMs) - giveUpAt > 0;
-        if (isOver || !isWorthAnother) {
+        RetryCheck check = chain.request().tag(RetryCheck.class);
+        if (isOver || !isWorthAnother || (check != null && !check.shouldRetry(failure))) {
           throw new IOException(mayHaveHappened && !isUnclear(failure) ? asUnclear(failure) : failure);
         }
         reachability.failed(urls.get(place), failure);
-        RetryListener listener = chain.request().tag(RetryListener.class);
-        if (listener != null && failure instanceof SynodProblem problem) {
-          listener.beforeRetry(problem);
-        }
         sleep(waitMs);
       }
     }
@@ -208,7 +205,7 @@ final class Brokers implements Interceptor {
     }
   }
 
-  private static boolean isUnclear(SynodException failure) {
+  static boolean isUnclear(SynodException failure) {
     if (failure instanceof NoResponse noResponse) {
       return noResponse.wasSent();
     }

@@ -106,6 +106,10 @@ public final class NewRecord {
     return with("topic", GSON.toJsonTree(topic));
   }
 
+  boolean isTombstone() {
+    return value.isEmpty();
+  }
+
   boolean hasCondition() {
     return head.has("expectedKeyOffset");
   }

@@ -36,8 +36,8 @@ final class SharedRequests {
   private final Map<Kind, Integer> callsInProgress = new HashMap<>();
   private final Map<Kind, SharedRequest> open = new HashMap<>();
 
-  /** Only calls of the same kind share a request. The URL has the topic and the acks. */
-  private record Kind(HttpUrl url, CallOptions options) {}
+  /** Only calls of the same kind share a request. The URL has the topic and the acks. A full topic accepts only tombstones. */
+  private record Kind(HttpUrl url, CallOptions options, boolean onlyDeletes) {}
 
   /** One call's part of a request. Its results are receipts, or it fails with the error of the whole request. */
   private static final class Part {
@@ -65,6 +65,20 @@ final class SharedRequests {
 
     /** Null unless the request is in flight or waits for a retry. */
     Call http;
+
+    // Only the sender writes these three fields, and callers read them once their results have failed.
+    int retryCount;
+    boolean isSplit;
+
+    /** An attempt before the last one may have stored records. */
+    boolean wasUnclear;
+
+    boolean shouldRetry(List<Part> sent, SynodException failure) {
+      retryCount++;
+      isSplit = !wasUnclear && failure instanceof SynodProblem problem && isSeparable(sent, problem.results());
+      wasUnclear |= Brokers.isUnclear(failure);
+      return !isSplit;
+    }
   }
 
   SharedRequests(OkHttpClient given, Executor senders) {
@@ -81,7 +95,7 @@ final class SharedRequests {
 
   /** Returns the receipts of these records. Only for calls that {@code mayShare}. */
   List<Receipt> produce(Calls calls, HttpUrl url, List<NewRecord> records) {
-    Kind kind = new Kind(url, calls.options());
+    Kind kind = new Kind(url, calls.options(), records.stream().allMatch(NewRecord::isTombstone));
     boolean isLone = count(kind, 1) == 1;
     try {
       // A lone call saves the switch to a sender thread. The records of an interrupted call must not get into a shared request.
@@ -119,12 +133,16 @@ final class SharedRequests {
     if (part.recordCount == request.recordCount) {
       throw new SynodProblem(problem.members());
     }
-    if (problem.isRetryable() || problem.sideEffectsArePossible()) {
+    if (request.wasUnclear && !problem.isRetryable() && problem.results().isEmpty()) {
+      String detail = "The records may be stored. They shared a request whose retry was refused, perhaps because of another call: ";
+      throw new NoResponse(detail + problem.getMessage(), true, problem);
+    }
+    if (!request.isSplit && (problem.isRetryable() || problem.sideEffectsArePossible())) {
       throw problem.forRecords(part.start, part.recordCount);
     }
-    // Another call may be at fault. Nothing was stored, so this call can get a response of its own.
+    // This call has stored nothing, so it can go on with a key of its own.
     Duration left = kind.options.timeout().minusNanos(System.nanoTime() - startNs);
-    CallOptions options = new CallOptions(Duration.ofMillis(Math.max(1, left.toMillis())), kind.options.triesMax());
+    CallOptions options = new CallOptions(Duration.ofMillis(Math.max(1, left.toMillis())), kind.options.triesMax() - request.retryCount);
     return sendAlone(new Calls(calls.http(), options), kind.url, records);
   }
 
@@ -156,10 +174,9 @@ final class SharedRequests {
   private void send(Calls calls, Kind kind, SharedRequest request) {
     List<Part> parts = close(kind, request);
     try {
-      // A call whose partitions work need not wait for the retries that another partition causes.
-      Brokers.RetryListener early = problem -> completeStored(parts, problem.results());
+      Brokers.RetryCheck check = failure -> request.shouldRetry(parts, failure);
       ByteString body = NewRecord.batchOfJoined(parts.stream().map(part -> part.json).toList());
-      Call http = calls.prepare(post(kind.url, body).tag(Brokers.RetryListener.class, early));
+      Call http = calls.prepare(post(kind.url, body).tag(Brokers.RetryCheck.class, check));
       List<JsonElement> results;
       try {
         if (!setInFlight(request, http)) {
@@ -192,6 +209,17 @@ final class SharedRequests {
   private synchronized boolean setInFlight(SharedRequest request, Call http) {
     request.http = http;
     return !request.parts.isEmpty();
+  }
+
+  /**
+   * Whether some calls are stored, and the others have certainly stored nothing. Only then may a call return before its request has
+   * ended, because a retry of the whole request could store its records again, for example in a topic that has been recreated.
+   */
+  private static boolean isSeparable(List<Part> parts, List<JsonElement> results) {
+    return results.stream().anyMatch(SynodProblem::isReceipt)
+        && parts.stream()
+            .map(part -> SynodProblem.slice(results, part.start, part.recordCount))
+            .allMatch(own -> own.stream().allMatch(SynodProblem::isReceipt) || own.stream().allMatch(SynodProblem::isUnstored));
   }
 
   private static void completeStored(List<Part> parts, List<JsonElement> results) {

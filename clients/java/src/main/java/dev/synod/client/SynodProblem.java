@@ -78,6 +78,10 @@ public final class SynodProblem extends SynodException {
     return result instanceof JsonObject object && !object.has("problem");
   }
 
+  static boolean isUnstored(JsonElement result) {
+    return result instanceof JsonObject object && object.get("problem") instanceof JsonObject problem && text(problem, "sideEffects").equals("none");
+  }
+
   /** Empty unless the results cover the whole range. */
   static List<JsonElement> slice(List<JsonElement> results, int start, int count) {
     return start + count <= results.size() ? results.subList(start, start + count) : List.of();

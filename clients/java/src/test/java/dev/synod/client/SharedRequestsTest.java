@@ -173,17 +173,45 @@ public class SharedRequestsTest {
   }
 
   @Test
-  public void aRefusalAfterALostResponseFailsAllCalls() throws Exception {
+  public void afterALostResponseNoCallGetsTheRefusal() throws Exception {
     Caller first = produce("a");
     Caller second = produce("b");
     send().lose();
     arrived.take().answer(403, "{'code':'forbidden','sideEffects':'none'}");
-    assertTrue(first.failure(SynodProblem.class).sideEffectsArePossible());
-    assertNotSame(first.failure(SynodProblem.class), second.failure(SynodProblem.class));
+    assertTrue(first.failure(NoResponse.class).wasSent());
+    assertNotSame(first.failure(NoResponse.class), second.failure(NoResponse.class));
   }
 
   @Test
-  public void aStoredCallDoesNotWaitForRetriesAndErrorsHaveOnlyTheirOwnResults() throws Exception {
+  public void aStoredCallIsNeverSentAgainAndAnUnstoredOneGoesOnAlone() throws Exception {
+    Caller healthy = produce("a");
+    Caller failing = produce("b");
+    send().answer(503, partialAppend(receipt(7), NO_QUORUM));
+    assertEquals(List.of(7), healthy.offsets());
+    Exchange alone = arrived.take();
+    assertEquals(List.of("b"), alone.texts());
+    alone.store(0);
+    assertEquals(List.of(0), failing.offsets());
+  }
+
+  @Test
+  public void afterALostResponseTheRequestStaysTogether() throws Exception {
+    produce("a");
+    produce("b");
+    send().lose();
+    arrived.take().answer(503, partialAppend(receipt(7), NO_QUORUM));
+    assertEquals(List.of("a", "b"), arrived.take().texts());
+  }
+
+  @Test
+  public void tombstonesStayOutOfARequestWithValues() throws Exception {
+    produce("open");
+    inThread(() -> client.produce("t", List.of(NewRecord.tombstone().withKey("k"))));
+    assertEquals(List.of(Frames.object("key", "k")), arrived.take().records());
+  }
+
+  @Test
+  public void aPartlyStoredCallKeepsTheRequestTogetherAndErrorsHaveOnlyTheirOwnResults() throws Exception {
     client = client.with(new CallOptions(Duration.ofSeconds(30), 2));
     occupy();
     Caller early = produce("a");
@@ -191,8 +219,10 @@ public class SharedRequestsTest {
     Caller failed = produce("c");
     Caller partial = produce("d", "e");
     send().answer(503, partialAppend(receipt(0), NO_QUORUM, NO_QUORUM, receipt(1), NO_QUORUM));
+    Exchange retry = arrived.take();
+    assertFalse(early.outcome.isDone());
+    retry.answer(503, partialAppend(receipt(0), receipt(9), NO_QUORUM, receipt(1), NO_QUORUM));
     assertEquals(List.of(0), early.offsets());
-    arrived.take().answer(503, partialAppend(receipt(0), receipt(9), NO_QUORUM, receipt(1), NO_QUORUM));
     assertEquals(List.of(9), late.offsets());
     assertEquals("no-quorum", failed.failure(SynodProblem.class).code());
     assertTrue(failed.failure(SynodProblem.class).sideEffectsArePossible());
