@@ -1,4 +1,6 @@
+import assert from 'node:assert/strict'
 import { join } from 'node:path'
+import { eventually } from '../../../support/eventually.ts'
 import { GroupHistoryChecker, type GroupVerdict } from '../../../support/history/groups/check-groups.ts'
 import type { GroupOperation } from '../../../support/history/groups/operation.ts'
 import { checkFileWith, HistoryFile } from '../../../support/history/history-file.ts'
@@ -78,7 +80,10 @@ export class GroupRun {
     for (const { partition, offset } of jobs) ends[partition] = offset + 1
     await this.#watching
     await this.admin.drain(ends, timeoutMs)
-    const parked = new Set((await this.admin.parked())?.map(showPlace))
+    // A failed request must not count as an empty list, or each parked job would be reported as skipped.
+    const listParked = async () =>
+      (await this.admin.parked()) ?? assert.fail('No broker lists the parked jobs.')
+    const parked = new Set((await eventually(listParked, { timeoutMs })).map(showPlace))
     const dead = new Set(await this.#values(deadLetterTopic))
     this.#parked = jobs.filter((job) => parked.has(showPlace(job)) || dead.has(job.value))
     this.#history.add({ type: 'parked', records: this.#parked })
