@@ -159,8 +159,6 @@ export class ReplicaBatches {
   #cache: TailCache
   /** The average size of the entries of the last load, from which the next load estimates how many fill it. */
   #entryBytes = 1
-  /** The one load that runs before its reader has asked for it. It never rejects. */
-  #prefetch: { readonly offset: number; readonly done: Promise<void> } | undefined
 
   constructor(owner: BatchOwner, shared: SharedParts) {
     this.#owner = owner
@@ -224,8 +222,7 @@ export class ReplicaBatches {
 
   /** Reads from the batch that holds a committed offset. A read whose caller leaves while it waits returns nothing. */
   from(offset: number, limits: ReadLimits): Batches | Promise<Batches> {
-    const found = () => this.inMemory(offset, limits) ?? this.#loadInTurn(offset, limits)
-    return this.#prefetch?.offset === offset ? this.#prefetch.done.then(found) : found()
+    return this.inMemory(offset, limits) ?? this.#loadInTurn(offset, limits)
   }
 
   /** Returns cached batches, starting with the one that holds `offset`, or undefined if they must be loaded from disk. */
@@ -234,27 +231,7 @@ export class ReplicaBatches {
     const newest = this.#tail.from(offset, limits)
     if (newest !== undefined) return newest
     const older = this.#shared.pages.from(this.#pageOwner, offset, limits)
-    if (older === undefined) return undefined
-    this.#prefetchAfter(older, limits)
-    return this.#continuedInTail(older, offset, limits)
-  }
-
-  /**
-   * Loads the next page while a reader that takes whole pages is busy with this one. A Kafka consumer fetches again only when it has used up
-   * its records, so it would otherwise wait for the disk each time. Readers that already wait for the disk come first.
-   */
-  #prefetchAfter(taken: Batches, { recordsMax, bytesMax, holder = this.#ownHolder() }: ReadLimits): void {
-    if (recordsMax < AHEAD.recordsMax || bytesMax < AHEAD.bytesMax || this.#prefetch !== undefined) return
-    const { loads, pages, store } = this.#shared
-    const offset = taken.at(-1)!.endOffset
-    const isOnlyOnDisk =
-      offset < store.indexedOffset(this.#owner.group) && this.#tail.find(offset) === undefined
-    if (!isOnlyOnDisk || loads.pool.used > 0 || pages.isUnread(this.#pageOwner, offset)) return
-    if (!pages.mayReadAhead(this.#pageOwner, offset, AHEAD.bytesMax)) return
-    const load = async () => pages.add(this.#pageOwner, await this.#load(offset, AHEAD), 0)
-    // The reader meets any error again in its own load.
-    const end = (): void => void (this.#prefetch = undefined)
-    this.#prefetch = { offset, done: loads.run(holder, load).then(end, end) }
+    return older && this.#continuedInTail(older, offset, limits)
   }
 
   /** Extends a read with batches from the tail cache. Otherwise it would stop at the end of the index, before the newest records. */
@@ -344,7 +321,6 @@ export class ReplicaBatches {
       const batches = await this.#load(offset, isAhead ? AHEAD : limits)
       const taken = takeUpTo(batches, 0, offset, limits)
       pages.add(this.#pageOwner, batches, taken.length)
-      if (isAhead) this.#prefetchAfter(taken, limits)
       // Pace the loads while others are pending. Otherwise they would lengthen every iteration of the event loop.
       if (loads.pool.used > 0)
         await pace?.(

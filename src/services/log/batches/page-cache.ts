@@ -68,12 +68,6 @@ export class PageCache {
     return taken
   }
 
-  /** Whether `offset` is in a page that no reader has finished. */
-  isUnread(owner: PageOwner, offset: number): boolean {
-    const page = this.#pageAt(owner, offset)
-    return page !== undefined && this.#ahead.has(page)
-  }
-
   /** Whether a read at `offset` continues an earlier one, and the cache has capacity to load `bytes` for its next reads. */
   mayReadAhead(owner: PageOwner, offset: number, bytes: number): boolean {
     if (this.#byOwner.get(owner)?.some(({ end }) => end === offset) !== true) return false

@@ -42,12 +42,7 @@ function open(bytesMax: number, pace?: WorkPace) {
     },
   })
   const partition = (id: number) => {
-    const owner = {
-      group: groupId(id),
-      appendedFrom: 0,
-      checkReadable(_offset: number) {},
-      isShown: () => true,
-    }
+    const owner = { group: groupId(id), appendedFrom: 0, checkReadable() {}, isShown: () => true }
     const batches = source.open(owner)
     const read = async (offset: number, limits = PIECE) =>
       (await batches.from(offset, limits)).map(({ baseOffset }) => baseOffset)
@@ -66,25 +61,6 @@ test('a sequential reader triggers a read-ahead and is then served from memory',
   assert.deepEqual(loads, ['piece', 'piece', 'ahead'])
   await a.read(12)
   assert.equal(loads.at(-1), 'ahead')
-})
-
-test('a reader of whole pages finds the next one loaded, and the disk is read once for each page', async () => {
-  const { index, loads, a } = open(8 * MIB)
-  index.offset = 40
-  assert.deepEqual(await a.read(0, AHEAD), range(0, 10))
-  assert.equal(loads.length, 1, 'One read does not show that the reader will go on.')
-  await a.read(10, AHEAD)
-  await eventually(() => assert.equal(loads.length, 3))
-  assert.deepEqual([await a.read(20, AHEAD), await a.read(30, AHEAD)], [range(20, 10), range(30, 10)])
-  assert.equal(loads.length, 4)
-})
-
-test('a page that could not be loaded early fails only the reader that asks for it', async () => {
-  const { a } = open(8 * MIB)
-  await a.read(0, AHEAD)
-  a.owner.checkReadable = (offset) => assert.ok(offset < 20, 'trimmed')
-  assert.deepEqual(await a.read(10, AHEAD), range(10, 10))
-  await assert.rejects(a.read(20, AHEAD), /trimmed/)
 })
 
 test('what a small read has left in memory does not shorten a larger one', async () => {
