@@ -6,6 +6,8 @@ import { Client } from '../support/open-load.ts'
 import { resultOf } from './closed-loop.ts'
 import type { LoadResult, Work } from './system.ts'
 
+const SILENCE_MS_MAX = 10_000
+
 /**
  * Produces one record at a time and measures until it arrives on a WebSocket. Uses a plain socket, because Node's HTTP
  * client would dominate the result.
@@ -33,6 +35,14 @@ export async function deliveryTimes(
       events.gone = () => reject(new Error('The broker has closed the connection.'))
       producer.send(requests[latencies.length % requests.length]!, performance.now())
     })
+  // Without this, a lost record or a closed subscription would let the benchmark wait forever.
+  const watchdog = setTimeout(
+    () => {
+      const socket = subscriber.isClosed ? `was closed with code ${subscriber.closeCode}` : 'is open'
+      throw new Error(`Synod has not delivered record ${latencies.length}. The subscription ${socket}.`)
+    },
+    seconds * 1000 + SILENCE_MS_MAX,
+  )
   let failed = 0
   const startMs = performance.now()
   while (performance.now() - startMs < seconds * 1000) {
@@ -41,6 +51,7 @@ export async function deliveryTimes(
     if ((await post()) === 201) latencies.push((await arrival) - beganMs)
     else failed++
   }
+  clearTimeout(watchdog)
   subscriber.end()
   producer.end()
   return resultOf(latencies, failed, startMs)

@@ -169,6 +169,15 @@ func send(js jetstream.JetStream) bool {
 }
 
 // subscribe delivers all new messages. An ordered consumer keeps its position in the client, like a log reader.
+func hasArrived(arrived <-chan time.Time) bool {
+	select {
+	case <-arrived:
+		return true
+	case <-time.After(100 * time.Millisecond):
+		return false
+	}
+}
+
 func subscribe(js jetstream.JetStream, take func()) {
 	ctx, stop := context.WithTimeout(context.Background(), answerTime)
 	defer stop()
@@ -200,6 +209,13 @@ func follow(connections []*nats.Conn) {
 func deliver(producer, consumer jetstream.JetStream) {
 	arrived := make(chan time.Time, 1)
 	subscribe(consumer, func() { arrived <- time.Now() })
+	// A new consumer sometimes misses the first message, so the clock starts only after one has arrived and no more follow.
+	for isLive := false; !isLive; {
+		send(producer)
+		for hasArrived(arrived) {
+			isLive = true
+		}
+	}
 	var latencies []float64
 	failed := 0
 	start := time.Now()
@@ -209,7 +225,12 @@ func deliver(producer, consumer jetstream.JetStream) {
 			failed++
 			continue
 		}
-		latencies = append(latencies, milliseconds((<-arrived).Sub(began)))
+		select {
+		case at := <-arrived:
+			latencies = append(latencies, milliseconds(at.Sub(began)))
+		case <-time.After(answerTime):
+			must(fmt.Errorf("NATS has stored record %d, but has not delivered it", len(latencies)))
+		}
 	}
 	report(latencies, failed, time.Since(start))
 }
