@@ -77,7 +77,7 @@ test('a hanging script is killed with its children, and its unreported cases fai
 test('a script that skips a case, repeats one or reports one too many fails @long', async () => {
   const skipping = await run(`pass(cases.filter((name) => name !== 'batch'))`)
   assert.deepEqual(failed(skipping), CASES.slice(2))
-  assert.deepEqual(skipping.faults, ["It reported 'page' where 'batch' was due."])
+  assert.deepEqual(skipping.faults, [`It reported '${CASES[3]}' where 'batch' was due.`])
   const repeating = await run(`pass(['create', 'create'])`)
   assert.deepEqual(repeating.faults, ["It reported 'create' where 'raw-bytes' was due."])
   const more = await run(`pass([...cases, 'extra'])`)
