@@ -33,9 +33,6 @@ export async function startMachine(folder: string, bodies: Bodies, processes: nu
     ...(await on(PARTITIONS)),
     name,
     urls: [machine.url],
-    get lines() {
-      return machine.stderr().split('\n')
-    },
     on,
     stop: async () => void (await machine.stop()),
   }

@@ -19,13 +19,15 @@ const FOLLOWER = fileURLToPath(new URL('../follower-process.js', import.meta.url
 /** One cluster. `on` creates a topic and presents it as a system of its own, which need not be stopped. */
 export interface Synod extends System {
   readonly urls: readonly string[]
-  /** What the brokers have printed so far. */
-  readonly lines: readonly string[]
   on(partitions: number): Promise<System>
 }
 
 /** Starts three brokers with `synod dev` and creates a topic with one partition. Requests go to its leader. */
-export async function startSynod(folder: string, bodies: Bodies, main = MAIN): Promise<Synod> {
+export async function startSynod(
+  folder: string,
+  bodies: Bodies,
+  main = MAIN,
+): Promise<Synod & Pick<DevCluster, 'lines'>> {
   const cluster = await launchDev({ folder: join(folder, 'synod'), main })
   const pids = pidsOf(cluster)
   const on = async (partitions: number): Promise<System> => {

@@ -168,7 +168,6 @@ func send(js jetstream.JetStream) bool {
 	return true
 }
 
-// subscribe delivers all new messages. An ordered consumer keeps its position in the client, like a log reader.
 func hasArrived(arrived <-chan time.Time) bool {
 	select {
 	case <-arrived:
@@ -178,6 +177,7 @@ func hasArrived(arrived <-chan time.Time) bool {
 	}
 }
 
+// subscribe delivers all new messages. An ordered consumer keeps its position in the client, like a log reader.
 func subscribe(js jetstream.JetStream, take func()) {
 	ctx, stop := context.WithTimeout(context.Background(), answerTime)
 	defer stop()
@@ -210,7 +210,10 @@ func deliver(producer, consumer jetstream.JetStream) {
 	arrived := make(chan time.Time, 1)
 	subscribe(consumer, func() { arrived <- time.Now() })
 	// A new consumer sometimes misses the first message, so the clock starts only after one has arrived and no more follow.
-	for isLive := false; !isLive; {
+	for isLive, began := false, time.Now(); !isLive; {
+		if time.Since(began) > answerTime {
+			must(fmt.Errorf("the consumer of NATS has received nothing for %s", answerTime))
+		}
 		send(producer)
 		for hasArrived(arrived) {
 			isLive = true
