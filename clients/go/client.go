@@ -128,17 +128,23 @@ func (c *Client) produceBody(
 		params.Acks = &all
 	}
 	return options.store(write{topic, recordCount, body, func(identify generated.RequestEditorFn) ([]Receipt, error) {
-		return c.postBatch(ctx, topic, params, body, identify)
+		return c.postBatch(ctx, topic, params, body, recordCount, identify)
 	}})
 }
 
+// postBatch returns one receipt for each record.
 func (c *Client) postBatch(
-	ctx context.Context, topic string, params *generated.ProduceBatchParams, body []byte, editors ...generated.RequestEditorFn,
+	ctx context.Context, topic string, params *generated.ProduceBatchParams, body []byte, recordCount int,
+	editors ...generated.RequestEditorFn,
 ) ([]Receipt, error) {
 	response, err := c.api.ProduceBatchWithBody(ctx, topic, params, "application/json", bytes.NewReader(body), editors...)
 	var answer generated.BatchReceipt
 	if err := decode(response, err, &answer); err != nil {
 		return nil, err
+	}
+	if len(answer.Results) != recordCount {
+		detail := fmt.Sprintf("The response has %d receipts for %d records, so it is unknown which are stored.", len(answer.Results), recordCount)
+		return nil, &NoResponse{Detail: detail, WasSent: true}
 	}
 	return answer.Results, nil
 }

@@ -116,7 +116,7 @@ func (i *ingest) flush(ctx context.Context, batch *pendingBatch) error {
 	id := fmt.Sprintf("%s#%d", i.key, batch.producer)
 	params := &generated.ProduceBatchParams{ProducerId: &id, ProducerEpoch: new(int64), ProducerSeq: &batch.seq}
 	body := fmt.Appendf(nil, `{"records":[%s]}`, bytes.Join(batch.records, []byte(",")))
-	receipts, err := i.client.postBatch(ctx, i.topic, params, body)
+	receipts, err := i.client.postBatch(ctx, i.topic, params, body, len(batch.records))
 	if problem, ok := err.(*Problem); ok {
 		if expected, _ := problem.AdditionalProperties["expectedSeq"].(float64); int64(expected) > batch.seq {
 			return keyReused(i.key)

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"fmt"
 	"maps"
 	"net/http"
 	"runtime"
@@ -234,16 +233,11 @@ func (s *sharedRequests) store(ctx context.Context, kind requestKind, calls []*s
 }
 
 func (s *sharedRequests) send(ctx context.Context, kind requestKind, body []byte, recordCount int) ([]Receipt, error) {
-	receipts, err := s.client.produceBody(ctx, kind.topic, body, recordCount, ProduceOptions{AcksAll: kind.acksAll})
-	if err == nil && len(receipts) != recordCount {
-		detail := fmt.Sprintf("The response has %d receipts for %d records.", len(receipts), recordCount)
-		return nil, &NoResponse{Detail: detail, WasSent: true}
-	}
-	return receipts, err
+	return s.client.produceBody(ctx, kind.topic, body, recordCount, ProduceOptions{AcksAll: kind.acksAll})
 }
 
-// isSeparable reports whether some calls are stored, and the others have certainly stored nothing. Only then may a call return before
-// its request has ended, because a retry of the whole request could store its records again, for example in a recreated topic.
+// isSeparable reports whether some calls are stored, and the others have certainly stored nothing. Only then does the request end
+// early, because each unstored call can safely go on with a key of its own.
 func isSeparable(outcomes []callOutcome) bool {
 	isStored := func(outcome callOutcome) bool { return outcome.err == nil }
 	isUndecided := func(outcome callOutcome) bool { return outcome.err != nil && !outcome.isUnstored }

@@ -1,9 +1,11 @@
 import { waitMsOf, type BrokerRequest, type Brokers } from './brokers.ts'
 import { base64Of } from './frames.ts'
 import type { CallOptions, ProduceBytesOptions, ReadOptions } from './options.ts'
-import { placesOf } from './records.ts'
+import { NoResponse } from './problem.ts'
+import { placesOf, type Receipt } from './records.ts'
 
 export const CALL_MS = 30_000
+export const JSON_HEADERS = { 'content-type': 'application/json' }
 
 type Parameter = string | number | boolean | undefined
 
@@ -18,6 +20,27 @@ export function call(
 
 export async function callJson<Body>(...request: Parameters<typeof call>): Promise<Body> {
   return (await (await call(...request)).json()) as Body
+}
+
+export interface Batch {
+  readonly path: string
+  readonly body: string
+  readonly recordCount: number
+}
+
+/** Resolves with one receipt for each record. `headers` make the retries safe. */
+export async function postBatch(
+  brokers: Brokers,
+  { path, body, recordCount }: Batch,
+  headers: BrokerRequest['headers'],
+  options: CallOptions,
+): Promise<readonly Receipt[]> {
+  const request = { method: 'POST', path, headers: { ...JSON_HEADERS, ...headers }, body }
+  const { results } = await callJson<{ results: readonly Receipt[] }>(brokers, request, options)
+  if (results.length === recordCount) return results
+  throw new NoResponse(
+    `The response has ${results.length} receipts for ${recordCount} records, so it is unknown which are stored.`,
+  )
 }
 
 export function pathOf(topic: string): string {

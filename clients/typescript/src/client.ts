@@ -1,6 +1,17 @@
 import { Access, type AccessOptions } from './access.ts'
-import { Brokers, type BrokerRequest } from './brokers.ts'
-import { call, CALL_MS, callJson, drawKey, pathOf, queryOf, readHeaders, recordHeaders } from './calls.ts'
+import { Brokers } from './brokers.ts'
+import {
+  call,
+  CALL_MS,
+  callJson,
+  drawKey,
+  JSON_HEADERS,
+  pathOf,
+  postBatch,
+  queryOf,
+  readHeaders,
+  recordHeaders,
+} from './calls.ts'
 import { webSocketOf } from './connector.ts'
 import { erase } from './erase.ts'
 import { base64Of } from './frames.ts'
@@ -180,8 +191,6 @@ export interface SynodClient {
   readonly send: (request: Request, options?: SendOptions) => Promise<Response>
 }
 
-const JSON_HEADERS = { 'content-type': 'application/json' }
-
 /** Creates a client. `urls` names one or more brokers of the cluster, such as http://localhost:8080. */
 export function createSynodClient(
   urls: string | readonly string[],
@@ -240,17 +249,8 @@ function writingCalls(
   brokers: Brokers,
   shareRequests: boolean,
 ): Pick<SynodClient, 'createTopic' | 'produce' | 'ingest' | 'produceBytes' | 'createToken'> {
-  const postBatch = async (
-    path: string,
-    body: string,
-    headers: BrokerRequest['headers'],
-    more: CallOptions,
-  ) => {
-    const request = { method: 'POST', path, headers: { ...JSON_HEADERS, ...headers }, body }
-    return (await callJson<{ results: readonly Receipt[] }>(brokers, request, more)).results
-  }
-  const shared = new SharedRequests((path, body, more) =>
-    postBatch(path, body, { 'idempotency-key': drawKey() }, more),
+  const shared = new SharedRequests((batch, more) =>
+    postBatch(brokers, batch, { 'idempotency-key': drawKey() }, more),
   )
   const withJson = (method: string, path: string, body: object) => ({
     method,
@@ -268,11 +268,13 @@ function writingCalls(
       const path = `${pathOf(topic)}/batches${queryOf({ acks: more.acks })}`
       if (shareRequests && mayShare(records, more)) return shared.produce(path, records, more)
       const body = JSON.stringify({ records })
+      const recordCount = records.length
       return store(more, {
         topic,
-        recordCount: records.length,
+        recordCount,
         describe: () => body,
-        send: (identity) => postBatch(path, body, { ...identity, ...produceHeaders(more) }, more),
+        send: (identity) =>
+          postBatch(brokers, { path, body, recordCount }, { ...identity, ...produceHeaders(more) }, more),
       })
     },
     ingest: async (topic, records, more) =>
@@ -284,7 +286,8 @@ function writingCalls(
               { method: 'GET', path: `${pathOf(topic)}?linearizable=true` },
               more,
             ),
-          postBatch: (body, headers) => postBatch(`${pathOf(topic)}/batches`, body, headers, more),
+          postBatch: (batch, headers) =>
+            postBatch(brokers, { ...batch, path: `${pathOf(topic)}/batches` }, headers, more),
         },
         records,
         checked(more, OPTIONS.ingest).key,

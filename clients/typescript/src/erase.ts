@@ -1,5 +1,5 @@
 import { pause, type Brokers } from './brokers.ts'
-import { callJson, pathOf } from './calls.ts'
+import { callJson, JSON_HEADERS, pathOf } from './calls.ts'
 import type { CallOptions } from './options.ts'
 import { selectionFields, type RecordKey } from './selection.ts'
 
@@ -18,11 +18,10 @@ export async function erase(
   options: CallOptions,
 ): Promise<void> {
   const { key: keys, keyBase64: keysBase64 } = selectionFields({ key: erased })
-  const headers = { 'content-type': 'application/json' }
   const request = {
     method: 'POST',
     path: `${pathOf(topic)}/erase`,
-    headers,
+    headers: JSON_HEADERS,
     body: JSON.stringify({ keys, keysBase64 }),
   }
   let operation = await callJson<Operation>(brokers, request, options)

@@ -1,4 +1,5 @@
 /** Repeatable loads. "How ingest works" in clients/CONFORMANCE.md specifies the algorithm and its constants. */
+import type { Batch } from './calls.ts'
 import { SynodProblem } from './problem.ts'
 import { keyBytesOf, type Receipt, type RecordInput } from './records.ts'
 
@@ -16,7 +17,10 @@ export interface IngestTopic {
 
 interface IngestTarget {
   topic(): Promise<IngestTopic>
-  postBatch(body: string, headers: Readonly<Record<string, string>>): Promise<readonly Receipt[]>
+  postBatch(
+    batch: Omit<Batch, 'path'>,
+    headers: Readonly<Record<string, string>>,
+  ): Promise<readonly Receipt[]>
 }
 
 /** The unsent records of one partition, and the producer and sequence number they will be sent with. */
@@ -55,7 +59,7 @@ export async function ingest(
   async function flush(partition: number, { producerId, seq, records: batch }: Pending): Promise<void> {
     const headers = { 'producer-id': producerId, 'producer-epoch': '0', 'producer-seq': String(seq) }
     const receipts = await target
-      .postBatch(`{"records":[${batch.join(',')}]}`, headers)
+      .postBatch({ body: `{"records":[${batch.join(',')}]}`, recordCount: batch.length }, headers)
       .catch((error: unknown) => {
         throw error instanceof SynodProblem && Number(error.problem['expectedSeq']) > seq
           ? keyReused(key, error)

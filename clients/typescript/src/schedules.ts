@@ -1,5 +1,5 @@
 import type { Brokers } from './brokers.ts'
-import { callJson, drawKey, pathOf, queryOf } from './calls.ts'
+import { callJson, drawKey, JSON_HEADERS, pathOf, queryOf } from './calls.ts'
 import { checked, OPTIONS } from './known-options.ts'
 import type { CallOptions } from './options.ts'
 import { SynodProblem } from './problem.ts'
@@ -57,7 +57,7 @@ export class Schedules {
     const { idempotencyKey = drawKey() } = checked(options, OPTIONS.putSchedule)
     const { delayMs, ...others } = checked(timing, OPTIONS.timing) as { readonly delayMs?: number }
     const delay = delayMs === undefined ? undefined : `${Math.max(0, Math.ceil(delayMs))}ms`
-    const headers = { 'content-type': 'application/json', 'idempotency-key': idempotencyKey }
+    const headers = { ...JSON_HEADERS, 'idempotency-key': idempotencyKey }
     const body = JSON.stringify({ ...record, ...others, delay })
     return callJson(this.#brokers, { method: 'PUT', path: this.#pathOf(name), headers, body }, options)
   }

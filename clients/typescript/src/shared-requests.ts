@@ -1,6 +1,6 @@
 /** Lets concurrent `produce` calls share a request. See "Shared requests" in clients/DESIGN.md. */
 import { isUnclear } from './brokers.ts'
-import { CALL_MS } from './calls.ts'
+import { CALL_MS, type Batch } from './calls.ts'
 import type { CallOptions, ProduceOptions } from './options.ts'
 import { NoResponse, SynodProblem, type Problem } from './problem.ts'
 import type { Receipt, RecordInput } from './records.ts'
@@ -17,7 +17,7 @@ const LENGTH_MAX = 200_000
 const soon = (globalThis as { setImmediate?: typeof queueMicrotask }).setImmediate ?? queueMicrotask
 
 /** Sends a batch with a new idempotency key, and retries it. */
-type Send = (path: string, body: string, options: CallOptions) => Promise<readonly Receipt[]>
+type Send = (batch: Batch, options: CallOptions) => Promise<readonly Receipt[]>
 type Result = Receipt | { readonly problem: Problem }
 
 interface Call {
@@ -120,13 +120,8 @@ export class SharedRequests {
       return !isSplit
     }
     try {
-      const receipts = await this.#send(path, body, { ...options, shouldRetry })
       const recordCount = calls.reduce((sum, call) => sum + call.recordCount, 0)
-      if (receipts.length !== recordCount)
-        throw new NoResponse(
-          `The response has ${receipts.length} receipts for ${recordCount} records, so it is unknown which are stored.`,
-        )
-      resolveStored(calls, receipts)
+      resolveStored(calls, await this.#send({ path, body, recordCount }, { ...options, shouldRetry }))
     } catch (error) {
       if (calls.length === 1) return calls[0]!.reject(error)
       const rest = resolveStored(calls, resultsOf(error))
@@ -159,8 +154,8 @@ function isReceipt(result: Result): result is Receipt {
 }
 
 /**
- * Whether some calls are stored, and the others have certainly stored nothing. Only then may a call return before its request has ended,
- * because a retry of the whole request could store its records again, for example in a topic that has been recreated.
+ * Whether some calls are stored, and the others have certainly stored nothing. Only then does the request end early, because each
+ * unstored call can safely go on with a key of its own.
  */
 function isSeparable(calls: readonly Call[], results: readonly Result[]): boolean {
   const isUnstored = (result: Result) => !isReceipt(result) && result.problem.sideEffects === 'none'

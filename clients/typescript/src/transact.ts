@@ -1,5 +1,5 @@
 import type { Brokers } from './brokers.ts'
-import { callJson, drawKey } from './calls.ts'
+import { callJson, drawKey, JSON_HEADERS } from './calls.ts'
 import { reasonFor } from './groups/failure.ts'
 import { failed, Lease, RELEASED, type GroupRecord, type Outcome, type Uncommitted } from './groups/lease.ts'
 import { checked, OPTIONS } from './known-options.ts'
@@ -53,7 +53,7 @@ async function send(
 ): Promise<readonly Receipt[]> {
   const { done: _, idempotencyKey = drawKey(), ...options } = checked(given, OPTIONS.transact)
   const body = JSON.stringify({ records, settle: settlementsOf(inputs) })
-  const headers = { 'content-type': 'application/json', 'idempotency-key': idempotencyKey }
+  const headers = { ...JSON_HEADERS, 'idempotency-key': idempotencyKey }
   const request = { method: 'POST', path: '/v1/transactions', headers, body }
   return (await callJson<{ results: readonly Receipt[] }>(brokers, request, options)).results
 }

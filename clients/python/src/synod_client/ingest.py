@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 
 from .brokers import Brokers
 from .problem import SynodError, SynodProblem
-from .records import NewRecord, as_bytes, key_of
+from .records import NewRecord, as_bytes, key_of, receipts_of
 
 _BATCH_RECORDS = 1_000
 _BATCH_BYTES = 512 * 1024
@@ -84,7 +84,7 @@ class Ingest:
             if problem.members.get("expectedSeq", 0) > batch.seq:
                 raise _key_reused(self._key) from None
             raise
-        duplicates = sum(receipt["duplicate"] for receipt in answer.json()["results"])
+        duplicates = sum(receipt.duplicate for receipt in receipts_of(answer.json(), len(batch.records)))
         self._duplicates += duplicates
         self._stored += len(batch.records) - duplicates
         self._pending[partition] = _Pending(

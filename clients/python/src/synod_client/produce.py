@@ -9,7 +9,7 @@ from .brokers import Brokers, Query, topic_path
 from .groups.output import produce_once
 from .groups.record import GroupRecord
 from .problem import SynodError
-from .records import NewRecord, Receipt, base64_of, batch_body
+from .records import NewRecord, Receipt, base64_of, batch_body, receipts_of
 
 
 @dataclass(frozen=True, slots=True)
@@ -69,8 +69,7 @@ class Produce:
             tries_max=self.tries_max,
             should_retry=self.should_retry,
         )
-        body = response.json()
-        return [Receipt.of_json(each) for each in body.get("results", [body])]
+        return receipts_of(response.json(), self.payload.record_count)
 
 
 def record_headers(headers: Mapping[str, str | bytes]) -> dict[str, str]:

@@ -7,6 +7,8 @@ from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any, Literal, Self
 
+from .problem import NoResponse
+
 Form = Literal["json", "text", "bytes"]
 
 
@@ -159,6 +161,15 @@ class Receipt:
             timestamp=datetime.fromisoformat(said["timestamp"]),
             duplicate=said["duplicate"],
         )
+
+
+def receipts_of(body: Mapping[str, Any], record_count: int) -> list[Receipt]:
+    """Parses the response to a record or a batch."""
+    results = body.get("results", [body])
+    if len(results) != record_count:
+        message = f"The response has {len(results)} receipts for {record_count} records, so it is unknown which are stored."
+        raise NoResponse(message, was_sent=True)
+    return [Receipt.of_json(result) for result in results]
 
 
 @dataclass(frozen=True, slots=True)

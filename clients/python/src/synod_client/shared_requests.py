@@ -163,8 +163,6 @@ class SharedRequests:
         )
         try:
             receipts = await send.run(None, None)
-            if len(receipts) != count:
-                raise NoResponse(f"Expected {count} receipts, but got {len(receipts)}.", was_sent=True)
         except Exception as error:
             _settle_failed(request, error)
         else:
@@ -200,8 +198,8 @@ def _results_of(calls: Sequence[_Call], error: Exception) -> Sequence[Any]:
 
 def _is_separable(calls: Sequence[_Call], error: Exception) -> bool:
     """
-    Whether some calls are stored, and the others have certainly stored nothing. Only then may a call return before its request has
-    ended, because a retry of the whole request could store its records again, for example in a topic that has been recreated.
+    Whether some calls are stored, and the others have certainly stored nothing. Only then does the request end early, because each
+    unstored call can safely go on with a key of its own.
     """
     results = _results_of(calls, error)
     return any("problem" not in result for result in results) and all(

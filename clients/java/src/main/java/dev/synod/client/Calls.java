@@ -1,9 +1,11 @@
 package dev.synod.client;
 
+import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import okhttp3.Call;
 import okhttp3.HttpUrl;
 import okhttp3.MediaType;
@@ -42,6 +44,15 @@ record Calls(OkHttpClient http, CallOptions options) {
 
   static JsonObject jsonOf(Response response) {
     return JsonParser.parseString(new String(bytesOf(response), StandardCharsets.UTF_8)).getAsJsonObject();
+  }
+
+  /** Parses the response to a batch, which must have one receipt for each record. */
+  static List<Receipt> receiptsOf(Response response, int recordCount) {
+    List<JsonElement> results = jsonOf(response).getAsJsonArray("results").asList();
+    if (results.size() != recordCount || !results.stream().allMatch(SynodProblem::isReceipt)) {
+      throw new NoResponse("The response does not have one receipt for each of the " + recordCount + " records.", true, null);
+    }
+    return Receipt.allOf(results);
   }
 
   JsonObject json(Request.Builder request) {

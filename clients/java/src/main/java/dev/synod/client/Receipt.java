@@ -1,5 +1,6 @@
 package dev.synod.client;
 
+import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import java.time.OffsetDateTime;
 import java.util.List;
@@ -20,6 +21,10 @@ public record Receipt(String topic, int partition, Long offset, OffsetDateTime t
         said.has("offset") ? said.get("offset").getAsLong() : null,
         OffsetDateTime.parse(said.get("timestamp").getAsString()),
         said.get("duplicate").getAsBoolean());
+  }
+
+  static List<Receipt> allOf(List<JsonElement> results) {
+    return results.stream().map(result -> of(result.getAsJsonObject())).toList();
   }
 
   /** Builds the Read-After header, which makes a read at any broker see these writes. Null without receipts. */

@@ -11,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.FutureTask;
+import java.util.function.Function;
 import okhttp3.Authenticator;
 import okhttp3.Call;
 import okhttp3.HttpUrl;
@@ -43,7 +44,7 @@ final class SharedRequests {
   private static final class Part {
     final ByteString json;
     final int recordCount;
-    final CompletableFuture<List<JsonElement>> results = new CompletableFuture<>();
+    final CompletableFuture<List<Receipt>> results = new CompletableFuture<>();
 
     /** The index of its first record in the closed request. */
     int start;
@@ -93,15 +94,14 @@ final class SharedRequests {
     return isEnabled && isPlain && !records.isEmpty() && records.stream().noneMatch(NewRecord::hasCondition);
   }
 
-  /** Returns the receipts of these records. Only for calls that {@code mayShare}. */
-  List<Receipt> produce(Calls calls, HttpUrl url, List<NewRecord> records) {
+  /** Returns the receipts of these records. Only for calls that {@code mayShare}. {@code alone} sends them in a request of their own. */
+  List<Receipt> produce(Calls calls, HttpUrl url, List<NewRecord> records, Function<Calls, List<Receipt>> alone) {
     Kind kind = new Kind(url, calls.options(), records.stream().allMatch(NewRecord::isTombstone));
     boolean isLone = count(kind, 1) == 1;
     try {
       // A lone call saves the switch to a sender thread. The records of an interrupted call must not get into a shared request.
       boolean goesAlone = isLone || Thread.currentThread().isInterrupted();
-      List<JsonElement> results = goesAlone ? sendAlone(calls, url, records) : share(calls, kind, records);
-      return results.stream().map(result -> Receipt.of(result.getAsJsonObject())).toList();
+      return goesAlone ? alone.apply(calls) : share(calls, kind, records, alone);
     } finally {
       count(kind, -1);
     }
@@ -112,7 +112,7 @@ final class SharedRequests {
     return count == null ? 0 : count;
   }
 
-  private List<JsonElement> share(Calls calls, Kind kind, List<NewRecord> records) {
+  private List<Receipt> share(Calls calls, Kind kind, List<NewRecord> records, Function<Calls, List<Receipt>> alone) {
     long startNs = System.nanoTime();
     Part part = new Part(records);
     SharedRequest request = join(calls, kind, part);
@@ -143,7 +143,7 @@ final class SharedRequests {
     // This call has stored nothing, so it can go on with a key of its own.
     Duration left = kind.options.timeout().minusNanos(System.nanoTime() - startNs);
     CallOptions options = new CallOptions(Duration.ofMillis(Math.max(1, left.toMillis())), kind.options.triesMax() - request.retryCount);
-    return sendAlone(new Calls(calls.http(), options), kind.url, records);
+    return alone.apply(new Calls(calls.http(), options));
   }
 
   private synchronized SharedRequest join(Calls calls, Kind kind, Part part) {
@@ -176,17 +176,18 @@ final class SharedRequests {
     try {
       Brokers.RetryCheck check = failure -> request.shouldRetry(parts, failure);
       ByteString body = NewRecord.batchOfJoined(parts.stream().map(part -> part.json).toList());
-      Call http = calls.prepare(post(kind.url, body).tag(Brokers.RetryCheck.class, check));
-      List<JsonElement> results;
+      Request.Builder post = new Request.Builder().url(kind.url).post(RequestBody.create(body, Calls.JSON));
+      Call http = calls.prepare(post.header("Idempotency-Key", UUID.randomUUID().toString()).tag(Brokers.RetryCheck.class, check));
+      List<Receipt> receipts;
       try {
         if (!setInFlight(request, http)) {
           return;
         }
-        results = resultsOf(http, request.recordCount);
+        receipts = Calls.receiptsOf(Calls.execute(http), request.recordCount);
       } finally {
         setInFlight(request, null);
       }
-      completeStored(parts, results);
+      parts.forEach(part -> part.results.complete(receipts.subList(part.start, part.start + part.recordCount)));
     } catch (RuntimeException | Error failure) {
       if (failure instanceof SynodProblem problem) {
         completeStored(parts, problem.results());
@@ -212,8 +213,8 @@ final class SharedRequests {
   }
 
   /**
-   * Whether some calls are stored, and the others have certainly stored nothing. Only then may a call return before its request has
-   * ended, because a retry of the whole request could store its records again, for example in a topic that has been recreated.
+   * Whether some calls are stored, and the others have certainly stored nothing. Only then does the request end early, because each
+   * unstored call can safely go on with a key of its own.
    */
   private static boolean isSeparable(List<Part> parts, List<JsonElement> results) {
     return results.stream().anyMatch(SynodProblem::isReceipt)
@@ -226,25 +227,8 @@ final class SharedRequests {
     for (Part part : parts) {
       List<JsonElement> own = SynodProblem.slice(results, part.start, part.recordCount);
       if (!own.isEmpty() && own.stream().allMatch(SynodProblem::isReceipt)) {
-        part.results.complete(own);
+        part.results.complete(Receipt.allOf(own));
       }
     }
-  }
-
-  private static List<JsonElement> sendAlone(Calls calls, HttpUrl url, List<NewRecord> records) {
-    return resultsOf(calls.prepare(post(url, NewRecord.batchOf(records))), records.size());
-  }
-
-  private static Request.Builder post(HttpUrl url, ByteString body) {
-    String key = UUID.randomUUID().toString();
-    return new Request.Builder().url(url).header("Idempotency-Key", key).post(RequestBody.create(body, Calls.JSON));
-  }
-
-  private static List<JsonElement> resultsOf(Call http, int recordCount) {
-    List<JsonElement> results = Calls.jsonOf(Calls.execute(http)).getAsJsonArray("results").asList();
-    if (results.size() != recordCount || !results.stream().allMatch(SynodProblem::isReceipt)) {
-      throw new NoResponse("The response does not have one receipt for each of the " + recordCount + " records.", true, null);
-    }
-    return results;
   }
 }

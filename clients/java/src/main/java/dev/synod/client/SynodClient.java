@@ -3,6 +3,7 @@ package dev.synod.client;
 import static dev.synod.client.Calls.PLACEHOLDER;
 import static dev.synod.client.Calls.jsonBody;
 import static dev.synod.client.Calls.path;
+import static dev.synod.client.Calls.receiptsOf;
 
 import com.google.gson.JsonObject;
 import dev.synod.client.ConsumerMode.Intake;
@@ -19,7 +20,6 @@ import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
-import java.util.stream.StreamSupport;
 import okhttp3.Headers;
 import okhttp3.HttpUrl;
 import okhttp3.MediaType;
@@ -133,10 +133,9 @@ public final class SynodClient implements AutoCloseable {
    */
   public List<Receipt> produce(String topic, List<NewRecord> records, ProduceOptions options) {
     Request.Builder request = producing(path(topic, "batches"), options);
-    if (shared.mayShare(records, options)) {
-      return shared.produce(calls, request.build().url(), records);
-    }
-    return store(topic, records.size(), request.post(bodyOf(records)), options, this::postBatch);
+    Function<Calls, List<Receipt>> alone =
+        through -> store(topic, records.size(), request.post(bodyOf(records)), options, post -> receiptsOf(through.send(post), records.size()));
+    return shared.mayShare(records, options) ? shared.produce(calls, request.build().url(), records, alone) : alone.apply(calls);
   }
 
   /**
@@ -154,7 +153,7 @@ public final class SynodClient implements AutoCloseable {
 
   /** Applies all of the transaction or nothing. Throws {@code delivery-lost} if this worker no longer holds one of its inputs. */
   public List<Receipt> transact(Transaction transaction) {
-    return transaction.run(this::postBatch);
+    return transaction.run(request -> Receipt.allOf(calls.json(request).getAsJsonArray("results").asList()));
   }
 
   /**
@@ -170,7 +169,8 @@ public final class SynodClient implements AutoCloseable {
    */
   public IngestResult ingest(String topic, Iterable<NewRecord> records, String key) {
     HttpUrl url = path(topic, "batches").build();
-    Ingest ingest = new Ingest(key, (headers, batch) -> postBatch(new Request.Builder().url(url).headers(headers).post(bodyOf(batch))));
+    Ingest ingest = new Ingest(key, (headers, batch) ->
+        receiptsOf(calls.send(new Request.Builder().url(url).headers(headers).post(bodyOf(batch))), batch.size()));
     JsonObject found = calls.json(reading(path(topic).addQueryParameter("linearizable", "true"), List.of()));
     String partitioner = found.getAsJsonObject("config").get("partitioner").getAsString();
     return ingest.run(records, partitioner, found.getAsJsonArray("partitions").size());
@@ -391,13 +391,6 @@ public final class SynodClient implements AutoCloseable {
 
   private static RequestBody bodyOf(List<NewRecord> records) {
     return RequestBody.create(NewRecord.batchOf(records), Calls.JSON);
-  }
-
-  private List<Receipt> postBatch(Request.Builder request) {
-    JsonObject answer = calls.json(request);
-    return StreamSupport.stream(answer.getAsJsonArray("results").spliterator(), false)
-        .map(each -> Receipt.of(each.getAsJsonObject()))
-        .toList();
   }
 
   private static Request.Builder producing(HttpUrl.Builder url, ProduceOptions options) {
