@@ -4,6 +4,8 @@ export interface Work {
   readonly records: number
   readonly bytes: number
   readonly seconds: number
+  /** Each HTTP request has an `Idempotency-Key` of its own. */
+  readonly isIdempotent?: boolean
 }
 
 /** Counts and latencies are per request. */

@@ -21,6 +21,11 @@ export const WORKLOADS: readonly Workload[] = [
     work: { inFlight: 64, records: 1, bytes: KIB },
   },
   {
+    name: 'W1-idempotent',
+    question: 'W1 with a new idempotency key in each request, which keeps the table of keys full',
+    work: { inFlight: 64, records: 1, bytes: KIB, isIdempotent: true },
+  },
+  {
     name: 'W1-session',
     question: 'W1 over one WebSocket session in its binary form',
     work: { inFlight: 64, records: 1, bytes: KIB },

@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto'
 import { POST_LUA, programOf, run } from './programs.ts'
 import type { LoadResult, Work } from './system.ts'
 
@@ -8,14 +9,18 @@ export async function wrk(
     readonly bodyFile: string
     readonly key?: string | undefined
   },
-  { inFlight, seconds }: Pick<Work, 'inFlight' | 'seconds'>,
+  { inFlight, seconds, isIdempotent }: Pick<Work, 'inFlight' | 'seconds' | 'isIdempotent'>,
 ): Promise<LoadResult> {
   const program = programOf('wrk')
   if (program === undefined) throw new Error('wrk is missing: sh bench/peers/install.sh')
   const text = await run(
     program,
     ['-t1', `-c${inFlight}`, `-d${seconds}s`, '--timeout', '10s', '-s', POST_LUA, request.url],
-    { BODIES: request.bodyFile, KEY: request.key ?? '' },
+    {
+      BODIES: request.bodyFile,
+      KEY: request.key ?? '',
+      IDEMPOTENCY_PREFIX: isIdempotent ? randomUUID() : '',
+    },
   )
   const line = text.split('\n').find((each) => each.startsWith('{'))
   if (line === undefined) throw new Error(`wrk printed no result: ${text}`)

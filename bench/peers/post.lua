@@ -1,5 +1,6 @@
 -- Makes wrk POST the lines of the file BODIES in turn, as JSON, and print its result as one line of JSON.
 local requests, sent = {}, 0
+local prefix = os.getenv("IDEMPOTENCY_PREFIX") or ""
 
 function init()
   wrk.headers["Content-Type"] = "application/json"
@@ -9,7 +10,9 @@ end
 
 function request()
   sent = sent + 1
-  return requests[sent % #requests + 1]
+  local text = requests[sent % #requests + 1]
+  if prefix == "" then return text end
+  return (text:gsub("\r\n", "\r\nIdempotency-Key: " .. prefix .. sent .. "\r\n", 1))
 end
 
 function done(summary, latency)

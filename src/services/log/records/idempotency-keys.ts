@@ -87,9 +87,9 @@ export class KeyTable extends StateTable<KeyState> {
 
   /** Removes expired idempotency keys. Called with the append time of each DATA entry. */
   forgetAged(atMs: number): void {
-    let left = AGED_KEYS_PER_APPLY_MAX
-    for (const [key, state] of this.entries) {
-      if (left-- === 0 || this.#remembers(state, atMs)) return
+    for (let count = 0; count < AGED_KEYS_PER_APPLY_MAX; count++) {
+      const key = this.oldest()
+      if (key === undefined || this.#remembers(this.get(key)!, atMs)) return
       this.delete(key)
     }
   }

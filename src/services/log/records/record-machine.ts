@@ -258,7 +258,9 @@ export class RecordMachine extends RowMachine<AppliedBatch> implements Duplicate
       )
     } else {
       const fingerprint = fingerprintText(idempotency.fingerprint)
-      this.#keys.set(idempotency.key, { ...position, fingerprint, checksum, recordCount })
+      // Without a spread, V8 keeps all fields in one object. The table holds up to 100,000 of them, and each full collection visits all.
+      const { slot, baseOffset, appendedAtMs } = position
+      this.#keys.set(idempotency.key, { fingerprint, checksum, recordCount, baseOffset, appendedAtMs, slot })
     }
   }
 

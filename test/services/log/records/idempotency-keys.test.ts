@@ -9,6 +9,7 @@ import {
   KeyTable,
   type KeyState,
 } from '../../../../src/services/log/records/idempotency-keys.ts'
+import { Random } from '../../../support/random.ts'
 
 const fingerprint = new Uint8Array(32).fill(200)
 
@@ -86,4 +87,29 @@ test('rows restore the same keys in the order of the log', () => {
   restored.set('next', state(9, 1_009))
   assert.equal(restored.find('__proto__', 1_009), undefined)
   assert.ok(restored.find('ü', 1_009))
+})
+
+test('keys leave in the order of their last write, whatever is rewritten, deleted or restored meanwhile', () => {
+  const [random, window] = [new Random(1), { dedupWindowMs: 30, dedupWindowCount: 12 }]
+  const table = new KeyTable(new StoredState(), window)
+  let expected: { key: string; slot: number }[] = []
+  for (let slot = 1; slot <= 5_000; slot++) {
+    const [key, step] = [`k${random.integer(40)}`, random.integer(20)]
+    if (step === 0) table.restore([...table.allRows()])
+    else if (step <= 6) {
+      table.forgetAged(slot)
+      expected = expected.filter((each) => slot - each.slot <= window.dedupWindowMs)
+    } else {
+      expected = expected.filter((each) => each.key !== key)
+      if (step <= 10) table.delete(key)
+      else {
+        table.set(key, state(slot, slot))
+        expected = [...expected, { key, slot }].slice(-window.dedupWindowCount)
+      }
+    }
+    assert.deepEqual(
+      Array.from(table.values(), (each) => each.slot),
+      expected.map((each) => each.slot),
+    )
+  }
 })
