@@ -1,7 +1,8 @@
 // Does a broker stay as fast and as small as a fresh one? One cluster works under a mixed load with retention and groups. At intervals,
 // it and a cluster that only rests in between take the same two workloads, so that a change in the machine's speed affects both.
-// Usage: npm run bench -- soak [--minutes 60] [--interval 5] [--rate 2000]
+// Usage: npm run bench -- soak [--minutes 60] [--interval 5] [--rate 1000]
 import { readdirSync } from 'node:fs'
+import { cpus } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createSynodClient, type SynodClient } from 'synod-client'
@@ -17,14 +18,14 @@ import { cpuSeconds, ownMiB } from '../support/processes.ts'
 import { folderUntilExit, saveResult } from '../support/run.ts'
 import { warmUp } from '../support/warm-up.ts'
 
-const RETENTION = { partitions: 3, config: { retentionBytes: 32 * 2 ** 20 } }
+const RETENTION = { partitions: 3, config: { retentionBytes: 16 * 2 ** 20 } }
 /** Each topic has one kind of reader, and gets this many records per call. */
 const TOPICS = { ordered: 20, queue: 5, subscribed: 50 } as const
 const PROBES = { W1: { inFlight: 64 }, W4: { inFlight: 1 } }
 const PROBE = { records: 1, bytes: 1_024, seconds: 1 }
 const PROBE_ROUNDS = 5
 
-const { counts } = benchOptions({ minutes: 60, interval: 5, rate: 2_000 })
+const { counts } = benchOptions({ minutes: 60, interval: 5, rate: 1_000 })
 const values = sizedRecords(PROBE.bytes).map((text): unknown => JSON.parse(text))
 const totals = { produced: 0, delivered: 0 }
 
@@ -68,6 +69,11 @@ async function produce(client: SynodClient, seconds: number): Promise<LoadResult
   return resultOf(latencies, failed, startMs)
 }
 
+/** The mean of all CPUs. On a machine without idle time, latencies show its backlog, and say little about the brokers. */
+function idleSeconds(): number {
+  return cpus().reduce((sum, { times }) => sum + times.idle, 0) / cpus().length / 1_000
+}
+
 async function rateOf(system: System, inFlight: number, seconds = PROBE.seconds): Promise<number> {
   const result = await system.load({ ...PROBE, inFlight, seconds })
   return result.ok / result.seconds
@@ -103,6 +109,7 @@ async function main(folder: string): Promise<void> {
       'p50 ms',
       'p99 ms',
       'CPU µs per record',
+      'idle CPU %',
       'failed',
       'not read',
       'MiB',
@@ -111,7 +118,7 @@ async function main(folder: string): Promise<void> {
     ],
   ]
   for (let minute = counts.interval; minute <= counts.minutes; minute += counts.interval) {
-    const [before, cpuBefore] = [totals.produced, cpuSeconds(worked.pids)]
+    const [before, cpuBefore, idleBefore] = [totals.produced, cpuSeconds(worked.pids), idleSeconds()]
     const { seconds, p50Ms, p99Ms, failed } = await produce(client, 60 * counts.interval)
     const descriptors = worked.pids.reduce((sum, pid) => sum + readdirSync(`/proc/${pid}/fd`).length, 0)
     const figures = [
@@ -120,6 +127,7 @@ async function main(folder: string): Promise<void> {
       p50Ms,
       p99Ms,
       (1e6 * (cpuSeconds(worked.pids) - cpuBefore)) / (totals.produced - before),
+      (100 * (idleSeconds() - idleBefore)) / seconds,
       failed,
       totals.produced - totals.delivered,
       ownMiB(worked.pids),
