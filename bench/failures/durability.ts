@@ -1,12 +1,11 @@
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { call, json, produce, topicOf } from '../../test/system/api.ts'
 import { launchDev, type DevCluster } from '../../test/support/dev-cluster.ts'
 import { benchOptions } from '../support/options.ts'
+import { folderUntilExit } from '../support/run.ts'
 
 /**
  * Does an acknowledgement ever precede the fdatasync of a majority? Produces one record at a time under strace. Between
@@ -23,7 +22,7 @@ interface Span {
 
 async function main(): Promise<void> {
   const { records } = benchOptions({ records: 200 }).counts
-  const folder = await mkdtemp(join(tmpdir(), 'synod-durability-'))
+  const folder = folderUntilExit()
   requireStrace()
   const cluster = await launchDev({ folder: join(folder, 'data') })
   const tracers: ChildProcess[] = []
@@ -38,7 +37,6 @@ async function main(): Promise<void> {
   } finally {
     for (const tracer of tracers) tracer.kill('SIGKILL')
     await cluster.stop()
-    await rm(folder, { recursive: true, force: true })
   }
 }
 

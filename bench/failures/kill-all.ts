@@ -1,12 +1,10 @@
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { call, json } from '../../test/system/api.ts'
 import { assertStored } from '../../test/system/assert-stored.ts'
 import { acknowledgedBeyond, LoadProducer } from '../../test/system/producers.ts'
 import { launchDev } from '../../test/support/dev-cluster.ts'
 import { benchOptions } from '../support/options.ts'
 import { acknowledged } from '../support/partition-load.ts'
+import { folderUntilExit } from '../support/run.ts'
 
 /**
  * Repeatedly kills all brokers at once under load. At the end, each must serve every acknowledged record.
@@ -17,7 +15,7 @@ const PARTITIONS = 3
 
 async function main(): Promise<void> {
   const { times } = benchOptions({ times: 10 }).counts
-  const folder = await mkdtemp(join(tmpdir(), 'synod-kill-all-'))
+  const folder = folderUntilExit()
   let cluster = await launchDev({ folder, args: ['--no-restart'] })
   try {
     await call(cluster.brokers()[0]!.url, `/v1/topics/${TOPIC}`, json('PUT', { partitions: PARTITIONS }))
@@ -40,7 +38,6 @@ async function main(): Promise<void> {
     )
   } finally {
     await cluster.stop()
-    await rm(folder, { recursive: true, force: true })
   }
 }
 

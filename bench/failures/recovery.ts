@@ -1,8 +1,8 @@
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { mkdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { recoveryRound } from '../../test/system/recovery-round.ts'
 import { benchOptions } from '../support/options.ts'
+import { folderUntilExit } from '../support/run.ts'
 
 /**
  * Two of three, and two of five brokers lose their disks under load, and the commands of the manual recover the cluster.
@@ -12,11 +12,13 @@ import { benchOptions } from '../support/options.ts'
 const { times } = benchOptions({ times: 20 }).counts
 const seconds = (ms: number) => `${(ms / 1_000).toFixed(1)} s`
 
+const root = folderUntilExit()
 for (const brokerCount of [3, 5]) {
   let passedCount = 0
   for (let round = 1; round <= times; round++) {
     const name = `two of ${brokerCount}, round ${round}`
-    const folder = await mkdtemp(join(tmpdir(), 'synod-bench-'))
+    const folder = join(root, `${brokerCount}-${round}`)
+    await mkdir(folder)
     try {
       const { hitCount, keptCount, atRiskCount, writableMs, wholeMs } = await recoveryRound(
         folder,

@@ -1,6 +1,3 @@
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { assertStored } from '../../test/system/assert-stored.ts'
 import { call, json } from '../../test/system/api.ts'
@@ -9,6 +6,7 @@ import { launchDev, type DevCluster } from '../../test/support/dev-cluster.ts'
 import { eventually } from '../../test/support/eventually.ts'
 import { benchOptions } from '../support/options.ts'
 import { acknowledged, fill, phase } from '../support/partition-load.ts'
+import { folderUntilExit } from '../support/run.ts'
 
 /**
  * Grows a cluster from three to five brokers, rebalances all partitions and shrinks it again, under load. How long does
@@ -27,7 +25,7 @@ interface Scene {
 
 async function main(): Promise<void> {
   const { partitions, kilobytes } = benchOptions({ partitions: 200, kilobytes: 100 }).counts
-  const folder = await mkdtemp(join(tmpdir(), 'synod-resize-'))
+  const folder = folderUntilExit()
   const small = await launchDev({ folder })
   await call(small.brokers()[0]!.url, `/v1/topics/${TOPIC}`, json('PUT', { partitions }))
   await small.stop()
@@ -47,7 +45,6 @@ async function main(): Promise<void> {
     console.log(`${count} acknowledged: lost 0, repeated 0, out of order 0 on each of three brokers`)
   } finally {
     await cluster.stop()
-    await rm(folder, { recursive: true, force: true })
   }
 }
 

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
-import { mkdtemp, rm, symlink } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { rm, symlink } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { call, json, topicOf } from '../../test/system/api.ts'
@@ -10,6 +9,7 @@ import { eventually, within } from '../../test/support/eventually.ts'
 import { quantile } from '../support/http-load.ts'
 import { JobWorkers } from './job-workers.ts'
 import { benchOptions } from '../support/options.ts'
+import { folderUntilExit } from '../support/run.ts'
 
 /**
  * Restarts each broker gracefully under load. Does a request to a live broker fail, and how long does the slowest one
@@ -43,7 +43,7 @@ interface Load {
 
 async function main(): Promise<void> {
   const { counts, paths } = benchOptions({ rounds: 3 }, [], ['from'])
-  const folder = await mkdtemp(join(tmpdir(), 'synod-rolling-'))
+  const folder = folderUntilExit()
   // `synod dev` restarts a broker through the path that it was started with, so this link selects the build.
   const build = join(folder, 'build')
   await symlink(paths.from === undefined ? dirname(MAIN) : resolve(paths.from, 'dist/synod'), build)
@@ -79,7 +79,6 @@ async function main(): Promise<void> {
     load.isOver = true
     await workers?.stop()
     await cluster.stop()
-    await rm(folder, { recursive: true, force: true })
   }
 }
 

@@ -1,15 +1,12 @@
 import { randomBytes, randomInt } from 'node:crypto'
-import { mkdtemp, rm } from 'node:fs/promises'
 import { Agent, request } from 'node:http'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { within } from '../../test/support/eventually.ts'
 import { busiestLeader, call, json } from '../../test/system/api.ts'
 import { quantile } from '../support/http-load.ts'
 import { Inspector } from '../support/inspector.ts'
 import { benchOptions } from '../support/options.ts'
 import { mib } from '../support/processes.ts'
-import { withCluster } from '../support/run.ts'
+import { folderUntilExit, withCluster } from '../support/run.ts'
 
 /**
  * What the key index costs and gives, in one partition on three brokers: the heap, a latest value, the history of a key, and W3 with
@@ -138,7 +135,7 @@ async function w3(topicUrl: string, isIndexed: boolean): Promise<number> {
   return (recordCount * 1_000) / durationMs
 }
 
-const inspectors = await mkdtemp(join(tmpdir(), 'synod-inspectors-'))
+const inspectors = folderUntilExit()
 Inspector.allow(inspectors)
 await withCluster(async (cluster) => {
   const { url } = cluster.brokers()[0]!
@@ -181,5 +178,4 @@ await withCluster(async (cluster) => {
     `W3 with the index: ${perSecond} records/s, ${ratios.map((ratio) => ratio.toFixed(2)).join(', ')} of W3 without (goal: 0.7)`,
   )
 })
-await rm(inspectors, { recursive: true })
 agent.destroy()

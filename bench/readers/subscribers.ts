@@ -1,15 +1,13 @@
 import { fork, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { call, produce } from '../../test/system/api.ts'
 import { launchDev, type DevCluster } from '../../test/support/dev-cluster.ts'
 import { memoryOf, mib } from '../support/processes.ts'
 import { quantities } from '../support/options.ts'
+import { folderUntilExit } from '../support/run.ts'
 import type { Command, Report } from './subscriber-process.ts'
 import { numberedValue } from './subscriber-sockets.ts'
 
@@ -41,7 +39,7 @@ async function main(): Promise<void> {
   const options = quantities(defaults)
   const idleCount = Math.round(options.sockets * options['not-reading'])
   requireFiles(options.sockets)
-  const folder = await mkdtemp(join(tmpdir(), 'synod-subscribers-'))
+  const folder = folderUntilExit()
   const cluster = await launchDev({ folder })
   const child = fileURLToPath(new URL('subscriber-process.js', import.meta.url))
   const processes = Array.from({ length: PROCESSES }, () => fork(child))
@@ -57,7 +55,6 @@ async function main(): Promise<void> {
   } finally {
     for (const each of processes) each.disconnect()
     await cluster.stop()
-    await rm(folder, { recursive: true, force: true })
   }
 }
 

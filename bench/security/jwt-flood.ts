@@ -1,16 +1,14 @@
 // Floods one broker with forged credentials while a client with a valid JWT produces. Wrong keys cost no cryptography, so
 // they show what any flood does. Usage: npm run bench -- jwt-flood [connections] [seconds]
-import { mkdtempSync, rmSync } from 'node:fs'
 import { Agent, request } from 'node:http'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { generateKey } from '../../src/services/access/keys.ts'
 import { encode, SigningKey } from '../../test/services/access/issuers/test-issuer.ts'
 import { bearer } from '../../test/system/access/secured-cluster.ts'
 import { launchDev } from '../../test/support/dev-cluster.ts'
+import { folderUntilExit } from '../support/run.ts'
 
 const [connections = 1_500, seconds = 10] = process.argv.slice(2).map(Number)
-const folder = mkdtempSync(join(tmpdir(), 'synod-bench-'))
+const folder = folderUntilExit()
 const cluster = await launchDev({ folder })
 const [own, flooding] = [new Agent({ keepAlive: true }), new Agent({ keepAlive: true })]
 
@@ -66,5 +64,4 @@ try {
 } finally {
   for (const agent of [own, flooding]) agent.destroy()
   await cluster.stop()
-  rmSync(folder, { recursive: true, force: true })
 }

@@ -2,10 +2,7 @@
 // the longest gap between heartbeats, whether a broker was suspected, and how long an ordinary new client waited.
 // npm run bench -- tls-storm [--handshakes 2000] [--internal]
 import { once } from 'node:events'
-import { mkdtemp, rm } from 'node:fs/promises'
 import { connect, type Socket } from 'node:net'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createSecureContext } from 'node:tls'
 import { ANSWER_BYTES_MIN } from '../../src/base/listener/tls-front.ts'
@@ -14,7 +11,7 @@ import { tlsCall } from '../../test/support/tls/tls-call.ts'
 import { launchTlsCluster } from '../../test/support/tls/tls-cluster.ts'
 import { recordOpenings, type Opening } from './client-hellos.ts'
 import { benchOptions } from '../support/options.ts'
-import { saveResult } from '../support/run.ts'
+import { folderUntilExit, saveResult } from '../support/run.ts'
 
 const GAP_GOAL_MS = 250
 /** Shorter than the second after which the broker drops a stalled handshake. */
@@ -23,7 +20,7 @@ const PAUSE_MS = 700
 const CONNECTS_AT_ONCE = 250
 
 const { counts, switches } = benchOptions({ handshakes: 2_000 }, ['internal'])
-const folder = await mkdtemp(join(tmpdir(), 'synod-bench-'))
+const folder = folderUntilExit()
 const cluster = await launchTlsCluster({ folder })
 const ca = cluster.authority.pair.cert
 const port = cluster.brokers[0]![switches.internal ? 'internalPort' : 'publicPort']
@@ -56,7 +53,6 @@ try {
   if (results.some(({ suspicions }) => suspicions > 0)) process.exitCode = 1
 } finally {
   await cluster.stop()
-  await rm(folder, { recursive: true, force: true })
 }
 
 async function measure(storm: () => Promise<number>) {

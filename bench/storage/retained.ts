@@ -1,7 +1,4 @@
 import { readFileSync } from 'node:fs'
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { launchDev, type DevCluster } from '../../test/support/dev-cluster.ts'
 import { busiestLeader, call, json, topicOf } from '../../test/system/api.ts'
@@ -10,6 +7,7 @@ import { httpLoad, quantile, produceLoad } from '../support/http-load.ts'
 import { ledBy } from '../support/metrics.ts'
 import { ownMiB, pidsOf } from '../support/processes.ts'
 import { quantities } from '../support/options.ts'
+import { folderUntilExit } from '../support/run.ts'
 
 /**
  * Does retained data slow down new writes? Fills a topic in steps. After each, reports W1, the longest gap between
@@ -34,7 +32,7 @@ interface Progress {
 
 async function main(): Promise<void> {
   const { bytes, partitions, steps } = quantities({ bytes: '10GiB', partitions: '6', steps: '10' })
-  const folder = await mkdtemp(join(tmpdir(), 'synod-retained-'))
+  const folder = folderUntilExit()
   let cluster = await launchDev({ folder })
   try {
     await call(cluster.brokers()[0]!.url, `/v1/topics/${TOPIC}`, json('PUT', { partitions }))
@@ -69,7 +67,6 @@ async function main(): Promise<void> {
     )
   } finally {
     await cluster.stop()
-    await rm(folder, { recursive: true, force: true })
   }
 }
 

@@ -62,21 +62,15 @@ export function quantities<Names extends string>(
 ): Readonly<Record<Names, number>> {
   const names = Object.keys(defaults) as Names[]
   const options = Object.fromEntries(names.map((name) => [name, { type: 'string' as const }]))
-  try {
-    const { values } = parseArgs({ options })
-    return Object.fromEntries(
-      names.map((name) => [name, quantity(name, values[name] ?? defaults[name])]),
-    ) as Record<Names, number>
-  } catch (error) {
-    const known = names.map((name) => `--${name} ${defaults[name]}`).join(', ')
-    console.error(`${(error as Error).message.split('.')[0]}. Known: ${known}.`)
-    return process.exit(2)
-  }
+  const { values } = parseOrExit({ options })
+  return Object.fromEntries(
+    names.map((name) => [name, quantity(name, values[name] ?? defaults[name])]),
+  ) as Record<Names, number>
 }
 
 function quantity(name: string, text: string): number {
   const [, number = '', unit = ''] = /^([\d.]+)([A-Za-z]*)$/.exec(text) ?? []
   const value = Number(number) * (UNITS[unit] ?? NaN)
-  if (!(value > 0)) throw new Error(`--${name} takes a quantity such as 1000, 0.1 or 1GiB, not '${text}'`)
+  if (!(value > 0)) refuse(`--${name} takes a quantity such as 1000, 0.1 or 1GiB, not '${text}'.`)
   return value
 }

@@ -1,17 +1,13 @@
 import { mkdtempSync, rmSync } from 'node:fs'
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { launchDev, type DevCluster } from '../../test/support/dev-cluster.ts'
 
-/** Makes a signal run the handlers of 'exit', which end the servers that a benchmark has started. */
-export function exitOnSignals(): void {
-  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(130))
-}
-
 /** Creates a temporary folder that is removed when this process exits, also at a signal. */
 export function folderUntilExit(): string {
-  exitOnSignals()
+  // By default, a signal skips the handlers of 'exit', which also end the servers that a benchmark has started.
+  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(130))
   const folder = mkdtempSync(join(tmpdir(), 'synod-bench-'))
   process.once('exit', () => rmSync(folder, { recursive: true, force: true, maxRetries: 3 }))
   return folder
@@ -22,13 +18,12 @@ export async function withCluster(
   run: (cluster: DevCluster, folder: string) => Promise<void>,
   args: readonly string[] = [],
 ): Promise<void> {
-  const folder = await mkdtemp(join(tmpdir(), 'synod-bench-'))
-  let cluster: DevCluster | undefined
+  const folder = folderUntilExit()
+  const cluster = await launchDev({ folder: join(folder, 'data'), args })
   try {
-    cluster = await launchDev({ folder: join(folder, 'data'), args })
     await run(cluster, folder)
   } finally {
-    await cluster?.stop()
+    await cluster.stop()
     await rm(folder, { recursive: true, force: true })
   }
 }

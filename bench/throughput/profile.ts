@@ -1,13 +1,10 @@
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { MAIN_IN_MODULES } from '../../test/support/dev-cluster.ts'
 import { Bodies } from '../compare/bodies.ts'
 import { startSynod } from '../compare/systems/synod.ts'
 import { Inspector } from '../support/inspector.ts'
 import { benchOptions } from '../support/options.ts'
 import { cpuSeconds } from '../support/processes.ts'
-import { saveResult } from '../support/run.ts'
+import { folderUntilExit, saveResult } from '../support/run.ts'
 
 /**
  * Profiles the leader's main thread under W1. Prints CPU time by folder and function, and writes
@@ -37,7 +34,7 @@ async function main(): Promise<void> {
     'in-flight': inFlight,
     partitions,
   } = benchOptions({ seconds: 5, records: 1, 'in-flight': 64, partitions: 1 }).counts
-  const folder = await mkdtemp(join(tmpdir(), 'synod-profile-'))
+  const folder = folderUntilExit()
   Inspector.allow(folder)
   const synod = await startSynod(folder, new Bodies(folder), MAIN_IN_MODULES)
   try {
@@ -58,7 +55,6 @@ async function main(): Promise<void> {
     report(profile, ok * records)
   } finally {
     await synod.stop()
-    await rm(folder, { recursive: true, force: true })
   }
 }
 

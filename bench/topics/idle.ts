@@ -1,6 +1,3 @@
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { call } from '../../test/system/api.ts'
 import { launchDev, type DevCluster } from '../../test/support/dev-cluster.ts'
@@ -8,6 +5,7 @@ import { cpuSeconds, pidsOf, residentMiB } from '../support/processes.ts'
 import { createIdleTopics, untilAllAreLed } from './idle-topics.ts'
 import { benchOptions } from '../support/options.ts'
 import { framesSent } from '../support/metrics.ts'
+import { folderUntilExit } from '../support/run.ts'
 
 /**
  * Measures the cost of many idle topics or brokers: creation time, memory, CPU, and messages between brokers. It
@@ -20,7 +18,7 @@ const ROUND_MS = 5_000
 
 async function main(): Promise<void> {
   const { topics, brokers } = benchOptions({ topics: 1_000, brokers: 3 }).counts
-  const folder = await mkdtemp(join(tmpdir(), 'synod-idle-'))
+  const folder = folderUntilExit()
   let cluster = await launchDev({ folder, brokers })
   try {
     const emptyMiB = residentMiB(pidsOf(cluster))
@@ -41,7 +39,6 @@ async function main(): Promise<void> {
     console.log(`started again: all led after ${seconds(performance.now() - restartMs)} s`)
   } finally {
     await cluster.stop()
-    await rm(folder, { recursive: true, force: true })
   }
 }
 

@@ -1,9 +1,8 @@
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { launchDev, type DevCluster } from '../../test/support/dev-cluster.ts'
 import { Inspector } from '../support/inspector.ts'
 import { parentOf } from '../support/processes.ts'
+import { folderUntilExit } from '../support/run.ts'
 import { inLockstep, untilIdle } from './lockstep.ts'
 import { WARM_UP_STEPS, WORKLOADS, type Load } from './workloads.ts'
 
@@ -38,22 +37,17 @@ type Sample = readonly [functionName: string, url: string, amount: number]
 
 /** Runs the workloads on a new cluster. Returns the work of its brokers for each, with the leader's first. */
 export async function countWork(names: readonly string[]): Promise<Map<string, readonly Work[]>> {
-  const folder = await mkdtemp(join(tmpdir(), 'synod-work-'))
+  const folder = folderUntilExit()
   const nodeOptions = process.env['NODE_OPTIONS'] ?? ''
   process.env['NODE_OPTIONS'] = `${nodeOptions} --import=${CLOCK}`
   Inspector.allow(folder)
   let cluster: DevCluster | undefined
-  // Paused brokers would outlive an interrupted run.
-  const end = (): void => void cluster?.killAll()
-  process.once('exit', end)
   try {
     cluster = await launchDev({ folder: join(folder, 'data') })
     return await countOn(cluster, folder, names)
   } finally {
-    process.off('exit', end)
     process.env['NODE_OPTIONS'] = nodeOptions
     await cluster?.killAll()
-    await rm(folder, { recursive: true, force: true })
   }
 }
 

@@ -1,6 +1,5 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { parseOrExit } from '../support/options.ts'
-import { exitOnSignals } from '../support/run.ts'
 import { countWork, type Tally, type Work } from './count.ts'
 import { WORKLOADS } from './workloads.ts'
 
@@ -110,7 +109,6 @@ async function check(names: readonly string[]): Promise<void> {
 
 const known = Object.keys(WORKLOADS)
 const unknown = positionals.find((name) => !known.includes(name))
-exitOnSignals()
 if (unknown !== undefined) {
   console.error(`There is no workload '${unknown}'. Known: ${known.join(', ')}.`)
   process.exitCode = 2

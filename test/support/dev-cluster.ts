@@ -84,6 +84,10 @@ async function launchOnce(options: DevOptions & { readonly folder: string }): Pr
   const lines: string[] = []
   let brokers: DevBroker[] = []
   const closed = once(child, 'close') as Promise<[number | null]>
+  // An interrupted run leaves no process behind. This listener runs before those that remove the folder.
+  const killAtExit = (): void => killNow(child, brokers)
+  process.prependListener('exit', killAtExit)
+  child.once('close', () => process.off('exit', killAtExit))
   const ready = new Promise<void>((resolve, reject) => {
     createInterface({ input: child.stdout }).on('line', (line) => {
       lines.push(line)
@@ -125,8 +129,7 @@ function handle(
     },
     killCommand: () => void child.kill('SIGKILL'),
     async killAll() {
-      child.kill('SIGKILL')
-      for (const { pid } of brokers()) trySignal(pid, 'SIGKILL')
+      killNow(child, brokers())
       await closed
       await eventually(() => {
         for (const { pid } of brokers())
@@ -134,6 +137,12 @@ function handle(
       })
     },
   }
+}
+
+/** Kills the supervisor first, or it would restart the brokers. */
+function killNow(supervisor: ChildProcess, brokers: readonly DevBroker[]): void {
+  supervisor.kill('SIGKILL')
+  for (const { pid } of brokers) trySignal(pid, 'SIGKILL')
 }
 
 function trySignal(pid: number, signal: NodeJS.Signals | 0): boolean {

@@ -52,21 +52,9 @@ export async function startSynod(
     }
   }
   const one = await on(1)
-  const end = (): void => endAtOnce(cluster)
-  // Must run before the folder is deleted.
-  process.prependOnceListener('exit', end)
-  const stop = async (): Promise<void> => {
-    await cluster.stop()
-    process.off('exit', end)
-  }
+  const stop = async (): Promise<void> => void (await cluster.stop())
   const urls = cluster.brokers().map(({ url }) => url)
   return { ...one, name: 'Synod', urls, lines: cluster.lines, on, stop }
-}
-
-/** Kills the supervisor first, or it would restart the brokers. */
-function endAtOnce(cluster: DevCluster): void {
-  cluster.killCommand()
-  for (const { id } of cluster.brokers()) cluster.kill(id)
 }
 
 /** The topic's URL at the broker that currently leads most of its partitions. Leader balancing can change that. */
