@@ -99,10 +99,21 @@ const brokerBuild = build({
   plugins: [nativeLibraries, englishOnly, awsApart],
 })
 
+/** `synod/testing` is CommonJS, because Jest cannot load anything else by default. */
+const testingBuild = build({
+  entryPoints: ['src/cli/testing.ts'],
+  outfile: `${OUT}/testing.cjs`,
+  format: 'cjs',
+  platform: 'node',
+  target: 'node20',
+  define: { 'import.meta.dirname': '__dirname' },
+})
+
 const [{ metafile }, aws, consoleSources] = await Promise.all([
   brokerBuild,
   awsBuild,
   bundleConsole(`${OUT}/console.json`),
+  testingBuild,
 ])
 // Comments are a tenth of the compressed code, and esbuild drops them only with the whitespace. The second pass brings the lines
 // back, which stack traces need. LICENSES.txt has the licences.

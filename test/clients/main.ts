@@ -25,7 +25,7 @@ Builds and tests each client, or those that are named. All parts run, unless som
   --script    the conformance script
   --groups    the cases of consumer groups
   --access    the cases of keys, tokens, TLS and limits
-  --examples  examples/, the snippets of the console, and docs/recipes.md
+  --examples  examples/, the snippets of the console, and the Python in the manual
 --only PATTERN: only the group and access cases whose names match.
 --repeat N: runs the script and the cases so often, each time with new brokers.
 --all-required: a language whose toolchain cannot be installed fails, instead of being skipped.`

@@ -1,20 +1,20 @@
-/** Runs docs/recipes.md. It needs Python, so it belongs to `npm run test:clients` rather than `npm test`. */
+/** Runs the Python of docs/recipes.md and docs/testing.md, which is why it belongs to `npm run test:clients` rather than `npm test`. */
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import { snippetsOf } from '../docs/snippets.ts'
-import { startDev } from '../support/dev-cluster.ts'
+import { MAIN, startDev } from '../support/dev-cluster.ts'
 import { eventually } from '../support/eventually.ts'
 import { tempDir } from '../support/temp-dir.ts'
 
 const PYTHON = resolve('clients/python/.cache/venv/bin/python')
 const PATIENCE = { timeoutMs: 60_000 }
 
-function startPython(t: TestContext, cwd: string, args: readonly string[]) {
-  const child = spawn(PYTHON, ['-u', ...args], { cwd })
+function startPython(t: TestContext, cwd: string, args: readonly string[], env = process.env) {
+  const child = spawn(PYTHON, ['-u', ...args], { cwd, env })
   t.after(() => child.kill('SIGKILL'))
   let output = ''
   for (const stream of [child.stdout, child.stderr])
@@ -82,4 +82,40 @@ test('docs/recipes.md', async (t) => {
   await t.test('a job catches up and exits', async () => {
     assert.equal(await python('count.py').ended, '90006 sales\n')
   })
+})
+
+const MORE_TESTS = `
+import pytest
+from synod_client import SynodError
+from synod_client.testing import start_cluster
+
+def test_errors_and_restart():
+    with pytest.raises(SynodError, match="1 to 7"), start_cluster(8):
+        pass
+    with start_cluster(1) as cluster:
+        cluster.kill(1)
+        with pytest.raises(SynodError, match="Broker 1 is not running"):
+            cluster.kill(1)
+        cluster.restart()
+        cluster.kill(1)
+        cluster.stop()
+        assert not cluster.folder.exists()
+        with pytest.raises(SynodError, match="has stopped"):
+            cluster.restart()
+`
+
+test('docs/testing.md', async (t) => {
+  const [folder, temporary] = [tempDir(t), tempDir(t)]
+  for (const { code } of snippetsOf(readFileSync('docs/testing.md', 'utf8'), ['python']))
+    writeFileSync(join(folder, /^# (\S+)/.exec(code)![1]!), code)
+  writeFileSync(join(folder, 'test_more.py'), MORE_TESTS)
+  const pytest = (PATH: string) =>
+    startPython(t, folder, ['-m', 'pytest', '-W', 'error'], { PATH, TMPDIR: temporary }).ended
+  assert.match(await pytest(folder), /The command synod is neither in node_modules nor on the PATH/)
+
+  mkdirSync(join(folder, 'node_modules/.bin'), { recursive: true })
+  const command = `#!/bin/sh\nexec '${process.execPath}' '${MAIN}' "$@"\n`
+  writeFileSync(join(folder, 'node_modules/.bin/synod'), command, { mode: 0o755 })
+  assert.match(await pytest(process.env['PATH']!), / 2 passed in /)
+  assert.deepEqual(readdirSync(temporary), [])
 })

@@ -1,8 +1,9 @@
 import { resolve } from 'node:path'
-import type { Command } from 'commander'
+import { Option, type Command } from 'commander'
 import { localUrl } from '../client/probe.ts'
 import { brokerSpecs, type BrokerOptions } from '../dev/broker-specs.ts'
 import { lockFolder } from '../dev/cluster-file.ts'
+import { runForTests } from '../dev/for-tests.ts'
 import { forgetBroker, prepareCluster } from '../dev/prepare.ts'
 import { untilReady, watchCluster, watchSlowStart } from '../dev/watch.ts'
 import { prepareAccess, welcomeText, type DevAccess, type DevCluster } from '../dev/welcome.ts'
@@ -19,11 +20,11 @@ interface DevOptions extends BrokerOptions {
   readonly data: string
   readonly json?: boolean
   readonly restart: boolean
+  readonly forTests?: boolean
 }
 
 const RESTART_DELAY_MS = 5_000
 const KILL_AFTER_MS = 10_000
-const READY_TIMEOUT_MS = 30_000
 const SLOW_START_MS = 10_000
 
 export function addDev(program: Command, output: Output): void {
@@ -57,9 +58,15 @@ export function addDev(program: Command, output: Output): void {
     .option('--webhooks-allow <list>', 'internal networks that webhooks may call in addition to localhost')
     .option('--json', 'print JSON lines')
     .option('--no-restart', 'do not restart brokers that exit')
+    .addOption(
+      new Option(
+        '--for-tests',
+        'use free ports and a temporary folder, and take commands on standard input until it closes',
+      ).conflicts(['data', 'port', 'host']),
+    )
     .action(async (options: DevOptions) => {
       try {
-        await dev(options, output)
+        await (options.forTests === true ? runForTests : dev)(options, output)
       } catch (error) {
         throw asCommandError(error)
       }
@@ -125,7 +132,7 @@ async function bringUp(
   cluster: Omit<DevCluster, 'urls'>,
 ): ReturnType<typeof prepareAccess> {
   await supervisor.start()
-  await untilReady(supervisor.running, READY_TIMEOUT_MS)
+  await untilReady(supervisor.running)
   return prepareAccess({ ...cluster, urls: supervisor.running.map(({ url }) => url) })
 }
 

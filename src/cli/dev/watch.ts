@@ -122,6 +122,8 @@ export function watchSlowStart({ urls, afterMs, everyMs, report }: SlowStartOpti
   })
 }
 
+const READY_TIMEOUT_MS = 30_000
+
 interface Started {
   readonly id: string
   readonly url: string
@@ -131,7 +133,7 @@ interface Started {
  * Resolves when all brokers are ready, or at the timeout if a majority is: a fenced broker stays unready until its next
  * start, and the cluster works without it. Otherwise rejects with the brokers' reasons.
  */
-export async function untilReady(brokers: readonly Started[], timeoutMs: number): Promise<void> {
+export async function untilReady(brokers: readonly Started[], timeoutMs = READY_TIMEOUT_MS): Promise<void> {
   const deadline = performance.now() + timeoutMs
   const reasons = await Promise.all(brokers.map((broker) => waitForBroker(broker, deadline)))
   const missing = reasons.filter((reason) => reason !== undefined)

@@ -85,9 +85,21 @@ export class Supervisor {
     )
   }
 
-  /** Resolves when every broker is ready. Rejects with the first startup failure. */
+  /** Starts the brokers that have no process, and resolves when they are ready. Rejects with the first startup failure. */
   async start(): Promise<void> {
-    await Promise.all(this.#brokers.map((broker) => this.#launch(broker, false)))
+    const down = this.#brokers.filter(({ child, isRemoved }) => child === undefined && !isRemoved)
+    if (!this.#isStopping) await Promise.all(down.map((broker) => this.#launch(broker, false)))
+  }
+
+  /** Resolves when the broker's process is gone. Rejects if it has none. */
+  async killBroker(id: string): Promise<void> {
+    const broker = this.#brokers.find(({ spec }) => spec.id === id)
+    if (broker?.child === undefined) {
+      const others = this.running.map((each) => each.id).join(', ')
+      throw new Error(`Broker ${id} is not running. These are: ${others || 'none'}.`)
+    }
+    broker.isKillRequested = broker.child.kill('SIGKILL')
+    await broker.ended
   }
 
   /** Stops all brokers, gracefully if possible. Resolves when all have exited. */
@@ -161,7 +173,7 @@ export class Supervisor {
         const line = parseReadyLine(text)
         if (line === undefined) return
         if ('removed' in line) broker.isRemoved = true
-        else if ('kill' in line) this.#killOnRequest(line.kill)
+        else if ('kill' in line) this.killBroker(line.kill).catch(() => undefined)
         else if ('url' in line) {
           broker.addresses = line
           this.#options.onEvent({ kind: 'ready', id: spec.id, pid: child.pid ?? 0, url: line.url, isRestart })
@@ -171,11 +183,6 @@ export class Supervisor {
         }
       })
     })
-  }
-
-  #killOnRequest(id: string): void {
-    const broker = this.#brokers.find(({ spec }) => spec.id === id)
-    if (broker?.child !== undefined) broker.isKillRequested = broker.child.kill('SIGKILL')
   }
 
   #onEnded(broker: Broker, pid: number, reason: string): void {

@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
-import { readFileSync, statSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { cpSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { dirname, join, resolve } from 'node:path'
 import { test } from 'node:test'
 import { NODE_VERSION } from '../../../packaging/node-runtime.ts'
 import { runProgram } from '../../../packaging/programs.ts'
 import { EXIT } from '../../../src/cli/process/errors.ts'
+import { snippetsOf } from '../../docs/snippets.ts'
 import type { DevBroker } from '../../support/dev-cluster.ts'
 import { within } from '../../support/eventually.ts'
 import { tempDir } from '../../support/temp-dir.ts'
@@ -92,3 +93,30 @@ for (const [version, stop] of [
     }
   })
 }
+
+test('the vitest example of docs/testing.md compiles with strict, passes, and leaves nothing behind', async (t) => {
+  const [cwd, temporary] = [tempDir(t), tempDir(t)]
+  const run = (...command: string[]) => outputOf(start(t, command, { cwd }))
+  cpSync('test/stress/packages/app', cwd, { recursive: true })
+  const client = runProgram('npm', [
+    'pack',
+    '--silent',
+    '--workspace',
+    'synod-client',
+    '--pack-destination',
+    cwd,
+  ])
+  await run('npm', 'install', '--prefer-offline', '--no-audit', npmTarball(), join(cwd, client))
+  writeFileSync(join(cwd, 'orders.test.ts'), snippetsOf(readFileSync('docs/testing.md', 'utf8'))[0]!.code)
+
+  const checks = ['--noEmit', '--strict', '--skipLibCheck', '--module', 'nodenext']
+  await run(resolve('node_modules/.bin/tsc'), ...checks, 'orders.test.ts')
+  assert.match(
+    await run('env', `TMPDIR=${temporary}`, 'NO_COLOR=1', 'npx', 'vitest', 'run'),
+    /Tests +1 passed/,
+  )
+  assert.deepEqual(
+    readdirSync(temporary).filter((name) => name.startsWith('synod-')),
+    [],
+  )
+})

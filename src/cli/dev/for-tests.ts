@@ -1,0 +1,104 @@
+// `synod dev --for-tests`: the cluster behind `synod/testing` and the pytest fixture. docs/testing.md describes its lines of JSON.
+import { once } from 'node:events'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { createInterface } from 'node:readline'
+import { messageOf } from '../../base/errors.ts'
+import { jsonFieldsOf } from '../../base/json.ts'
+import { clusterSecretToken } from '../../services/access/tokens.ts'
+import { checkedSegment } from '../client/calls.ts'
+import { ClusterClient, dataOf } from '../client/cluster-client.ts'
+import { NO_CREDENTIALS } from '../client/credentials.ts'
+import { withRetries } from '../client/retry.ts'
+import { CommandError, EXIT } from '../process/errors.ts'
+import type { Output } from '../process/output.ts'
+import { stopRequest } from '../process/signals.ts'
+import { Supervisor } from '../supervisor/supervisor.ts'
+import { brokerSpecs, type BrokerOptions } from './broker-specs.ts'
+import { prepareCluster, type ClusterRequest } from './prepare.ts'
+import { untilReady } from './watch.ts'
+
+const LEADER_RETRY = { seconds: 10, note: () => {} }
+
+/** Runs until the standard input closes, which it also does when the test's process is killed. Then removes the brokers and their data. */
+export async function runForTests(options: BrokerOptions & ClusterRequest, output: Output): Promise<void> {
+  const stopRequested = stopRequest(() => {})
+  const folder = mkdtempSync(join(tmpdir(), 'synod-cluster-'))
+  try {
+    const { cluster } = await prepareCluster(folder, { ...options, port: 0 })
+    const supervisor = new Supervisor(brokerSpecs(folder, cluster, options, undefined), {
+      restartDelayMs: undefined,
+      killAfterMs: 0,
+      onEvent: () => {},
+    })
+    const reply = (line: object): void => output.line(JSON.stringify(line))
+    const start = async (): Promise<void> => {
+      await startBrokers(supervisor)
+      reply({ folder, brokers: supervisor.running.map(({ id, url, kafka }) => ({ id, url, kafka })) })
+    }
+    const started = start()
+    let previous = started.catch(() => {})
+    const input = createInterface({ input: process.stdin }).on('line', (text) => {
+      previous = previous
+        .then(() => execute(jsonFieldsOf(text), supervisor, cluster.clusterSecret))
+        .then(reply, (error: unknown) => reply({ error: messageOf(error) }))
+    })
+    const ended = Promise.race([once(input, 'close'), stopRequested])
+    try {
+      await Promise.race([ended, started.then(() => ended)])
+    } finally {
+      supervisor.kill()
+      await supervisor.stop()
+    }
+  } finally {
+    rmSync(folder, { recursive: true, force: true })
+  }
+}
+
+async function startBrokers(supervisor: Supervisor): Promise<void> {
+  await supervisor.start()
+  await untilReady(supervisor.running)
+}
+
+async function execute(
+  { command, broker, topic, partition = 0 }: Readonly<Record<string, unknown>>,
+  supervisor: Supervisor,
+  clusterSecret: string,
+): Promise<object> {
+  if (command === 'leader')
+    return { broker: await leaderOf(String(topic), Number(partition), supervisor, clusterSecret) }
+  if (command === 'restart') await startBrokers(supervisor)
+  else if (command === 'kill') await supervisor.killBroker(String(broker))
+  else throw new Error('Each line must be a JSON object whose "command" is kill, restart or leader.')
+  return {}
+}
+
+/** Waits for a leader that is running, because the brokers go on naming a killed one for a moment. */
+async function leaderOf(
+  topic: string,
+  partition: number,
+  supervisor: Supervisor,
+  clusterSecret: string,
+): Promise<string> {
+  const { running } = supervisor
+  if (running.length === 0) throw new Error('No broker is running. Restart them first.')
+  // The secret also works after a test has closed the cluster by creating an API key.
+  const key = () => clusterSecretToken(Buffer.from(clusterSecret, 'hex'))
+  const urls = running.map(({ url }) => url)
+  const { api } = new ClusterClient(urls, { ...NO_CREDENTIALS, key })
+  const params = { path: { topic: checkedSegment(topic) }, query: { linearizable: 'true' as const } }
+  return withRetries(LEADER_RETRY, async () => {
+    const { partitions } = await dataOf(api.GET('/v1/topics/{topic}', { params }))
+    if (partitions[partition] === undefined)
+      throw new Error(
+        `The topic ${topic} has no partition ${partition}. Its last is ${partitions.length - 1}.`,
+      )
+    const leader = running.find(({ id }) => id === partitions[partition]!.leader)
+    if (leader !== undefined) return leader.id
+    throw new CommandError(
+      EXIT.tryAgain,
+      `${topic}/${partition} has no leader. A majority of its replicas must run.`,
+    )
+  })
+}
