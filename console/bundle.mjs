@@ -6,7 +6,7 @@ import { build } from 'esbuild'
 
 const GZIP_BYTES_MAX = 188_000
 /** Larger blocks make the package smaller, but a broker decompresses a whole block to get one page. */
-const BLOCK_BYTES = 2_400_000
+const BLOCK_BYTES = 3_000_000
 
 const OPTIONS = {
   bundle: true,
