@@ -18,7 +18,7 @@ export interface TestBroker {
   readonly kafka: string
 }
 
-/** Real brokers, on free ports and in a temporary folder. Calls run in the order in which they were made. */
+/** Real brokers, on free ports and in a temporary folder. Calls run one after the other, except for `stop`. */
 export interface TestCluster {
   readonly brokers: readonly TestBroker[]
   /** The URLs of all brokers, for `createSynodClient`. */

@@ -32,7 +32,11 @@ export async function runForTests(options: BrokerOptions & ClusterRequest, outpu
       killAfterMs: 0,
       onEvent: () => {},
     })
-    const reply = (line: object): void => output.line(JSON.stringify(line))
+    let isStopping = false
+    const reply = (line: object): void => {
+      // A call that the stop has cut short would report a failure of the brokers.
+      if (!isStopping) output.line(JSON.stringify(line))
+    }
     const start = async (): Promise<void> => {
       await startBrokers(supervisor)
       reply({ folder, brokers: supervisor.running.map(({ id, url, kafka }) => ({ id, url, kafka })) })
@@ -48,6 +52,7 @@ export async function runForTests(options: BrokerOptions & ClusterRequest, outpu
     try {
       await Promise.race([ended, started.then(() => ended)])
     } finally {
+      isStopping = true
       supervisor.kill()
       await supervisor.stop()
     }
@@ -66,12 +71,22 @@ async function execute(
   supervisor: Supervisor,
   clusterSecret: string,
 ): Promise<object> {
-  if (command === 'leader')
-    return { broker: await leaderOf(String(topic), Number(partition), supervisor, clusterSecret) }
-  if (command === 'restart') await startBrokers(supervisor)
-  else if (command === 'kill') await supervisor.killBroker(String(broker))
-  else throw new Error('Each line must be a JSON object whose "command" is kill, restart or leader.')
-  return {}
+  switch (command) {
+    case 'leader':
+      if (typeof topic !== 'string' || typeof partition !== 'number')
+        throw new Error('Give the name of a topic, and optionally the number of a partition.')
+      return { broker: await leaderOf(topic, partition, supervisor, clusterSecret) }
+    case 'kill':
+      if (typeof broker !== 'string' && typeof broker !== 'number')
+        throw new Error("Give the id of a broker, such as '1'. If it comes from leaderOf, await that call.")
+      await supervisor.killBroker(String(broker))
+      return {}
+    case 'restart':
+      await startBrokers(supervisor)
+      return {}
+    default:
+      throw new Error('Each line must be a JSON object whose "command" is kill, restart or leader.')
+  }
 }
 
 /** Waits for a leader that is running, because the brokers go on naming a killed one for a moment. */

@@ -96,7 +96,7 @@ export class Supervisor {
     const broker = this.#brokers.find(({ spec }) => spec.id === id)
     if (broker?.child === undefined) {
       const others = this.running.map((each) => each.id).join(', ')
-      throw new Error(`Broker ${id} is not running. These are: ${others || 'none'}.`)
+      throw new Error(`Broker ${id} is not running. Running brokers: ${others || 'none'}.`)
     }
     broker.isKillRequested = broker.child.kill('SIGKILL')
     await broker.ended

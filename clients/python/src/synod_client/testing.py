@@ -70,7 +70,7 @@ class Cluster:
         with self._lock:
             # A write fails only if the process has ended, which `_receive` reports.
             with suppress(BrokenPipeError, ValueError):
-                print(json.dumps(request), file=self._process.stdin, flush=True)
+                print(json.dumps(request, default=repr), file=self._process.stdin, flush=True)
             return self._receive()
 
     def _receive(self) -> Any:
