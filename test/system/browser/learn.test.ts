@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Page } from 'playwright-core'
 import { startDev } from '../../support/dev-cluster.ts'
-import { accessibilityFindings, openPage, PHONE, startBrowser, WITH_BROWSER } from './support/browser.ts'
+import { accessibilityFindings, openPage, PHONE, startBrowser, untilTrue, WITH_BROWSER } from './support/browser.ts'
 
 const press = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).click()
 const caption = (page: Page, text: string) => page.locator('.caption', { hasText: text }).waitFor()
@@ -66,7 +66,7 @@ test('Learn Paxos', WITH_BROWSER, async (t) => {
     await page.getByRole('button', { name: 'Replay' }).waitFor()
     await press(page, 'Send record a')
     await page.getByRole('row', { name: /^a Stored .* on 7 of 7 disks/ }).waitFor()
-    await page.waitForFunction(`document.querySelector('.scroller').scrollTop > 0`)
+    await untilTrue(page, `document.querySelector('.scroller').scrollTop > 0`)
     // Otherwise axe reports the buttons that happen to be behind the fixed header.
     await page.evaluate('scrollTo(0, 0)')
     assert.deepEqual(await accessibilityFindings(page), [])

@@ -6,7 +6,7 @@ import { promisify } from 'node:util'
 import type { Locator, Page } from 'playwright-core'
 import { startDev } from '../../support/dev-cluster.ts'
 import { within } from '../../support/eventually.ts'
-import { accessibilityFindings, DESKTOP, openPage, startBrowser, WITH_BROWSER } from './support/browser.ts'
+import { accessibilityFindings, DESKTOP, openPage, startBrowser, untilTrue, WITH_BROWSER } from './support/browser.ts'
 import { ask, flights, produceFlights } from './support/sample-data.ts'
 
 const WAIT_MS = 20_000
@@ -152,7 +152,7 @@ test('the records of a topic', WITH_BROWSER, async (t) => {
     assert.equal(await page.locator('main img, main script').count(), 0)
 
     await rowsOf(page).filter({ hasText: 'image/png' }).click()
-    await page.waitForFunction('document.querySelector("aside img[src^=blob]")?.naturalWidth > 0')
+    await untilTrue(page, 'document.querySelector("aside img[src^=blob]")?.naturalWidth > 0')
     await panel.getByRole('button', { name: 'Hex' }).click()
     await untilText(panel, /000000 {2}89 50 4e 47 0d 0a 1a 0a {2}\.PNG/)
     await panel.getByRole('button', { name: 'Produce again' }).click()

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import type { Browser } from 'playwright-core'
+import { untilTrue } from '../../../system/browser/support/browser.ts'
 
 const PHONE = { width: 390, height: 844 }
 const DESK = { width: 1280, height: 800 }
@@ -28,7 +29,7 @@ export async function lookAtDocs(browser: Browser, url: string): Promise<string>
     for (const size of [DESK, PHONE]) {
       await page.setViewportSize(size)
       await page.goto(`${url}/docs/api`)
-      await page.waitForFunction(IS_SHOWN)
+      await untilTrue(page, IS_SHOWN)
       const overflow = await page.evaluate<number>(
         'document.documentElement.scrollWidth - document.documentElement.clientWidth',
       )

@@ -12,6 +12,7 @@ import { launchDev, type DevCluster } from '../../../support/dev-cluster.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { upTo } from '../../../support/lists.ts'
 import { call, json } from '../../../system/api.ts'
+import { untilTrue } from '../../../system/browser/support/browser.ts'
 
 /** Instead of the document's ten minutes, so that several tokens expire during the check. */
 const TOKEN_MS = 5_000
@@ -136,7 +137,7 @@ async function tryTokens({ browser, cluster, asAdmin, shop, shopUrl }: Scene): P
   assert.match(JSON.stringify(await asAdmin('GET /v1/topics/feedback/records')), /I like it/)
   for (const n of upTo(RECORD_COUNT)) {
     await asAdmin('POST /v1/topics/inbox.ada/records', { n })
-    if (n === 10) await page.waitForFunction('renewals >= 3')
+    if (n === 10) await untilTrue(page, 'renewals >= 3')
     if (n === 20) cluster.kill('2')
   }
   const seen = () => page.evaluate<unknown>('[bySession, byEvents]')
@@ -144,7 +145,7 @@ async function tryTokens({ browser, cluster, asAdmin, shop, shopUrl }: Scene): P
   await eventually(async () => assert.deepEqual(await seen(), all), PATIENCE)
   await asAdmin(`DELETE /v1/keys/${shop.id}`)
   await asAdmin('POST /v1/topics/inbox.ada/records', { n: 'too late' })
-  await page.waitForFunction('globalThis.closeCode === 4501')
+  await untilTrue(page, 'globalThis.closeCode === 4501')
   assert.deepEqual(await seen(), all)
   await page.close()
   return `a session and an EventSource each showed ${RECORD_COUNT} records once, across expiring tokens and a killed broker, until the key was revoked`

@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import type { TestContext } from 'node:test'
 import { chromium, type Browser, type BrowserContextOptions, type Page } from 'playwright-core'
+import { within } from '../../../support/eventually.ts'
 
 const FULL_BROWSERS = ['chromium', 'chromium-browser', 'google-chrome']
 /** The headless shell has the same engine without the browser around it, which would be built again for each page. */
@@ -96,6 +97,14 @@ export async function openPage(
   })
   await page.goto(url)
   return page
+}
+
+/**
+ * Waits until an expression is true in the page. Playwright's `waitForFunction` uses `eval` from its second try on, which the Content
+ * Security Policy forbids, so it fails whenever it really has to wait.
+ */
+export function untilTrue(page: Page, expression: string): Promise<void> {
+  return within(30_000, async () => assert.ok(await page.evaluate(expression), expression))
 }
 
 /** The findings of axe for WCAG 2.2 AA and its best practices, and those of `layoutFindings`. */
