@@ -62,3 +62,32 @@ export function groupBy<Item, Key>(items: Iterable<Item>, keyOf: (item: Item) =>
   }
   return groups
 }
+
+/**
+ * A map that evicts its oldest entries in constant time. V8 leaves a hole for each deleted entry, and a new iterator skips them one by
+ * one. In a full map of 100,000 entries that takes 50 µs, so `oldestKey` continues with its previous iterator.
+ */
+export class OrderedMap<Key, Value> extends Map<Key, Value> {
+  /** The first key, if it is known. `#cursor` has passed no other entry that still exists. */
+  #oldest: Key | undefined
+  #cursor: Iterator<Key, undefined> | undefined
+
+  /** The key that was inserted first. To make an entry the newest, delete it and set it again. */
+  oldestKey(): Key | undefined {
+    if (this.size > 0) this.#oldest ??= (this.#cursor ??= this.keys()).next().value
+    return this.#oldest
+  }
+
+  override delete(key: Key): boolean {
+    if (!super.delete(key)) return false
+    if (key === this.#oldest) this.#oldest = undefined
+    // An iterator that does not advance would keep all earlier versions of the map in memory.
+    else this.#cursor = undefined
+    return true
+  }
+
+  override clear(): void {
+    this.#oldest = this.#cursor = undefined
+    super.clear()
+  }
+}

@@ -1,10 +1,12 @@
+import { OrderedMap } from '../collections.ts'
+
 /**
  * A queue in which callers take turns, so that one with thousands of entries delays each other caller by one entry. A pool
  * or the connection limit must bound its length.
  */
 export class FairQueue<Item> {
-  /** Each caller's items, with the callers in the order of their next turn. Each set is oldest first. */
-  readonly #byCaller = new Map<string, Set<Item>>()
+  /** Each caller's items, with the callers in the order of their next turn. */
+  readonly #byCaller = new OrderedMap<string, OrderedMap<Item, true>>()
   readonly #callers = new Map<Item, string>()
 
   get size(): number {
@@ -13,7 +15,7 @@ export class FairQueue<Item> {
 
   add(caller: string, item: Item): void {
     this.#callers.set(item, caller)
-    this.#byCaller.set(caller, (this.#byCaller.get(caller) ?? new Set<Item>()).add(item))
+    this.#byCaller.set(caller, (this.#byCaller.get(caller) ?? new OrderedMap()).set(item, true))
   }
 
   /** Returns false if the item is not in the queue. */
@@ -29,10 +31,10 @@ export class FairQueue<Item> {
 
   /** Removes the oldest entry of the caller whose turn it is. */
   shift(): Item | undefined {
-    const [next] = this.#byCaller
-    if (next === undefined) return undefined
-    const [caller, items] = next
-    const item = items.values().next().value!
+    const caller = this.#byCaller.oldestKey()
+    if (caller === undefined) return undefined
+    const items = this.#byCaller.get(caller)!
+    const item = items.oldestKey()!
     this.#byCaller.delete(caller)
     this.#byCaller.set(caller, items)
     this.delete(item)

@@ -1,4 +1,5 @@
 import { fromBytes, toBytes, u64, type Layout } from '../../base/codec/layout.ts'
+import { OrderedMap } from '../../base/collections.ts'
 import type { Row } from '../storage/log-store.ts'
 import type { StoredPart, StoredState } from './row-machine.ts'
 
@@ -16,7 +17,7 @@ export interface RowFormat<Key, Value> {
 
 /** A map in a state machine that knows which of its rows have changed. Values are immutable: a change replaces them. */
 export class Table<Key, Value> implements StoredPart {
-  protected readonly entries = new Map<Key, Value>()
+  protected readonly entries = new OrderedMap<Key, Value>()
   readonly #changed = new Set<Key>()
   readonly #stored: StoredState
   readonly #format: RowFormat<Key, Value>
@@ -40,6 +41,11 @@ export class Table<Key, Value> implements StoredPart {
 
   values(): Iterable<Value> {
     return this.entries.values()
+  }
+
+  /** The key that was inserted first. */
+  oldestKey(): Key | undefined {
+    return this.entries.oldestKey()
   }
 
   set(key: Key, value: Value): void {

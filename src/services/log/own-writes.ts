@@ -1,3 +1,4 @@
+import { OrderedMap } from '../../base/collections.ts'
 import type { Holder } from '../../base/pools/holder.ts'
 import type { GroupId } from '../../base/ids.ts'
 import {
@@ -35,7 +36,7 @@ const PARTITIONS_MAX = 100_000
  */
 export class OwnWritesLog {
   readonly #log: InnerLog
-  readonly #acknowledged = new Map<GroupId, Acknowledged>()
+  readonly #acknowledged = new OrderedMap<GroupId, Acknowledged>()
 
   constructor(log: InnerLog) {
     this.#log = log
@@ -129,9 +130,8 @@ export class OwnWritesLog {
   #known(group: GroupId): Acknowledged {
     let known = this.#acknowledged.get(group)
     if (known === undefined) {
-      const [oldest] = this.#acknowledged.keys()
-      if (oldest !== undefined && this.#acknowledged.size === PARTITIONS_MAX)
-        this.#acknowledged.delete(oldest)
+      if (this.#acknowledged.size === PARTITIONS_MAX)
+        this.#acknowledged.delete(this.#acknowledged.oldestKey()!)
       this.#acknowledged.set(group, (known = { ...NOTHING }))
     }
     return known

@@ -1,4 +1,5 @@
 import { hash } from 'node:crypto'
+import { OrderedMap } from '../../../base/collections.ts'
 import type { Issuer, JwtIssuer, Jwts, KeyStatus, PublicJwk } from '../issuers.ts'
 import { UnknownCredentials } from '../principal.ts'
 import type { Claims, JwtIdentity } from '../statement.ts'
@@ -46,7 +47,7 @@ export class JwtVerifier implements Jwts {
   /** The issuers by name. Each issuer has its own keys, so one can never sign for another. */
   #known = new Map<string, Known>()
   /** Verified identities by the SHA-256 of their JWT, oldest first. */
-  readonly #cache = new Map<string, { readonly identity: JwtIdentity; readonly bytes: number }>()
+  readonly #cache = new OrderedMap<string, { readonly identity: JwtIdentity; readonly bytes: number }>()
   #cachedBytes = 0
   readonly #pending = new Map<string, Promise<JwtIdentity>>()
   #isStopped = false
@@ -166,7 +167,7 @@ export class JwtVerifier implements Jwts {
     this.#cache.set(digest, { identity, bytes })
     this.#cachedBytes += bytes
     while (this.#cache.size > CACHE_MAX.count || this.#cachedBytes > CACHE_MAX.bytes)
-      this.#forget(this.#cache.keys().next().value!)
+      this.#forget(this.#cache.oldestKey()!)
     return identity
   }
 

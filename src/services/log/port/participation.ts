@@ -83,10 +83,7 @@ export class Participation<Held> {
     this.#abortBefore(producerId, serial)
     this.#ended.delete(producerId)
     this.#ended.set(producerId, { producerId, serial, order: ++this.#order })
-    if (this.#ended.size > ENDED_TRANSACTIONS.max) {
-      const [oldest] = this.#ended.values()
-      this.#ended.delete(oldest!.producerId)
-    }
+    if (this.#ended.size > ENDED_TRANSACTIONS.max) this.#ended.delete(this.#ended.oldestKey()!)
     const open = this.#open.get(producerId)
     if (open?.serial === serial) this.#close(open, isCommit)
     return true

@@ -88,7 +88,7 @@ export class KeyTable extends StateTable<KeyState> {
   /** Removes expired idempotency keys. Called with the append time of each DATA entry. */
   forgetAged(atMs: number): void {
     for (let count = 0; count < AGED_KEYS_PER_APPLY_MAX; count++) {
-      const key = this.oldest()
+      const key = this.oldestKey()
       if (key === undefined || this.#remembers(this.get(key)!, atMs)) return
       this.delete(key)
     }

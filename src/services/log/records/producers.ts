@@ -204,7 +204,8 @@ export class ProducerTable extends StateTable<ProducerState> {
   }
 
   protected override nextToEvict(): string {
-    for (const id of this.entries.keys()) if (!this.#isNeeded(id)) return id
-    return super.nextToEvict()
+    const oldest = super.nextToEvict()
+    if (this.#isNeeded(oldest)) for (const id of this.entries.keys()) if (!this.#isNeeded(id)) return id
+    return oldest
   }
 }

@@ -258,9 +258,7 @@ export class RecordMachine extends RowMachine<AppliedBatch> implements Duplicate
       )
     } else {
       const fingerprint = fingerprintText(idempotency.fingerprint)
-      // Without a spread, V8 keeps all fields in one object. The table holds up to 100,000 of them, and each full collection visits all.
-      const { slot, baseOffset, appendedAtMs } = position
-      this.#keys.set(idempotency.key, { fingerprint, checksum, recordCount, baseOffset, appendedAtMs, slot })
+      this.#keys.set(idempotency.key, { ...position, fingerprint, checksum, recordCount })
     }
   }
 

@@ -36,7 +36,7 @@ export class CheckpointAges {
 
   /** Notes when each checkpoint was first seen. Followers call this too, so that a change of leader does not reset the ages. */
   observe({ checkpoints }: Checkpoints): void {
-    for (const checkpoint of checkpoints) if (!this.#seenAtMs.has(checkpoint)) this.#knownForMs(checkpoint)
+    for (const checkpoint of checkpoints) this.#knownForMs(checkpoint)
   }
 
   /** Copies the checkpoints with a conservative `lastAppendedAtMs`, so that a wrong clock cannot make records expire early. */

@@ -35,7 +35,7 @@ export class RequestHistory extends JsonTable<number, PastRequest> {
   remember(request: Omit<PastRequest, 'number'>): void {
     if (this.#byId.has(request.requestId)) return
     this.put({ number: this.#lastNumber + 1, ...request })
-    if (this.size > PAST_REQUESTS_MAX) this.delete(this.entries.keys().next().value!)
+    if (this.size > PAST_REQUESTS_MAX) this.delete(this.oldestKey()!)
   }
 
   protected override reindex(before: PastRequest | undefined, after: PastRequest | undefined): void {
