@@ -33,13 +33,14 @@ export interface TestCluster {
   kill(brokerId: string | number): Promise<void>
   /** Starts all killed brokers again, with their data. Resolves when they are ready. */
   restart(): Promise<void>
-  /** Ends all brokers and deletes their data. That also happens when this process ends, in whatever way. */
+  /** Ends all brokers and deletes their data. That also happens when this process ends, unless SIGKILL hits its whole group. */
   stop(): Promise<void>
 }
 
 /** Starts a cluster, and resolves when it takes records. See docs/testing.md. */
-export async function startCluster({ brokers: count = 3 }: TestClusterOptions = {}): Promise<TestCluster> {
-  const dev = new DevProcess(['dev', '--for-tests', '--brokers', String(count)])
+export async function startCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
+  if (typeof options !== 'object') throw new TypeError('startCluster takes options, such as { brokers: 1 }.')
+  const dev = new DevProcess(['dev', '--for-tests', '--brokers', String(options.brokers ?? 3)])
   const { brokers, folder } = await dev.ask<Pick<TestCluster, 'brokers' | 'folder'>>()
   return {
     brokers,

@@ -7,6 +7,8 @@ import { join } from 'node:path'
 import { replaceFileSync } from '../../base/files.ts'
 import { codeOf, messageOf } from '../../base/errors.ts'
 import { jsonFieldsOf } from '../../base/json.ts'
+import { clusterSecretToken } from '../../services/access/tokens.ts'
+import { NO_CREDENTIALS, type ClientCredentials } from '../client/credentials.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 
 /** One broker of the cluster that `dev` runs. */
@@ -144,4 +146,9 @@ async function answers(path: string): Promise<boolean> {
   } finally {
     socket.destroy()
   }
+}
+
+/** The credentials of an administrator, from the secret in the cluster file. */
+export function secretCredentials(clusterSecret: string): ClientCredentials {
+  return { ...NO_CREDENTIALS, key: () => clusterSecretToken(Buffer.from(clusterSecret, 'hex')) }
 }

@@ -6,16 +6,15 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { messageOf } from '../../base/errors.ts'
 import { jsonFieldsOf } from '../../base/json.ts'
-import { clusterSecretToken } from '../../services/access/tokens.ts'
 import { checkedSegment } from '../client/calls.ts'
 import { ClusterClient, dataOf } from '../client/cluster-client.ts'
-import { NO_CREDENTIALS } from '../client/credentials.ts'
 import { withRetries } from '../client/retry.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import type { Output } from '../process/output.ts'
 import { stopRequest } from '../process/signals.ts'
 import { Supervisor } from '../supervisor/supervisor.ts'
 import { brokerSpecs, type BrokerOptions } from './broker-specs.ts'
+import { secretCredentials } from './cluster-file.ts'
 import { prepareCluster, type ClusterRequest } from './prepare.ts'
 import { untilReady } from './watch.ts'
 
@@ -99,9 +98,8 @@ async function leaderOf(
   const { running } = supervisor
   if (running.length === 0) throw new Error('No broker is running. Restart them first.')
   // The secret also works after a test has closed the cluster by creating an API key.
-  const key = () => clusterSecretToken(Buffer.from(clusterSecret, 'hex'))
   const urls = running.map(({ url }) => url)
-  const { api } = new ClusterClient(urls, { ...NO_CREDENTIALS, key })
+  const { api } = new ClusterClient(urls, secretCredentials(clusterSecret))
   const params = { path: { topic: checkedSegment(topic) }, query: { linearizable: 'true' as const } }
   return withRetries(LEADER_RETRY, async () => {
     const { partitions } = await dataOf(api.GET('/v1/topics/{topic}', { params }))

@@ -5,12 +5,12 @@ import { sh } from '../../base/codec/shell-word.ts'
 import { plural } from '../../base/display/words.ts'
 import { isLoopback } from '../../base/loopback.ts'
 import { isWellFormedKey } from '../../services/access/keys.ts'
-import { clusterSecretToken } from '../../services/access/tokens.ts'
 import { ClusterClient, dataOf } from '../client/cluster-client.ts'
 import { NO_CREDENTIALS, type ClientCredentials } from '../client/credentials.ts'
 import { isAuthFailure } from '../client/errors.ts'
 import { outColors } from '../process/output.ts'
 import type { RunningProcess } from '../supervisor/supervisor.ts'
+import { secretCredentials } from './cluster-file.ts'
 
 /** What a user of the dev cluster needs: nothing, the key in `admin.key`, or a key of their own. */
 export type DevAccess = 'open' | 'admin-key' | 'own-key'
@@ -55,7 +55,7 @@ export async function prepareAccess({
     const { isOpen } = await dataOf(apiWith(() => undefined).GET('/v1/whoami'))
     return { access: isOpen ? 'open' : 'own-key' }
   }
-  const api = apiWith(() => clusterSecretToken(Buffer.from(clusterSecret, 'hex')))
+  const api = apiWith(secretCredentials(clusterSecret).key)
   const { key } = await dataOf(api.POST('/v1/keys', { body: { name: 'dev', grants: ['admin'] } }))
   // Remove any old file first, because overwriting it would keep its permissions.
   rmSync(path, { force: true })

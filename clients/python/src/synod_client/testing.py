@@ -44,6 +44,7 @@ class Cluster:
     def __init__(self, process: subprocess.Popen[str]) -> None:
         self._process = process
         self._lock = threading.Lock()
+        self._unread_count = 1
         ready = self._receive()
         self.brokers = [Broker(each["id"], each["url"], each["kafka"]) for each in ready["brokers"]]
         self.urls = [broker.url for broker in self.brokers]
@@ -63,7 +64,7 @@ class Cluster:
         self._ask(command="restart")
 
     def stop(self) -> None:
-        """Ends all brokers and deletes their data. That also happens when this process ends, in whatever way."""
+        """Ends all brokers and deletes their data. That also happens when this process ends, unless SIGKILL hits its whole group."""
         _stop(self._process)
 
     def _ask(self, **request: object) -> Any:
@@ -71,11 +72,16 @@ class Cluster:
             # A write fails only if the process has ended, which `_receive` reports.
             with suppress(BrokenPipeError, ValueError):
                 print(json.dumps(request, default=repr), file=self._process.stdin, flush=True)
+            self._unread_count += 1
             return self._receive()
 
     def _receive(self) -> Any:
         output, errors = cast(IO[str], self._process.stdout), cast(IO[str], self._process.stderr)
-        line = "" if output.closed else output.readline()
+        line = ""
+        # A call that was interrupted, for example by a test's timeout, has left its response unread.
+        while self._unread_count > 0 and not output.closed:
+            line = output.readline()
+            self._unread_count -= 1
         if not line:
             raise SynodError(("" if errors.closed else errors.read().strip()) or "The cluster has stopped.")
         response = json.loads(line)
