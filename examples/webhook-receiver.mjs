@@ -6,7 +6,7 @@ import { buffer } from 'node:stream/consumers'
 
 const { SECRET = '', PORT = '3000' } = process.env
 if (!SECRET.startsWith('whsec_')) {
-  console.error('Set SECRET to the secret that `synod webhook put` has printed.')
+  console.error('Set SECRET to the secret that `synod webhook set` has printed.')
   process.exit(2)
 }
 const key = Buffer.from(SECRET.slice('whsec_'.length), 'base64')

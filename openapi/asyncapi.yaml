@@ -632,7 +632,7 @@ components:
         principal:
           type: string
           description: Identifies the caller.
-          example: key:KijqdREQEUr1
+          example: api-key:KijqdREQEUr1
         expiresInMs:
           type: integer
           minimum: 0

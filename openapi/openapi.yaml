@@ -34,7 +34,7 @@ components:
     bearer:
       type: http
       scheme: bearer
-      description: A key or a token. A cluster without keys that only its own machine can reach needs neither.
+      description: An API key or a token. A cluster without keys that only its own machine can reach needs neither.
   responses:
     Problem:
       description: |-
@@ -1622,7 +1622,7 @@ components:
         principal:
           type: string
           description: Identifies the caller.
-          example: key:KijqdREQEUr1
+          example: api-key:KijqdREQEUr1
         expiresInMs:
           type: integer
           minimum: 0
@@ -2779,7 +2779,7 @@ components:
             - trim
             - reject
           description: Whether a partition that has reached retentionBytes trims its oldest records, or rejects new ones with `topic-full`.
-        recordBytesMax:
+        maxRecordBytes:
           type: integer
           minimum: 1
           maximum: 10485760
@@ -2872,7 +2872,7 @@ components:
         - compactWithinMs
         - tombstoneMs
         - onFull
-        - recordBytesMax
+        - maxRecordBytes
         - compression
         - maxLagMs
         - maxLagSlots
@@ -3158,7 +3158,7 @@ components:
             - trim
             - reject
           description: Whether a partition that has reached retentionBytes trims its oldest records, or rejects new ones with `topic-full`.
-        recordBytesMax:
+        maxRecordBytes:
           type: integer
           minimum: 1
           maximum: 10485760
@@ -3465,7 +3465,7 @@ components:
         owner:
           type: string
           description: The caller that began it. Omitted if a broker did, to append scheduled records.
-          example: key:KijqdREQEUr1
+          example: api-key:KijqdREQEUr1
         state:
           type: string
           enum:
@@ -3556,7 +3556,7 @@ components:
           description: "Instead of the fields of the record: all of it, byte for byte, as a list with `encoded=true` gives it."
         owner:
           type: string
-          description: With `encoded`, as a list gives it. If an administrator restores the topic and this is `key:ID`, that key owns the schedule. Otherwise the caller does.
+          description: With `encoded`, as a list gives it. If an administrator restores the topic and this is `api-key:ID`, that key owns the schedule. Otherwise the caller does.
         key:
           type: string
           description: Records with the same key stay in one partition, in order.
@@ -3638,8 +3638,8 @@ components:
           example: 2026-01-31T12:00:00.000Z
         owner:
           type: string
-          description: The principal whose rights and limits apply to it, such as `key:ID` or `jwt:ISSUER/SUBJECT`.
-          example: key:KijqdREQEUr1
+          description: The principal whose rights and limits apply to it, such as `api-key:ID` or `jwt:ISSUER/SUBJECT`.
+          example: api-key:KijqdREQEUr1
         problem:
           type: string
           description: Present while it is stopped, because its owner has lost a right. It keeps its record.
@@ -3749,7 +3749,7 @@ components:
         records:
           type: array
           items:
-            $ref: "#/components/schemas/Record"
+            $ref: "#/components/schemas/StoredRecord"
         nextOffset:
           type: integer
           minimum: 0
@@ -3785,7 +3785,7 @@ components:
         - nextOffset
         - upToDate
         - cursor
-    Record:
+    StoredRecord:
       type: object
       properties:
         topic:
@@ -3857,7 +3857,7 @@ components:
         records:
           type: array
           items:
-            $ref: "#/components/schemas/Record"
+            $ref: "#/components/schemas/StoredRecord"
         scanned:
           type: integer
           minimum: 0
@@ -3874,13 +3874,13 @@ components:
         - records
         - upToDate
         - cursor
-    TablePage:
+    ValueList:
       type: object
       properties:
         records:
           type: array
           items:
-            $ref: "#/components/schemas/Record"
+            $ref: "#/components/schemas/StoredRecord"
         nextPageToken:
           type: string
           description: The `pageToken` for the next page. Omitted on the last page.
@@ -4352,7 +4352,7 @@ components:
             - open-full
             - limited
             - held-back
-          description: "The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back. `held-back`: an open transaction has sent offsets for their partitions."
+          description: "The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `maxOpen`. `limited`: `maxConcurrency` or `ratePerSecond` holds the records back. `held-back`: an open transaction has sent offsets for their partitions."
         lost:
           type: array
           items:
@@ -4875,7 +4875,7 @@ components:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: "Records that count towards `openMax`: leased, waiting or parked."
+          description: "Records that count towards `maxOpen`: leased, waiting or parked."
           format: int64
         lost:
           type: integer
@@ -4930,7 +4930,7 @@ components:
           maximum: 604800000
           description: "How long one attempt may take. After that, its lease is not extended, and it counts as failed. null: no limit."
           format: int64
-        attemptsMax:
+        maxAttempts:
           type:
             - integer
             - "null"
@@ -4944,13 +4944,13 @@ components:
           maximum: 43200000
           description: The delay before a failed record is tried again. It doubles with each attempt, and gets up to 25 % of jitter.
           format: int64
-        retryMaxMs:
+        maxRetryMs:
           type: integer
           minimum: 0
           maximum: 43200000
           description: The delay at which `retryMs` stops doubling.
           format: int64
-        concurrencyMax:
+        maxConcurrency:
           type:
             - integer
             - "null"
@@ -4972,7 +4972,7 @@ components:
             - none
             - key
           description: "`key` makes a queue deliver the records of each key one at a time, in order. Cannot be changed once the group exists."
-        openMax:
+        maxOpen:
           type: integer
           minimum: 1
           maximum: 100000
@@ -4987,13 +4987,13 @@ components:
       required:
         - leaseMs
         - timeoutMs
-        - attemptsMax
+        - maxAttempts
         - retryMs
-        - retryMaxMs
-        - concurrencyMax
+        - maxRetryMs
+        - maxConcurrency
         - ratePerSecond
         - order
-        - openMax
+        - maxOpen
         - deadLetterTopic
     GroupMember:
       type: object
@@ -5238,7 +5238,7 @@ components:
           maximum: 604800000
           description: "How long one attempt may take. After that, its lease is not extended, and it counts as failed. null: no limit."
           format: int64
-        attemptsMax:
+        maxAttempts:
           type:
             - integer
             - "null"
@@ -5252,13 +5252,13 @@ components:
           maximum: 43200000
           description: The delay before a failed record is tried again. It doubles with each attempt, and gets up to 25 % of jitter.
           format: int64
-        retryMaxMs:
+        maxRetryMs:
           type: integer
           minimum: 0
           maximum: 43200000
           description: The delay at which `retryMs` stops doubling.
           format: int64
-        concurrencyMax:
+        maxConcurrency:
           type:
             - integer
             - "null"
@@ -5280,7 +5280,7 @@ components:
             - none
             - key
           description: "`key` makes a queue deliver the records of each key one at a time, in order. Cannot be changed once the group exists."
-        openMax:
+        maxOpen:
           type: integer
           minimum: 1
           maximum: 100000
@@ -5668,8 +5668,8 @@ components:
           example: mailer
         owner:
           type: string
-          description: The principal whose rights and limits apply to it, such as `key:ID` or `jwt:ISSUER/SUBJECT`.
-          example: key:KijqdREQEUr1
+          description: The principal whose rights and limits apply to it, such as `api-key:ID` or `jwt:ISSUER/SUBJECT`.
+          example: api-key:KijqdREQEUr1
         problem:
           type: string
           description: Present if it is stopped, for example because its owner was revoked.
@@ -6042,7 +6042,7 @@ components:
           description: A draining broker receives no new replicas.
         version:
           type: string
-        featureLevelMax:
+        maxFeatureLevel:
           type: integer
           minimum: 0
           maximum: 9007199254740991
@@ -6114,7 +6114,7 @@ components:
         - state
         - membership
         - version
-        - featureLevelMax
+        - maxFeatureLevel
         - failureDomain
         - leaderCount
         - replicaCount
@@ -6597,7 +6597,7 @@ components:
         principal:
           type: string
           description: Identifies the caller in the audit log.
-          example: key:KijqdREQEUr1
+          example: api-key:KijqdREQEUr1
         name:
           type: string
           description: The name of the key, followed by the subject of a token.
@@ -6788,7 +6788,7 @@ components:
           pattern: ^(?:null|[a-z][a-z-]{0,31}:\/\/[a-z0-9_.:\[\]-]{1,260})$
           description: "The origin of the page that will use the ticket. Default: the Origin header of this request. Without either, the ticket works only for requests that have no Origin."
       additionalProperties: false
-    CreatedKey:
+    CreatedApiKey:
       type: object
       properties:
         id:
@@ -6830,16 +6830,16 @@ components:
           description: The change holds at all brokers except these, which are down or did not confirm it in time.
         ended:
           $ref: "#/components/schemas/OwnedWork"
-        key:
+        secret:
           type: string
-          description: The secret. It is shown only this once.
+          description: "What a caller sends as `Authorization: Bearer`. It is shown only this once."
       required:
         - id
         - name
         - grants
         - limits
         - brokersBehind
-        - key
+        - secret
     OwnedWork:
       type: object
       properties:
@@ -6922,7 +6922,7 @@ components:
         - topic
         - group
         - deadLetterTopic
-    KeySpec:
+    ApiKeySpec:
       type: object
       properties:
         name:
@@ -6949,19 +6949,19 @@ components:
         - name
         - grants
       additionalProperties: false
-    KeyList:
+    ApiKeyList:
       type: object
       properties:
         items:
           type: array
           items:
-            $ref: "#/components/schemas/Key"
+            $ref: "#/components/schemas/ApiKey"
         nextPageToken:
           type: string
           description: The `pageToken` for the next page. Omitted on the last page.
       required:
         - items
-    Key:
+    ApiKey:
       type: object
       properties:
         id:
@@ -6999,7 +6999,7 @@ components:
         - name
         - grants
         - limits
-    KeyDetails:
+    ApiKeyDetails:
       type: object
       properties:
         id:
@@ -7042,7 +7042,7 @@ components:
         - name
         - grants
         - limits
-    ChangedKey:
+    ChangedApiKey:
       type: object
       properties:
         id:
@@ -7090,7 +7090,7 @@ components:
         - grants
         - limits
         - brokersBehind
-    KeyChange:
+    ApiKeyChange:
       type: object
       properties:
         name:
@@ -7161,19 +7161,19 @@ components:
           format: int64
       additionalProperties: false
       description: Omitted limits are unchanged. `null` removes a limit.
-    KeyCopyList:
+    ApiKeyCopyList:
       type: object
       properties:
         items:
           type: array
           items:
-            $ref: "#/components/schemas/KeyCopy"
+            $ref: "#/components/schemas/ApiKeyCopy"
         nextPageToken:
           type: string
           description: The `pageToken` for the next page. Omitted on the last page.
       required:
         - items
-    KeyCopy:
+    ApiKeyCopy:
       type: object
       properties:
         id:
@@ -7238,7 +7238,7 @@ components:
         - grants
         - limits
       additionalProperties: false
-    RestoredKeys:
+    RestoredApiKeys:
       type: object
       properties:
         restored:
@@ -7264,13 +7264,13 @@ components:
         - restored
         - existing
         - brokersBehind
-    KeyCopies:
+    ApiKeyCopies:
       type: object
       properties:
         items:
           type: array
           items:
-            $ref: "#/components/schemas/KeyCopy"
+            $ref: "#/components/schemas/ApiKeyCopy"
           maxItems: 1000
           description: The keys.
       required:
@@ -7647,12 +7647,12 @@ components:
     WorkTransfer:
       type: object
       properties:
-        key:
+        apiKeyId:
           type: string
           pattern: ^[\dA-Za-z]{12}$
           description: The id of the key that becomes the owner.
       required:
-        - key
+        - apiKeyId
       additionalProperties: false
   parameters:
     topic-path:
@@ -7980,6 +7980,16 @@ components:
       description: Apply the request only if the group still has this ETag.
       name: if-match
       in: header
+    apiKey-path:
+      schema:
+        type: string
+        pattern: ^(?:[0-9A-Za-z]{12}|anonymous)$
+        description: The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
+        example: KijqdREQEUr1
+      required: true
+      description: The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
+      name: apiKey
+      in: path
     issuer-path:
       schema:
         type: string
@@ -8146,11 +8156,11 @@ components:
     owner-path:
       schema:
         type: string
-        pattern: ^(?:key:[\dA-Za-z]{12}|issuer:[\w.-]{1,64}|anonymous|cluster-secret)$
-        description: "`key:ID` for a key and its tokens, `issuer:NAME` for all callers of an issuer, `anonymous` or `cluster-secret`. It need not exist."
-        example: key:KijqdREQEUr1
+        pattern: ^(?:api-key:[\dA-Za-z]{12}|issuer:[\w.-]{1,64}|anonymous|cluster-secret)$
+        description: "`api-key:ID` for a key and its tokens, `issuer:NAME` for all callers of an issuer, `anonymous` or `cluster-secret`. It need not exist."
+        example: api-key:KijqdREQEUr1
       required: true
-      description: "`key:ID` for a key and its tokens, `issuer:NAME` for all callers of an issuer, `anonymous` or `cluster-secret`. It need not exist."
+      description: "`api-key:ID` for a key and its tokens, `issuer:NAME` for all callers of an issuer, `anonymous` or `cluster-secret`. It need not exist."
       name: owner
       in: path
   headers:
@@ -9560,9 +9570,9 @@ paths:
               $ref: "#/components/headers/Location"
         default:
           $ref: "#/components/responses/Problem"
-  /v1/topics/{topic}/keys:
+  /v1/topics/{topic}/values:
     get:
-      operationId: readTable
+      operationId: listValues
       tags:
         - records
       summary: List the latest record of each key
@@ -9623,10 +9633,10 @@ paths:
           content:
             application/json:
               schema:
-                $ref: "#/components/schemas/TablePage"
+                $ref: "#/components/schemas/ValueList"
         default:
           $ref: "#/components/responses/Problem"
-  /v1/topics/{topic}/keys/{key}:
+  /v1/topics/{topic}/values/{key}:
     get:
       operationId: getValue
       tags:
@@ -10678,9 +10688,9 @@ paths:
                   - open-full
                   - limited
                   - held-back
-                description: "The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back. `held-back`: an open transaction has sent offsets for their partitions."
+                description: "The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `maxOpen`. `limited`: `maxConcurrency` or `ratePerSecond` holds the records back. `held-back`: an open transaction has sent offsets for their partitions."
               required: true
-              description: "The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back. `held-back`: an open transaction has sent offsets for their partitions."
+              description: "The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `maxOpen`. `limited`: `maxConcurrency` or `ratePerSecond` holds the records back. `held-back`: an open transaction has sent offsets for their partitions."
         default:
           $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/groups/{group}/fetch:
@@ -10800,9 +10810,9 @@ paths:
                   - open-full
                   - limited
                   - held-back
-                description: "The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back. `held-back`: an open transaction has sent offsets for their partitions."
+                description: "The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `maxOpen`. `limited`: `maxConcurrency` or `ratePerSecond` holds the records back. `held-back`: an open transaction has sent offsets for their partitions."
               required: false
-              description: "The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back. `held-back`: an open transaction has sent offsets for their partitions."
+              description: "The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `maxOpen`. `limited`: `maxConcurrency` or `ratePerSecond` holds the records back. `held-back`: an open transaction has sent offsets for their partitions."
           content:
             application/json:
               schema:
@@ -11051,7 +11061,7 @@ paths:
           application/merge-patch+json:
             example:
               config:
-                attemptsMax: 10
+                maxAttempts: 10
             schema:
               $ref: "#/components/schemas/GroupChange"
       responses:
@@ -11458,7 +11468,7 @@ paths:
       tags:
         - groups
       summary: Create or replace a webhook
-      description: "The brokers send each record to `url`, signed, and at least once. A webhook that exists keeps its secret, its position and the omitted settings of `config`. A new one has `order: key`, `timeoutMs: 15000`, `concurrencyMax: 8` and `attemptsMax: 15`. Needs `read:{topic}` and `manage:{topic}`."
+      description: "The brokers send each record to `url`, signed, and at least once. A webhook that exists keeps its secret, its position and the omitted settings of `config`. A new one has `order: key`, `timeoutMs: 15000`, `maxConcurrency: 8` and `maxAttempts: 15`. Needs `read:{topic}` and `manage:{topic}`."
       x-problems:
         - topic-not-found
         - topic-deleted
@@ -12657,9 +12667,9 @@ paths:
               $ref: "#/components/headers/Set-Cookie"
         default:
           $ref: "#/components/responses/Problem"
-  /v1/keys:
+  /v1/api-keys:
     post:
-      operationId: createKey
+      operationId: createApiKey
       tags:
         - access
       summary: Create a key
@@ -12686,7 +12696,7 @@ paths:
                 - produce:orders
                 - read:stock-*
             schema:
-              $ref: "#/components/schemas/KeySpec"
+              $ref: "#/components/schemas/ApiKeySpec"
       responses:
         "201":
           description: Created.
@@ -12700,11 +12710,11 @@ paths:
           content:
             application/json:
               schema:
-                $ref: "#/components/schemas/CreatedKey"
+                $ref: "#/components/schemas/CreatedApiKey"
         default:
           $ref: "#/components/responses/Problem"
     get:
-      operationId: listKeys
+      operationId: listApiKeys
       tags:
         - access
       summary: List the keys, without their secrets
@@ -12720,12 +12730,12 @@ paths:
           content:
             application/json:
               schema:
-                $ref: "#/components/schemas/KeyList"
+                $ref: "#/components/schemas/ApiKeyList"
         default:
           $ref: "#/components/responses/Problem"
-  /v1/keys/{key}:
+  /v1/api-keys/{apiKey}:
     get:
-      operationId: getKey
+      operationId: getApiKey
       tags:
         - access
       summary: Show a key, without its secret
@@ -12733,15 +12743,7 @@ paths:
       x-problems:
         - not-found
       parameters:
-        - schema:
-            type: string
-            pattern: ^(?:[0-9A-Za-z]{12}|anonymous)$
-            description: The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
-            example: KijqdREQEUr1
-          required: true
-          description: The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
-          name: key
-          in: path
+        - $ref: "#/components/parameters/apiKey-path"
       responses:
         "200":
           description: The key.
@@ -12755,11 +12757,11 @@ paths:
           content:
             application/json:
               schema:
-                $ref: "#/components/schemas/KeyDetails"
+                $ref: "#/components/schemas/ApiKeyDetails"
         default:
           $ref: "#/components/responses/Problem"
     patch:
-      operationId: alterKey
+      operationId: alterApiKey
       tags:
         - access
       summary: Change the grants, limits, name or expiry of a key
@@ -12779,15 +12781,7 @@ paths:
         - partition-stopped
         - outcome-unknown
       parameters:
-        - schema:
-            type: string
-            pattern: ^(?:[0-9A-Za-z]{12}|anonymous)$
-            description: The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
-            example: KijqdREQEUr1
-          required: true
-          description: The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
-          name: key
-          in: path
+        - $ref: "#/components/parameters/apiKey-path"
         - schema:
             type: string
             description: Apply the request only if the key still has this ETag.
@@ -12803,7 +12797,7 @@ paths:
               grants:
                 - produce:orders
             schema:
-              $ref: "#/components/schemas/KeyChange"
+              $ref: "#/components/schemas/ApiKeyChange"
       responses:
         "200":
           description: Changed.
@@ -12817,11 +12811,11 @@ paths:
           content:
             application/json:
               schema:
-                $ref: "#/components/schemas/ChangedKey"
+                $ref: "#/components/schemas/ChangedApiKey"
         default:
           $ref: "#/components/responses/Problem"
     delete:
-      operationId: revokeKey
+      operationId: revokeApiKey
       tags:
         - access
       summary: Revoke a key and its tokens
@@ -12836,15 +12830,7 @@ paths:
         - partition-stopped
         - outcome-unknown
       parameters:
-        - schema:
-            type: string
-            pattern: ^(?:[0-9A-Za-z]{12}|anonymous)$
-            description: The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
-            example: KijqdREQEUr1
-          required: true
-          description: The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
-          name: key
-          in: path
+        - $ref: "#/components/parameters/apiKey-path"
         - schema:
             type: string
             description: Apply the request only if the key still has this ETag.
@@ -12858,12 +12844,12 @@ paths:
           content:
             application/json:
               schema:
-                $ref: "#/components/schemas/ChangedKey"
+                $ref: "#/components/schemas/ChangedApiKey"
         default:
           $ref: "#/components/responses/Problem"
-  /v1/copy/keys:
+  /v1/copy/api-keys:
     get:
-      operationId: listKeyCopies
+      operationId: listApiKeyCopies
       tags:
         - access
       summary: Read the keys with their hashes, for a backup
@@ -12882,11 +12868,11 @@ paths:
           content:
             application/json:
               schema:
-                $ref: "#/components/schemas/KeyCopyList"
+                $ref: "#/components/schemas/ApiKeyCopyList"
         default:
           $ref: "#/components/responses/Problem"
     post:
-      operationId: restoreKeys
+      operationId: restoreApiKeys
       tags:
         - access
       summary: Restore keys, so that their secrets work again
@@ -12916,14 +12902,14 @@ paths:
                   limits: {}
                   hash: n4bQgYhMfWWaL-qgxVrQFaO_TxsrC4Is0V1sFbDwCgg
             schema:
-              $ref: "#/components/schemas/KeyCopies"
+              $ref: "#/components/schemas/ApiKeyCopies"
       responses:
         "200":
           description: Restored.
           content:
             application/json:
               schema:
-                $ref: "#/components/schemas/RestoredKeys"
+                $ref: "#/components/schemas/RestoredApiKeys"
         default:
           $ref: "#/components/responses/Problem"
   /v1/issuers/{issuer}:
@@ -13147,7 +13133,7 @@ paths:
         content:
           application/json:
             example:
-              key: KijqdREQEUr1
+              apiKeyId: KijqdREQEUr1
             schema:
               $ref: "#/components/schemas/WorkTransfer"
       responses:

@@ -4,7 +4,7 @@ import { createSynodClient, type SynodClient } from 'synod-client'
 import { call, createTopic, json } from '../../test/system/api.ts'
 
 const DEAD_LETTERS = 'dead-letters'
-const RETRIES = { attemptsMax: 4, retryMs: 50, leaseMs: 5_000 }
+const RETRIES = { maxAttempts: 4, retryMs: 50, leaseMs: 5_000 }
 const GROUPS = {
   queue: { mode: 'queue', config: RETRIES },
   keyed: { mode: 'queue', config: { ...RETRIES, order: 'key', deadLetterTopic: DEAD_LETTERS } },

@@ -87,7 +87,7 @@ async function fill(topicUrl: string): Promise<number> {
 async function measureReads(topicUrl: string, recordCount: number): Promise<void> {
   const [byKey, byOffset, history] = [[], [], []] as [number[], number[], number[]]
   for (let count = 0; count < reads; count++) {
-    byKey.push(await timeMs(() => textOf(`${topicUrl}/keys/key-${randomInt(keys)}`)))
+    byKey.push(await timeMs(() => textOf(`${topicUrl}/values/key-${randomInt(keys)}`)))
     byOffset.push(await timeMs(() => textOf(`${topicUrl}/partitions/0/records/${randomInt(recordCount)}`)))
   }
   const [keyMs, offsetMs] = [median(byKey), median(byOffset)]

@@ -97,7 +97,7 @@ async function compare(name: string, base: Measure, other: Measure): Promise<voi
 const open = await startGateway()
 const { access, port } = await startGateway()
 const spec = { name: 'shop', grants: ['produce:orders'], limits: {} }
-const { text: key, value } = await access.createKey(spec, BY_OPERATOR)
+const { text: key, value } = await access.createApiKey(spec, BY_OPERATOR)
 const produce = (depth: number) => ({ line: 'POST /v1/topics/orders/records', status: 201, depth })
 const read = (topic: string, status: number) => ({
   line: `GET /v1/topics/${topic}/records`,

@@ -25,9 +25,9 @@ async function main(): Promise<void> {
     const peak = (await httpLoad(closed)).perSecond
     console.log(`peak: ${round(peak)} requests/s of ${counts.records} records`)
 
-    const admin = await createKey(url, ['admin'])
+    const admin = await createApiKey(url, ['admin'])
     const keys = await Promise.all(
-      Array.from({ length: FLOODS + 1 }, () => createKey(url, ['produce:shared'], admin)),
+      Array.from({ length: FLOODS + 1 }, () => createApiKey(url, ['produce:shared'], admin)),
     )
     const offer = async (title: string, keyOf: (caller: number) => string): Promise<void> => {
       const runs = keys.map((_, caller) => {
@@ -45,10 +45,10 @@ async function main(): Promise<void> {
   })
 }
 
-async function createKey(url: string, grants: string[], admin?: string): Promise<string> {
+async function createApiKey(url: string, grants: string[], admin?: string): Promise<string> {
   const headers = admin === undefined ? {} : { authorization: `Bearer ${admin}` }
-  const { body } = await call(url, '/v1/keys', json('POST', { name: 'bench', grants }, headers))
-  return String(body['key'])
+  const { body } = await call(url, '/v1/api-keys', json('POST', { name: 'bench', grants }, headers))
+  return String(body['secret'])
 }
 
 function summaryOf({ byStatus, seconds, notSentCount }: OpenLoadResult): string {

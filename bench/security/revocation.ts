@@ -115,8 +115,8 @@ async function revokeOnce(
   const { url, topic, headers } = admin
   await call(url, `/v1/topics/${topic}`, json('PUT', { partitions: 3 }, headers))
   const spec = { name: 'leaked', grants: [`read:${topic}`, `produce:${topic}`] }
-  const { body: key } = await call(url, '/v1/keys', json('POST', spec, headers))
-  const places = urls.map((each) => ({ url: each, topic, headers: bearer(String(key['key'])) }))
+  const { body: key } = await call(url, '/v1/api-keys', json('POST', spec, headers))
+  const places = urls.map((each) => ({ url: each, topic, headers: bearer(String(key['secret'])) }))
   for (let count = 1; count < idle; count++)
     await Promise.all(places.map((place) => connect(place, '/v1/ws')))
   const latest = new Map<string, number>()
@@ -132,7 +132,7 @@ async function revokeOnce(
   await eventually(() => assert.equal(latest.size, urls.length * Object.keys(READERS).length))
   await sleep(seconds * 1_000)
   const askedAtMs = performance.now()
-  const { body } = await call(url, `/v1/keys/${String(key['id'])}`, { method: 'DELETE', headers })
+  const { body } = await call(url, `/v1/api-keys/${String(key['id'])}`, { method: 'DELETE', headers })
   const answeredAtMs = performance.now()
   assert.deepEqual(body['brokersBehind'], [])
   endMs = answeredAtMs + AFTERWARDS_MS
@@ -148,13 +148,13 @@ async function revokeOnce(
 const { counts } = benchOptions({ times: 10, seconds: 2, idle: 1 })
 await withCluster(async (cluster) => {
   const urls = cluster.brokers().map(({ url }) => url)
-  const { body } = await call(urls[0]!, '/v1/keys', json('POST', { name: 'ops', grants: ['admin'] }))
+  const { body } = await call(urls[0]!, '/v1/api-keys', json('POST', { name: 'ops', grants: ['admin'] }))
   const rounds: Awaited<ReturnType<typeof revokeOnce>>[] = []
   for (const round of upTo(counts.times)) {
     const admin = {
       url: urls[round % urls.length]!,
       topic: `round-${round}`,
-      headers: bearer(String(body['key'])),
+      headers: bearer(String(body['secret'])),
     }
     rounds.push(await revokeOnce(admin, urls, counts))
   }

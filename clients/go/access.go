@@ -21,11 +21,11 @@ const tokenTimeout = 10 * time.Second
 
 var (
 	oneWord          = regexp.MustCompile(`^[!-~]+$`)
-	errBadCredential = errors.New("a key or token must be one word of visible ASCII characters")
+	errBadCredential = errors.New("an API key or token must be one word of visible ASCII characters")
 )
 
-// WithKey authenticates with a key, or with a token that is not renewed. An empty key means no credentials.
-func WithKey(key string) Option {
+// WithAPIKey authenticates with an API key, or with a token that is not renewed. An empty key means no credentials.
+func WithAPIKey(key string) Option {
 	return func(client *Client) {
 		if key != "" {
 			client.access.current.Store(&key)
@@ -63,7 +63,7 @@ type TokenSpec struct {
 // Token is a short-lived credential, with the time at which it expires.
 type Token = generated.Token
 
-// CreateToken creates a token from the client's key.
+// CreateToken creates a token from the client's API key.
 func (c *Client) CreateToken(ctx context.Context, spec TokenSpec) (Token, error) {
 	body := generated.TokenSpec{Subject: given(spec.Subject)}
 	if spec.Grants != nil {
@@ -96,7 +96,7 @@ func (a *access) secure(given *http.Client) (*http.Client, error) {
 	secured := *given
 	key := a.current.Load()
 	if key != nil && a.ask != nil {
-		return nil, errors.New("use either WithKey or WithToken, not both")
+		return nil, errors.New("use either WithAPIKey or WithToken, not both")
 	}
 	if key != nil {
 		if err := a.set(*key); err != nil {

@@ -37,9 +37,9 @@ type (
 	shouldRetryKey struct{}
 )
 
-// WithTriesMax limits the attempts of calls with this context. 1 disables retries.
-func WithTriesMax(ctx context.Context, triesMax int) context.Context {
-	return context.WithValue(ctx, triesMaxKey{}, triesMax)
+// WithMaxTries limits the attempts of calls with this context. 1 disables retries.
+func WithMaxTries(ctx context.Context, maxTries int) context.Context {
+	return context.WithValue(ctx, triesMaxKey{}, maxTries)
 }
 
 // brokers is the transport of the generated client. Any broker accepts any request, so it uses one and fails over to
@@ -93,7 +93,7 @@ func (b *brokers) Do(request *http.Request) (*http.Response, error) {
 		start, _ := ctx.Value(startKey{}).(time.Time)
 		giveUpAt = cmp.Or(start, time.Now()).Add(callTimeout + asked)
 	}
-	triesMax, _ := ctx.Value(triesMaxKey{}).(int)
+	maxTries, _ := ctx.Value(triesMaxKey{}).(int)
 	mayHaveHappened := false
 	for failures := 1; ; failures++ {
 		at, target := b.current()
@@ -115,7 +115,7 @@ func (b *brokers) Do(request *http.Request) (*http.Response, error) {
 			b.moveOn(at)
 		}
 		wait := max(backoff(failures), min(retryAfter(err), backoffMax), limitedFor(err))
-		isOver := failures == triesMax || time.Now().Add(wait).After(giveUpAt)
+		isOver := failures == maxTries || time.Now().Add(wait).After(giveUpAt)
 		willRetry := !isOver && isWorthAnother && ctx.Err() == nil
 		if shouldRetry, has := ctx.Value(shouldRetryKey{}).(func(error) bool); has && willRetry {
 			willRetry = shouldRetry(err)

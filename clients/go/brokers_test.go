@@ -80,7 +80,7 @@ func TestNothingIsSentAgainBehindTheBackOfTheClient(t *testing.T) {
 	if _, err := client.Produce(t.Context(), "t", records, ProduceOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	_, err := client.Produce(WithTriesMax(t.Context(), 1), "t", records, ProduceOptions{})
+	_, err := client.Produce(WithMaxTries(t.Context(), 1), "t", records, ProduceOptions{})
 	var silence *NoResponse
 	if !errors.As(err, &silence) || !silence.WasSent || count.Load() != 2 {
 		t.Fatalf("%v %d", err, count.Load())
@@ -128,7 +128,7 @@ func TestTheLastProblemSaysThatSideEffectsArePossibleWhenATryBeforeItWasUnclear(
 		}
 		return 503, passing
 	})
-	ctx := WithTriesMax(context.Background(), 2)
+	ctx := WithMaxTries(context.Background(), 2)
 	_, err := clientOf(t, url).Produce(ctx, "t", []NewRecord{Text("x")}, ProduceOptions{})
 	var problem *Problem
 	if !errors.As(err, &problem) || problem.Code != "no-leader" || !problem.SideEffectsPossible() {
@@ -138,7 +138,7 @@ func TestTheLastProblemSaysThatSideEffectsArePossibleWhenATryBeforeItWasUnclear(
 
 func TestAPageOfAProxyIsAProblemWithItsStatus(t *testing.T) {
 	url, _ := answering(t, func(int64, string) (int, string) { return 502, "<h1>Bad gateway</h1>" })
-	_, err := clientOf(t, url).API().GetClusterWithResponse(WithTriesMax(t.Context(), 1))
+	_, err := clientOf(t, url).API().GetClusterWithResponse(WithMaxTries(t.Context(), 1))
 	var problem *Problem
 	if !errors.As(err, &problem) || problem.Status != 502 || problem.Code != CodeUnexpectedResponse {
 		t.Fatal(err)

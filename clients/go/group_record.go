@@ -70,7 +70,7 @@ func (r *GroupRecord) Done() error {
 	return r.lease.Done()
 }
 
-// Fail counts the attempt. The record is delivered again, or parked after the group's attemptsMax or if the reason is a
+// Fail counts the attempt. The record is delivered again, or parked after the group's maxAttempts or if the reason is a
 // *PermanentFailure. The group keeps 200 bytes of the reason, which may be nil.
 func (r *GroupRecord) Fail(reason error) {
 	text, isPermanent := explain(reason)

@@ -24,7 +24,7 @@ const (
 	ingestBufferBytes  = 32 << 20
 )
 
-var ingestKey = regexp.MustCompile(`^[!-~]{1,60}$`)
+var loadIDPattern = regexp.MustCompile(`^[!-~]{1,60}$`)
 
 // IngestResult counts the records of a load.
 type IngestResult struct {
@@ -35,16 +35,16 @@ type IngestResult struct {
 }
 
 // Ingest loads a finite input of any size into an existing topic, reading it once and surviving broker failures. Running it
-// again with the same key and the same records in the same order stores only what is missing; do that after any error.
+// again with the same load id and the same records in the same order stores only what is missing; do that after any error.
 // Records with neither key nor partition all go to one partition. An input that fails must yield its error, which Ingest returns.
 //
-// The key names this input, in 1 to 60 visible ASCII characters. It has no time limit: a partition remembers its 10,000 most
+// loadID names this input, in 1 to 60 visible ASCII characters. It has no time limit: a partition remembers its 10,000 most
 // recent producers, and a load uses up to two. Ingest fails with the *Problem idempotency-key-reused if it finds that the
 // input has changed; the first batch and the last five of each partition are compared. If the context has no deadline, each
 // request has 30 seconds.
-func (c *Client) Ingest(ctx context.Context, topic string, records iter.Seq2[NewRecord, error], key string) (IngestResult, error) {
-	if !ingestKey.MatchString(key) {
-		return IngestResult{}, errors.New("an ingest key must be 1 to 60 visible ASCII characters")
+func (c *Client) Ingest(ctx context.Context, topic string, records iter.Seq2[NewRecord, error], loadID string) (IngestResult, error) {
+	if !loadIDPattern.MatchString(loadID) {
+		return IngestResult{}, errors.New("a load id must be 1 to 60 visible ASCII characters")
 	}
 	linearizable := generated.GetTopicParamsLinearizable("true")
 	response, err := c.api.GetTopic(ctx, topic, &generated.GetTopicParams{Linearizable: &linearizable})
@@ -56,7 +56,7 @@ func (c *Client) Ingest(ctx context.Context, topic string, records iter.Seq2[New
 	if hash == nil {
 		return IngestResult{}, fmt.Errorf("this client does not support the partitioner '%s'", found.Config.Partitioner)
 	}
-	load := ingest{client: c, topic: topic, key: key, hash: hash}
+	load := ingest{client: c, topic: topic, loadID: loadID, hash: hash}
 	err = load.run(ctx, records, len(found.Partitions))
 	return load.result, err
 }
@@ -64,7 +64,7 @@ func (c *Client) Ingest(ctx context.Context, topic string, records iter.Seq2[New
 type ingest struct {
 	client *Client
 	topic  string
-	key    string
+	loadID string
 	hash   func([]byte) uint32
 	result IngestResult
 }
@@ -83,7 +83,7 @@ func (i *ingest) run(ctx context.Context, records iter.Seq2[NewRecord, error], p
 		if err := cmp.Or(err, record.err, ctx.Err()); err != nil {
 			return err
 		}
-		byKey := int(i.hash([]byte(*cmp.Or(record.head.Key, &i.key))) % uint32(partitionCount))
+		byKey := int(i.hash([]byte(*cmp.Or(record.head.Key, &i.loadID))) % uint32(partitionCount))
 		partition := *cmp.Or(record.head.Partition, &byKey)
 		var encoded bytes.Buffer
 		if err := record.OnPartition(partition).write(&encoded); err != nil {
@@ -113,13 +113,13 @@ func (i *ingest) flush(ctx context.Context, batch *pendingBatch) error {
 	if len(batch.records) == 0 {
 		return nil
 	}
-	id := fmt.Sprintf("%s#%d", i.key, batch.producer)
+	id := fmt.Sprintf("%s#%d", i.loadID, batch.producer)
 	params := &generated.ProduceBatchParams{ProducerId: &id, ProducerEpoch: new(int64), ProducerSeq: &batch.seq}
 	body := fmt.Appendf(nil, `{"records":[%s]}`, bytes.Join(batch.records, []byte(",")))
 	receipts, err := i.client.postBatch(ctx, i.topic, params, body, len(batch.records))
 	if problem, ok := err.(*Problem); ok {
 		if expected, _ := problem.AdditionalProperties["expectedSeq"].(float64); int64(expected) > batch.seq {
-			return keyReused(i.key)
+			return keyReused(i.loadID)
 		}
 	}
 	if err != nil {
@@ -139,13 +139,13 @@ func (i *ingest) flush(ctx context.Context, batch *pendingBatch) error {
 	return nil
 }
 
-func keyReused(key string) *Problem {
+func keyReused(loadID string) *Problem {
 	return &Problem{generated.Problem{
 		Code:        generated.ErrorCodeIdempotencyKeyReused,
 		Status:      http.StatusUnprocessableEntity,
-		Title:       "The key was used for different records",
-		Detail:      fmt.Sprintf("The ingest key '%s' was already used for different records.", key),
-		Hint:        "Repeat a load with exactly the same input; load new records under a new key.",
+		Title:       "The load id was used for different records",
+		Detail:      fmt.Sprintf("The load id '%s' was already used for different records.", loadID),
+		Hint:        "Repeat a load with exactly the same input; load new records under a new id.",
 		SideEffects: "possible",
 	}}
 }

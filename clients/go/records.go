@@ -188,8 +188,8 @@ func Tombstone() NewRecord {
 	return NewRecord{}
 }
 
-// WithKey sets the key, which may hold any bytes. Records with the same key stay in one partition, in order.
-func (n NewRecord) WithKey(key string) NewRecord {
+// WithAPIKey sets the key, which may hold any bytes. Records with the same key stay in one partition, in order.
+func (n NewRecord) WithAPIKey(key string) NewRecord {
 	n.head.Key = &key
 	return n
 }

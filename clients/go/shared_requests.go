@@ -39,7 +39,7 @@ type sharedRequests struct {
 type requestKind struct {
 	topic    string
 	acksAll  bool
-	triesMax int
+	maxTries int
 	// timeout is rounded to seconds, because no two calls have exactly the same deadline.
 	timeout     time.Duration
 	hasDeadline bool
@@ -103,14 +103,14 @@ func (s *sharedRequests) produce(ctx context.Context, topic string, records []Ne
 	}
 	kind := requestKind{topic: topic, acksAll: acksAll, isTraced: isTraced}
 	kind.onlyDeletes = !slices.ContainsFunc(records, func(record NewRecord) bool { return record.form != Tombstone().form })
-	kind.triesMax, _ = ctx.Value(triesMaxKey{}).(int)
+	kind.maxTries, _ = ctx.Value(triesMaxKey{}).(int)
 	if deadline, has := ctx.Deadline(); has {
 		kind.timeout, kind.hasDeadline = time.Until(deadline).Round(time.Second), true
 	}
 	ctx = context.WithValue(ctx, startKey{}, time.Now())
 	outcome := s.share(kind, &sharedCall{ctx, body, len(records), make(chan callOutcome, 1)})
 	if alone, is := outcome.err.(sendAlone); is {
-		ctx = WithTriesMax(ctx, max(0, kind.triesMax-alone.triesUsed))
+		ctx = WithMaxTries(ctx, max(0, kind.maxTries-alone.triesUsed))
 		return s.send(ctx, kind, body, len(records))
 	}
 	return outcome.receipts, outcome.err

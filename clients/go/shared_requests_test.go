@@ -175,7 +175,7 @@ func TestCallsShareWithTheRealScheduler(t *testing.T) {
 		var calls sync.WaitGroup
 		for range 64 {
 			calls.Go(func() {
-				_, _ = client.Produce(WithTriesMax(t.Context(), 1), "t", []NewRecord{Text("a")}, ProduceOptions{})
+				_, _ = client.Produce(WithMaxTries(t.Context(), 1), "t", []NewRecord{Text("a")}, ProduceOptions{})
 			})
 		}
 		calls.Wait()
@@ -192,7 +192,7 @@ func TestWhichCallsShare(t *testing.T) {
 		options  ProduceOptions
 		records  []NewRecord
 		timeout  time.Duration
-		triesMax int
+		maxTries int
 	}
 	one := []NewRecord{Text("a")}
 	twice := func(c call) [2]call { return [2]call{c, c} }
@@ -203,7 +203,7 @@ func TestWhichCallsShare(t *testing.T) {
 		"similar timeouts": {[2]call{{records: one, timeout: 5 * time.Second}, {records: one, timeout: 4990 * time.Millisecond}}, 1},
 		"other timeouts":   {[2]call{{records: one, timeout: 5 * time.Second}, {records: one, timeout: time.Second}}, 2},
 		"one timeout":      {[2]call{{records: one, timeout: time.Millisecond}, {records: one}}, 2},
-		"other tries":      {[2]call{{records: one, triesMax: 1}, {records: one}}, 2},
+		"other tries":      {[2]call{{records: one, maxTries: 1}, {records: one}}, 2},
 		"other topics":     {[2]call{{records: one, topic: "2"}, {records: one}}, 2},
 		"other acks":       {[2]call{{records: one, options: ProduceOptions{AcksAll: true}}, {records: one}}, 2},
 		"same acks":        {twice(call{records: one, options: ProduceOptions{AcksAll: true}}), 1},
@@ -219,7 +219,7 @@ func TestWhichCallsShare(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			testSharing(t, func(s *sharingTest) {
 				for _, call := range c.calls {
-					ctx := WithTriesMax(s.Context(), call.triesMax)
+					ctx := WithMaxTries(s.Context(), call.maxTries)
 					if call.timeout > 0 {
 						var cancel context.CancelFunc
 						ctx, cancel = context.WithTimeout(ctx, call.timeout)
@@ -314,7 +314,7 @@ const secondFailed = `{"code":"partial-append","status":503,"retryable":true,"si
 
 func TestAStoredCallIsNeverSentAgainAndAnUnstoredOneGoesOnAlone(t *testing.T) {
 	testSharing(t, func(s *sharingTest) {
-		ctx := WithTriesMax(s.Context(), 2)
+		ctx := WithMaxTries(s.Context(), 2)
 		healthy, failing := s.produce(ctx, "a"), s.produce(ctx, "b")
 		s.expect("ab").respond <- secondFailed
 		s.stored(healthy, 7)
@@ -339,7 +339,7 @@ func TestAPartlyStoredCallKeepsTheRequestTogetherAndResultsGoToTheirOwnCalls(t *
 	const partial = `{"code":"partial-append","status":503,"retryable":true,"sideEffects":"possible",` +
 		`"results":[` + failed + `,{"offset":7},{"offset":8},` + failed + `]}`
 	testSharing(t, func(s *sharingTest) {
-		ctx := WithTriesMax(s.Context(), 2)
+		ctx := WithMaxTries(s.Context(), 2)
 		failing, healthy, mixed := s.produce(ctx, "a"), s.produce(ctx, "b"), s.produce(ctx, "cd")
 		s.expect("abcd").respond <- partial
 		retry := s.expect("abcd")

@@ -126,15 +126,15 @@ func (v Values) Delete(ctx context.Context, key string, options WriteOptions) (R
 func (v Values) List(ctx context.Context, keyPrefix string) iter.Seq2[Page, error] {
 	return func(yield func(Page, error) bool) {
 		limit := int64(1_000)
-		params := &generated.ReadTableParams{
-			Prefix: given(keyPrefix), Limit: &limit, Consistency: (*generated.ReadTableParamsConsistency)(v.consistency),
+		params := &generated.ListValuesParams{
+			KeyPrefix: given(keyPrefix), Limit: &limit, Consistency: (*generated.ListValuesParamsConsistency)(v.consistency),
 		}
 		for {
 			var said struct {
 				Page
 				NextPageToken *string `json:"nextPageToken"`
 			}
-			response, err := v.api.ReadTable(ctx, v.topic, params)
+			response, err := v.api.ListValues(ctx, v.topic, params)
 			err = decode(response, err, &said)
 			said.UpToDate, params.PageToken = said.NextPageToken == nil, said.NextPageToken
 			if !yield(said.Page, err) || err != nil || said.UpToDate {

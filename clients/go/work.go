@@ -9,7 +9,7 @@ import (
 	"synod.dev/client/internal/group"
 )
 
-const concurrencyMax = 1_000
+const maxConcurrency = 1_000
 
 // WorkOptions are optional, except for Group. See ConsumeOptions for the first six.
 type WorkOptions struct {
@@ -82,8 +82,8 @@ func (p pool) work(ctx context.Context, brokers *brokers, topic string, options 
 	if p.handler == nil {
 		return fmt.Errorf("the handler of group '%s' is nil", options.Group)
 	}
-	if p.concurrency < 0 || p.concurrency > concurrencyMax {
-		return fmt.Errorf("the Concurrency must be from 1 to %d, not %d", concurrencyMax, p.concurrency)
+	if p.concurrency < 0 || p.concurrency > maxConcurrency {
+		return fmt.Errorf("the Concurrency must be from 1 to %d, not %d", maxConcurrency, p.concurrency)
 	}
 	joined, err := join(brokers, topic, options, batching)
 	if err != nil {

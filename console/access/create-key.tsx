@@ -36,16 +36,16 @@ export function CreateKey({ names, onClose }: { names: readonly string[]; onClos
   const spec = { name, grants, ...expiry }
   const isValid = KEY_NAME.test(name) && grants.every((grant) => GRANT.test(grant))
   const create = async (): Promise<void> => {
-    const created = await body(api.POST('/v1/keys', { body: spec }))
+    const created = await body(api.POST('/v1/api-keys', { body: spec }))
     lastingDialog.value = <Secret created={created} />
     // A failed login can be ignored: the page then asks for a key, and the new key is still on the screen.
-    if (isFirst) await logIn(created.key).catch(() => {})
+    if (isFirst) await logIn(created.secret).catch(() => {})
   }
   return (
     <Confirm
       title={isFirst ? 'Create the first key' : 'Create a key'}
       verb="Create"
-      command={isValid ? curlFor('POST /v1/keys', spec) : undefined}
+      command={isValid ? curlFor('POST /v1/api-keys', spec) : undefined}
       isInvalid={!isValid}
       act={create}
       onClose={onClose}
@@ -83,8 +83,8 @@ export function CreateKey({ names, onClose }: { names: readonly string[]; onClos
   )
 }
 
-function Secret({ created }: { created: Schemas['CreatedKey'] }) {
-  const { name, key, grants } = created
+function Secret({ created }: { created: Schemas['CreatedApiKey'] }) {
+  const { name, secret: key, grants } = created
   const { purpose, command } = firstCommand(grants, currentBroker.value.url)
   const behind = behindText(created, 'rejects the key')
   return (
@@ -99,7 +99,7 @@ function Secret({ created }: { created: Schemas['CreatedKey'] }) {
       </p>
       <div class="field">
         <span>Try it: this {purpose}</span>
-        <CodeLine code={sh`export SYNOD_KEY=${key}\n` + command} />
+        <CodeLine code={sh`export SYNOD_API_KEY=${key}\n` + command} />
       </div>
       {behind && <p class="note attention">{behind}</p>}
     </SecretDialog>

@@ -14,18 +14,21 @@ import { EndingWork } from './owned-work.tsx'
 import { grantsOf, permissionsOf, type Permission } from './rights.ts'
 import { behindText, lockoutText } from './sentences.ts'
 
-type Key = Schemas['Key']
+type Key = Schemas['ApiKey']
 
 /** Loads one access key. Unlike the list of keys, this request asks every broker, and so reports when the key was last used. */
 export function useKey(id: string, everyMs?: number) {
   const load = async (signal: AbortSignal) => {
-    const { data, response } = await api.GET('/v1/keys/{key}', { params: { path: { key: id } }, signal })
+    const { data, response } = await api.GET('/v1/api-keys/{apiKey}', {
+      params: { path: { apiKey: id } },
+      signal,
+    })
     return { ...data!, etag: etagOf(response) }
   }
   return useQuery(id, load, everyMs)
 }
 
-export const isOwn = ({ id }: Key): boolean => caller.value?.principal === `key:${id}`
+export const isOwn = ({ id }: Key): boolean => caller.value?.principal === `api-key:${id}`
 
 export function agoText(time: string): string {
   const ms = clusterNowMs() - Date.parse(time)
@@ -45,7 +48,7 @@ export function RevokeKey({ subject, all, onDone, onClose }: KeyChangeProps) {
   const details = useKey(id).data
   const warning = lockoutText(subject, all, clusterNowMs())
   const revoke = async (): Promise<void> => {
-    const revoked = await body(api.DELETE('/v1/keys/{key}', { params: { path: { key: id } } }))
+    const revoked = await body(api.DELETE('/v1/api-keys/{apiKey}', { params: { path: { apiKey: id } } }))
     onDone(
       `The key ${name} is revoked. ${behindText(revoked, 'accepts the key') ?? 'Every broker rejects it.'}`,
     )
@@ -55,7 +58,7 @@ export function RevokeKey({ subject, all, onDone, onClose }: KeyChangeProps) {
       title={`Revoke ${name}`}
       verb="Revoke"
       name={name}
-      command={curlFor(`DELETE /v1/keys/${id}`)}
+      command={curlFor(`DELETE /v1/api-keys/${id}`)}
       act={revoke}
       onClose={onClose}
     >
@@ -74,7 +77,7 @@ export function RevokeKey({ subject, all, onDone, onClose }: KeyChangeProps) {
         </b>
         <p>The key and its tokens stop working at once, and their connections end. This cannot be undone.</p>
       </div>
-      <EndingWork owner={`key:${id}`} />
+      <EndingWork owner={`api-key:${id}`} />
       {warning && <p class="note attention">{warning}</p>}
     </Confirm>
   )
@@ -93,15 +96,15 @@ export function ChangeKey({ subject, all, onDone, onClose }: KeyChangeProps) {
   const isValid = edited !== undefined && change.grants.every((grant) => GRANT.test(grant))
   const warning = lockoutText(subject, all, clusterNowMs(), change.grants)
   const alter = async (): Promise<void> => {
-    const params = { path: { key: id }, header: { 'if-match': etag! } }
-    const changed = await body(api.PATCH('/v1/keys/{key}', { params, body: change }))
+    const params = { path: { apiKey: id }, header: { 'if-match': etag! } }
+    const changed = await body(api.PATCH('/v1/api-keys/{apiKey}', { params, body: change }))
     onDone(`The key ${name} has its new rights. ${behindText(changed, 'applies the old ones') ?? ''}`)
   }
   return (
     <Confirm
       title={`Change the rights of ${name}`}
       verb="Change"
-      command={isValid ? curlFor(`PATCH /v1/keys/${id}`, change, { 'If-Match': etag }) : undefined}
+      command={isValid ? curlFor(`PATCH /v1/api-keys/${id}`, change, { 'If-Match': etag }) : undefined}
       isInvalid={!isValid}
       act={alter}
       onClose={onClose}

@@ -15,7 +15,7 @@ import { agoText, ChangeKey, isOwn, RevokeKey, useKey } from './key-changes.tsx'
 import { SearchField } from './search-field.tsx'
 import { msLeft, SOON_MS } from './sentences.ts'
 
-type Key = Schemas['Key']
+type Key = Schemas['ApiKey']
 type Change = typeof RevokeKey
 
 const REFRESH_MS = 15_000
@@ -29,7 +29,7 @@ export function useKeys(isWanted: boolean): Query<readonly Key[]> {
     let pageToken: string | undefined
     do {
       const query = { limit: 1_000, ...(pageToken && { pageToken }) }
-      const page = await body(api.GET('/v1/keys', { params: { query }, signal }))
+      const page = await body(api.GET('/v1/api-keys', { params: { query }, signal }))
       keys.push(...page.items)
       pageToken = page.nextPageToken
     } while (pageToken !== undefined)

@@ -6,7 +6,7 @@ import { curlOf } from '../snippets/curl.ts'
 import type { Schemas } from '../api/types.ts'
 import { brokersText, countText, upperFirst } from '../ui/format.ts'
 
-type Key = Schemas['Key']
+type Key = Schemas['ApiKey']
 
 /** A key that expires within this time is pointed out. */
 export const SOON_MS = 7 * 86_400_000

@@ -125,7 +125,7 @@ function ConfirmCall({ operation: { operationId, summary }, call, onSend, onClos
     >
       <p>This changes the cluster at {location.host}, and may be permanent.</p>
       {deletion && <LossNote loss={loss} />}
-      {operationId === 'createKey' && call.needsKey !== true && <p>{FIRST_KEY_WARNING}</p>}
+      {operationId === 'createApiKey' && call.needsKey !== true && <p>{FIRST_KEY_WARNING}</p>}
     </Confirm>
   )
 }

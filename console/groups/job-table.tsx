@@ -177,8 +177,8 @@ function Row({ job, group: { topic, config }, state, isTicked, onTick }: RowProp
       <td class="reason">{reason ? <ExactText text={reason} /> : <span class="faint">{UNKNOWN}</span>}</td>
       <td class="number attempts">
         {countText(attempts)}
-        {config.attemptsMax !== null && state !== 'parked' && (
-          <span class="faint"> of {countText(config.attemptsMax)}</span>
+        {config.maxAttempts !== null && state !== 'parked' && (
+          <span class="faint"> of {countText(config.maxAttempts)}</span>
         )}
       </td>
       <td class="number when" title={at && dateTimeText(at)}>

@@ -84,8 +84,8 @@ export function LatestValues({ topic: { name } }: { topic: Schemas['Topic'] }) {
 
 async function loadRows(name: string, query: object, signal: AbortSignal) {
   const params = { path: { topic: name }, query: { ...query, limit: PAGE_SIZE } }
-  const text = await body(api.GET('/v1/topics/{topic}/keys', { params, signal, parseAs: 'text' }))
-  const { records, ...rest } = pageOf<Schemas['TablePage']>(text)
+  const text = await body(api.GET('/v1/topics/{topic}/values', { params, signal, parseAs: 'text' }))
+  const { records, ...rest } = pageOf<Schemas['ValueList']>(text)
   const rows = records.map((record) => {
     const row = rowOf(entryOf(record, [], []), undefined, [])
     const href = record.key

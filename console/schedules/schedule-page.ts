@@ -13,7 +13,13 @@ export function schedulesOf(text: string): Omit<Schemas['ScheduleList'], 'items'
   const list = JSON.parse(text) as Schemas['ScheduleList']
   const sources = itemSources(memberSources(text).get('items')!)
   const items = list.items.map((item, index) => {
-    const placed = { ...item, topic: '', partition: 0, offset: 0, timestamp: item.at } as Schemas['Record']
+    const placed = {
+      ...item,
+      topic: '',
+      partition: 0,
+      offset: 0,
+      timestamp: item.at,
+    } as Schemas['StoredRecord']
     return { ...item, record: received(placed, sources[index]!) }
   })
   return { ...list, items }

@@ -66,7 +66,7 @@ export function LoginScreen(props: LoginProps) {
           <p class="muted">
             An administrator can create a key that may look at everything and change nothing:
           </p>
-          <CodeLine code="synod key create viewer --grant observe --grant 'read:*'" />
+          <CodeLine code="synod api-key create viewer --grant observe --grant 'read:*'" />
         </section>
       )}
     </div>

@@ -13,13 +13,13 @@ export interface Call {
   readonly body?: string | Uint8Array | undefined
   /** Only for curl, instead of `body`: the path of a file to send. */
   readonly file?: string
-  /** The snippet reads a key from the environment variable SYNOD_KEY. It never contains the key itself. */
+  /** The snippet reads a key from the environment variable SYNOD_API_KEY. It never contains the key itself. */
   readonly needsKey?: boolean
   /** The response arrives piece by piece, and may never end. */
   readonly isStream?: boolean
 }
 
-export const KEY_VARIABLE = 'SYNOD_KEY'
+export const KEY_VARIABLE = 'SYNOD_API_KEY'
 
 export function urlOf({ baseUrl, path, params = {}, query }: Call): string {
   const filled = path.replaceAll(/\{(\w+)\}/g, (_, name: string) => encoded(params[name] ?? ''))

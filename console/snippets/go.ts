@@ -14,7 +14,7 @@ export function goProgram(call: Call): string {
     IdempotencyKey: idempotencyKey === undefined ? undefined : text(idempotencyKey),
     AcksAll: isAcksAll ? 'true' : undefined,
   })
-  const access = call.needsKey === true ? `, synod.WithKey(os.Getenv("${KEY_VARIABLE}"))` : ''
+  const access = call.needsKey === true ? `, synod.WithAPIKey(os.Getenv("${KEY_VARIABLE}"))` : ''
   const standard = ['context', 'fmt', 'log', ...(call.needsKey === true ? ['os'] : [])].map(text)
   const lines = [
     'ctx := context.Background()',

@@ -47,7 +47,7 @@ function recordOf({ value, contentType, key, partition, headers }: Produced): st
 }
 
 function program({ baseUrl, needsKey }: Call, lines: readonly string[]): string {
-  const key = needsKey === true ? `, Access.key(System.getenv("${KEY_VARIABLE}"))` : ''
+  const key = needsKey === true ? `, Access.apiKey(System.getenv("${KEY_VARIABLE}"))` : ''
   const body = lines.join('\n')
   return [
     'import dev.synod.client.*;',

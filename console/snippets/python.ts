@@ -21,7 +21,7 @@ export function pythonProgram(call: Call): string {
     ')',
     INDENT,
   )
-  const access = call.needsKey === true ? `, key=os.environ["${KEY_VARIABLE}"]` : ''
+  const access = call.needsKey === true ? `, api_key=os.environ["${KEY_VARIABLE}"]` : ''
   return [
     'import asyncio',
     ...(call.needsKey === true ? ['import os'] : []),

@@ -13,7 +13,7 @@ export function typescriptProgram(call: Call): string {
     acks: isAcksAll ? 'all' : undefined,
   }
   const bytes = typeof value === 'string' ? `new TextEncoder().encode(${literal(value)})` : literal(value)
-  const access = call.needsKey === true ? `, { key: process.env.${KEY_VARIABLE} }` : ''
+  const access = call.needsKey === true ? `, { apiKey: process.env.${KEY_VARIABLE} }` : ''
   return [
     "import { createSynodClient } from 'synod-client'",
     '',

@@ -2,11 +2,11 @@
 import { readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 
-const { SYNOD_URL = 'http://localhost:8080', SYNOD_KEY, PORT = 3000 } = process.env
+const { SYNOD_URL = 'http://localhost:8080', SYNOD_API_KEY, PORT = 3000 } = process.env
 const page = readFileSync(new URL('index.html', import.meta.url))
 
 async function post(path, body) {
-  const headers = { Authorization: `Bearer ${SYNOD_KEY}`, 'Content-Type': 'application/json' }
+  const headers = { Authorization: `Bearer ${SYNOD_API_KEY}`, 'Content-Type': 'application/json' }
   const response = await fetch(SYNOD_URL + path, { method: 'POST', headers, body: JSON.stringify(body) })
   const answer = await response.json()
   if (!response.ok) throw new Error(`${answer.detail} ${answer.hint ?? ''}`)

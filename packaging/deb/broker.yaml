@@ -14,7 +14,7 @@ clusterSecretFile: /etc/synod/secret
 # 4. Remove the '#' from the lines below, and put in your addresses.
 #
 # The cluster then rejects all clients until you create its first key:
-# synod key create ops --grant admin --config /etc/synod/broker.yaml
+# synod api-key create ops --grant admin --config /etc/synod/broker.yaml
 
 #seeds: ['1=10.0.0.1:9080', '2=10.0.0.2:9080', '3=10.0.0.3:9080']
 #public:

@@ -204,7 +204,7 @@ export const ERRORS = {
   }),
   'record-too-large': permanent({
     title: 'The record is too large',
-    cause: 'The record, with its key and headers, exceeds `recordBytesMax` of the topic or of the broker.',
+    cause: 'The record, with its key and headers, exceeds `maxRecordBytes` of the topic or of the broker.',
     hint: 'Split the value, or store it elsewhere and produce its URL.',
   }),
   'batch-too-large': permanent({

@@ -75,7 +75,7 @@ export const REQUEST_ERRORS = {
     cause:
       'The request has no credentials, or they are mistyped, revoked or from another cluster. A cluster asks for ' +
       'credentials once it has a key, or if other machines can reach it.',
-    hint: 'Send a key or a token as `Authorization: Bearer …`. The synod command reads it from SYNOD_KEY.',
+    hint: 'Send an API key or a token as `Authorization: Bearer …`. The synod command reads it from SYNOD_API_KEY.',
   }),
   'token-expired': permanent({
     title: 'The token has expired',
@@ -87,7 +87,7 @@ export const REQUEST_ERRORS = {
     cause:
       'The credentials are valid, but lack the grants in `scope`. The response is the same whether or not the ' +
       'topic exists.',
-    hint: 'GET /v1/whoami shows your grants. An administrator can add those in `scope` with `synod key alter`.',
+    hint: 'GET /v1/whoami shows your grants. An administrator can add those in `scope` with `synod api-key set`.',
   }),
   'origin-not-allowed': permanent({
     title: 'This origin is not allowed',

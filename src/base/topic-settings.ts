@@ -73,7 +73,7 @@ export const TOPIC_SETTINGS = {
     words: ['trim', 'reject'],
     doc: 'Whether a partition that has reached retentionBytes trims its oldest records, or rejects new ones with `topic-full`.',
   },
-  recordBytesMax: {
+  maxRecordBytes: {
     kind: 'number',
     default: MIB,
     min: 1,

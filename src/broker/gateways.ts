@@ -102,7 +102,7 @@ export class Gateways {
       partitions: kafka.partitions,
       replicationFactor: kafka.replicationFactor,
       topicDefaults: kafka.topicDefaults,
-      transactionTimeoutMsMax: kafka.transactionTimeoutMsMax,
+      maxTransactionTimeoutMs: kafka.maxTransactionTimeoutMs,
       transactionalIdExpiryMs: kafka.transactionalIdExpiryMs,
       producerIdExpiryMs: kafka.producerIdExpiryMs,
       offsetsExpiryMs: kafka.offsetsExpiryMs,

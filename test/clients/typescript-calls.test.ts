@@ -72,7 +72,7 @@ test('a stream that ends inside a line, or while following, does not look comple
 test('a wrong port is reported once on the console', async (t) => {
   const warn = t.mock.method(console, 'warn', () => undefined)
   await assert.rejects(
-    createSynodClient('http://127.0.0.1:2').readPage('t', { triesMax: 3 }),
+    createSynodClient('http://127.0.0.1:2').readPage('t', { maxTries: 3 }),
     /connection refused/,
   )
   assert.equal(warn.mock.callCount(), 1)
@@ -87,13 +87,13 @@ test('a call with one try is sent once, and its problem says when to try again',
       return Promise.resolve(new Response(JSON.stringify(PROBLEM), { status: 503 }))
     },
   })
-  await assert.rejects(client.produce('t', [{ text: 'x' }], { triesMax: 1 }), (error) => {
+  await assert.rejects(client.produce('t', [{ text: 'x' }], { maxTries: 1 }), (error) => {
     assert.ok(error instanceof SynodProblem)
     assert.equal(error.problem.retryAfterMs, 1)
     return true
   })
   assert.equal(sentCount, 1)
-  await assert.rejects(client.produce('t', [{ text: 'x' }], { triesMax: 3 }), SynodProblem)
+  await assert.rejects(client.produce('t', [{ text: 'x' }], { maxTries: 3 }), SynodProblem)
   assert.equal(sentCount, 4)
 })
 
@@ -176,7 +176,7 @@ test('a stream gives the source text of each record, and is given up when it fal
 
 test('send refuses a request for another host, which would get the credentials', async () => {
   const client = createSynodClient('http://broker:8080', {
-    key: 'secret',
+    apiKey: 'secret',
     fetch: () => assert.fail('It was sent.'),
   })
   for (const url of ['http://other:8080/v1/topics', 'http://broker:8081/v1/topics'])

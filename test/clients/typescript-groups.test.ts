@@ -285,7 +285,7 @@ test('`fail` takes its options, or anything else as the reason', () => {
 test('does not acknowledge an input whose transaction got no response, or still runs', async (t) => {
   let respond = (): Promise<Response> => Promise.reject(new TypeError('fetch failed'))
   const group = await worker(t, { fetch: () => respond() })
-  await assert.rejects(group.client.transact([], { done: group.started[0]!, triesMax: 1 }), /NoResponse/)
+  await assert.rejects(group.client.transact([], { done: group.started[0]!, maxTries: 1 }), /NoResponse/)
   respond = () => new Promise(() => {})
   void group.client.transact([], { done: group.started[1]! })
   await group.finish(2)

@@ -73,19 +73,19 @@ test('the cursor of a pattern resumes every topic, also more than a session hold
 test('a pattern follows the grants of its caller, and must be valid @long', async (t) => {
   const { url, ports } = await openGateway(t)
   const { access } = ports
-  const createKey = (grants: string[]) =>
-    access.createKey({ name: 'k', grants, limits: {}, expiresAtMs: undefined }, BY_OPERATOR)
-  const admin = createSynodClient(url, { key: (await createKey(['admin'])).text, WebSocket })
-  const key = await createKey(['read:a', 'produce:b'])
+  const createApiKey = (grants: string[]) =>
+    access.createApiKey({ name: 'k', grants, limits: {}, expiresAtMs: undefined }, BY_OPERATOR)
+  const admin = createSynodClient(url, { apiKey: (await createApiKey(['admin'])).text, WebSocket })
+  const key = await createApiKey(['read:a', 'produce:b'])
   for (const topic of ['a', 'b']) await put(admin, topic, '1')
-  const { sees } = await follow(t, createSynodClient(url, { key: key.text, WebSocket }), '*', 'earliest')
+  const { sees } = await follow(t, createSynodClient(url, { apiKey: key.text, WebSocket }), '*', 'earliest')
   await sees('a 1')
-  await access.alterKey(key.value.id, { grants: ['read:b'] }, undefined, BY_OPERATOR)
+  await access.alterApiKey(key.value.id, { grants: ['read:b'] }, undefined, BY_OPERATOR)
   for (const topic of ['a', 'b']) await put(admin, topic, '2')
   await sees('a 1', 'b 1', 'b 2')
 
   // Without a client, `key` is the credential and selects nothing.
-  const alone = subscribe({ urls: url, topic: 'b', key: key.text, WebSocket })
+  const alone = subscribe({ urls: url, topic: 'b', apiKey: key.text, WebSocket })
   assert.equal((await alone.next()).value?.text, '1')
   await alone.return()
 

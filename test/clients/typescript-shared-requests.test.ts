@@ -76,7 +76,7 @@ async function openWithoutQuorum(t: TestContext) {
     client.produce(
       't',
       partitions.map((partition) => ({ partition, text: '' })),
-      { triesMax: 2 },
+      { maxTries: 2 },
     )
   return { produce, appended }
 }

@@ -120,7 +120,7 @@ export class Stage {
     const first = this.random.integer(urls.length)
     const client = createSynodClient([...urls.slice(first), ...urls.slice(0, first)], {
       shareRequests: true,
-      key,
+      apiKey: key,
       tryMs: TRY_MS,
       onWarning: () => {},
       fetch: (url, init) => this.#fetch(url, init, sockets),

@@ -24,7 +24,7 @@ export async function startSynodWithTls(folder: string, bodies: Bodies): Promise
   }
   await call('PUT', '/v1/topics/bench', { partitions: 1 })
   const grants = ['produce:bench', 'read:bench']
-  const { key } = await call<{ key: string }>('POST', '/v1/keys', { name: 'bench', grants })
+  const { secret: key } = await call<{ secret: string }>('POST', '/v1/api-keys', { name: 'bench', grants })
   headers['authorization'] = `Bearer ${key}`
 
   const topicUrl = async (): Promise<string> => {

@@ -19,7 +19,7 @@ func runCaller(args []string) {
 }
 
 func call(ctx context.Context, url, topic, action string) error {
-	options := []synod.Option{synod.WithKey(os.Getenv("KEY")), synod.WithCAFile(os.Getenv("CA_FILE"))}
+	options := []synod.Option{synod.WithAPIKey(os.Getenv("KEY")), synod.WithCAFile(os.Getenv("CA_FILE"))}
 	options = append(options, synod.WithCertificate(os.Getenv("CERT_FILE"), os.Getenv("KEY_FILE")))
 	if os.Getenv("TOKENS") != "" {
 		options = append(options, synod.WithToken(tokensOf(bufio.NewScanner(os.Stdin))))
@@ -31,7 +31,7 @@ func call(ctx context.Context, url, topic, action string) error {
 	log.Printf("%+v %#v", client, client)
 	record, selection := synod.Text("a"), synod.Selection{}
 	if key := os.Getenv("RECORD_KEY"); key != "" {
-		record, selection.Keys = record.WithKey(key), []string{key}
+		record, selection.Keys = record.WithAPIKey(key), []string{key}
 	}
 	switch action {
 	case "work":
@@ -57,7 +57,7 @@ func call(ctx context.Context, url, topic, action string) error {
 	count, _ := strconv.Atoi(os.Getenv("COUNT"))
 	for range max(count, 1) {
 		records := []synod.NewRecord{record}
-		if _, err := client.Produce(synod.WithTriesMax(ctx, 3), topic, records, synod.ProduceOptions{}); err != nil {
+		if _, err := client.Produce(synod.WithMaxTries(ctx, 3), topic, records, synod.ProduceOptions{}); err != nil {
 			return err
 		}
 	}

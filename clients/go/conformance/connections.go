@@ -21,7 +21,7 @@ func wrongPort(ctx context.Context, urls []string) {
 	records.Close()
 	same(log.String(), "")
 
-	_, err := must(synod.New(closedPort, logged)).ProduceBytes(synod.WithTriesMax(ctx, 4), "t", nil, synod.BytesOptions{})
+	_, err := must(synod.New(closedPort, logged)).ProduceBytes(synod.WithMaxTries(ctx, 4), "t", nil, synod.BytesOptions{})
 	contains(err.Error(), "connection refused")
 	same(strings.Count(log.String(), "connection refused"), 1)
 

@@ -13,7 +13,7 @@ import (
 
 const (
 	errorsTopic    = "errors"
-	recordBytesMax = 1_048_576
+	maxRecordBytes = 1_048_576
 )
 
 func problemOf(err error) *synod.Problem {
@@ -44,7 +44,7 @@ func conflict(ctx context.Context, client *synod.Client) {
 }
 
 func tooLarge(ctx context.Context, client *synod.Client) {
-	_, err := client.ProduceBytes(ctx, errorsTopic, make([]byte, recordBytesMax+1), synod.BytesOptions{})
+	_, err := client.ProduceBytes(ctx, errorsTopic, make([]byte, maxRecordBytes+1), synod.BytesOptions{})
 	problem := problemOf(err)
 	same(problem.Status, 413)
 	same(problem.Code, generated.ErrorCodeRecordTooLarge)
@@ -57,7 +57,7 @@ func unavailable(ctx context.Context, urls []string) {
 	records, options := []synod.NewRecord{synod.Text("once")}, synod.ProduceOptions{IdempotencyKey: "unavailable-1"}
 	check(client.CreateTopic(ctx, topic, partitions(1)))
 	ask(deed{Event: "stop-majority"})
-	once, cancel := context.WithTimeout(synod.WithTriesMax(ctx, 1), 5*time.Second)
+	once, cancel := context.WithTimeout(synod.WithMaxTries(ctx, 1), 5*time.Second)
 	defer cancel()
 	_, err := lonely.Produce(once, topic, records, options)
 	problem := problemOf(err)

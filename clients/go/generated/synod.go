@@ -1814,204 +1814,6 @@ func (e IngestRecordsParamsReceipts) Valid() bool {
 	}
 }
 
-// Defines values for ReadTableParamsConsistency.
-const (
-	ReadTableParamsConsistencyLeader       ReadTableParamsConsistency = "leader"
-	ReadTableParamsConsistencyLinearizable ReadTableParamsConsistency = "linearizable"
-	ReadTableParamsConsistencyLocal        ReadTableParamsConsistency = "local"
-)
-
-// Valid indicates whether the value is a known member of the ReadTableParamsConsistency enum.
-func (e ReadTableParamsConsistency) Valid() bool {
-	switch e {
-	case ReadTableParamsConsistencyLeader:
-		return true
-	case ReadTableParamsConsistencyLinearizable:
-		return true
-	case ReadTableParamsConsistencyLocal:
-		return true
-	default:
-		return false
-	}
-}
-
-// Defines values for DeleteValueParamsKeyEncoding.
-const (
-	DeleteValueParamsKeyEncodingBase64url DeleteValueParamsKeyEncoding = "base64url"
-	DeleteValueParamsKeyEncodingText      DeleteValueParamsKeyEncoding = "text"
-)
-
-// Valid indicates whether the value is a known member of the DeleteValueParamsKeyEncoding enum.
-func (e DeleteValueParamsKeyEncoding) Valid() bool {
-	switch e {
-	case DeleteValueParamsKeyEncodingBase64url:
-		return true
-	case DeleteValueParamsKeyEncodingText:
-		return true
-	default:
-		return false
-	}
-}
-
-// Defines values for DeleteValueParamsAcks.
-const (
-	DeleteValueParamsAcksAll      DeleteValueParamsAcks = "all"
-	DeleteValueParamsAcksMajority DeleteValueParamsAcks = "majority"
-)
-
-// Valid indicates whether the value is a known member of the DeleteValueParamsAcks enum.
-func (e DeleteValueParamsAcks) Valid() bool {
-	switch e {
-	case DeleteValueParamsAcksAll:
-		return true
-	case DeleteValueParamsAcksMajority:
-		return true
-	default:
-		return false
-	}
-}
-
-// Defines values for DeleteValueParamsRedirect.
-const (
-	DeleteValueParamsRedirectFalse DeleteValueParamsRedirect = "false"
-	DeleteValueParamsRedirectTrue  DeleteValueParamsRedirect = "true"
-)
-
-// Valid indicates whether the value is a known member of the DeleteValueParamsRedirect enum.
-func (e DeleteValueParamsRedirect) Valid() bool {
-	switch e {
-	case DeleteValueParamsRedirectFalse:
-		return true
-	case DeleteValueParamsRedirectTrue:
-		return true
-	default:
-		return false
-	}
-}
-
-// Defines values for DeleteValueParamsIfNoneMatch.
-const (
-	DeleteValueParamsIfNoneMatchAsterisk DeleteValueParamsIfNoneMatch = "*"
-)
-
-// Valid indicates whether the value is a known member of the DeleteValueParamsIfNoneMatch enum.
-func (e DeleteValueParamsIfNoneMatch) Valid() bool {
-	switch e {
-	case DeleteValueParamsIfNoneMatchAsterisk:
-		return true
-	default:
-		return false
-	}
-}
-
-// Defines values for GetValueParamsKeyEncoding.
-const (
-	GetValueParamsKeyEncodingBase64url GetValueParamsKeyEncoding = "base64url"
-	GetValueParamsKeyEncodingText      GetValueParamsKeyEncoding = "text"
-)
-
-// Valid indicates whether the value is a known member of the GetValueParamsKeyEncoding enum.
-func (e GetValueParamsKeyEncoding) Valid() bool {
-	switch e {
-	case GetValueParamsKeyEncodingBase64url:
-		return true
-	case GetValueParamsKeyEncodingText:
-		return true
-	default:
-		return false
-	}
-}
-
-// Defines values for GetValueParamsConsistency.
-const (
-	GetValueParamsConsistencyLeader       GetValueParamsConsistency = "leader"
-	GetValueParamsConsistencyLinearizable GetValueParamsConsistency = "linearizable"
-	GetValueParamsConsistencyLocal        GetValueParamsConsistency = "local"
-)
-
-// Valid indicates whether the value is a known member of the GetValueParamsConsistency enum.
-func (e GetValueParamsConsistency) Valid() bool {
-	switch e {
-	case GetValueParamsConsistencyLeader:
-		return true
-	case GetValueParamsConsistencyLinearizable:
-		return true
-	case GetValueParamsConsistencyLocal:
-		return true
-	default:
-		return false
-	}
-}
-
-// Defines values for PutValueParamsKeyEncoding.
-const (
-	PutValueParamsKeyEncodingBase64url PutValueParamsKeyEncoding = "base64url"
-	PutValueParamsKeyEncodingText      PutValueParamsKeyEncoding = "text"
-)
-
-// Valid indicates whether the value is a known member of the PutValueParamsKeyEncoding enum.
-func (e PutValueParamsKeyEncoding) Valid() bool {
-	switch e {
-	case PutValueParamsKeyEncodingBase64url:
-		return true
-	case PutValueParamsKeyEncodingText:
-		return true
-	default:
-		return false
-	}
-}
-
-// Defines values for PutValueParamsAcks.
-const (
-	PutValueParamsAcksAll      PutValueParamsAcks = "all"
-	PutValueParamsAcksMajority PutValueParamsAcks = "majority"
-)
-
-// Valid indicates whether the value is a known member of the PutValueParamsAcks enum.
-func (e PutValueParamsAcks) Valid() bool {
-	switch e {
-	case PutValueParamsAcksAll:
-		return true
-	case PutValueParamsAcksMajority:
-		return true
-	default:
-		return false
-	}
-}
-
-// Defines values for PutValueParamsRedirect.
-const (
-	PutValueParamsRedirectFalse PutValueParamsRedirect = "false"
-	PutValueParamsRedirectTrue  PutValueParamsRedirect = "true"
-)
-
-// Valid indicates whether the value is a known member of the PutValueParamsRedirect enum.
-func (e PutValueParamsRedirect) Valid() bool {
-	switch e {
-	case PutValueParamsRedirectFalse:
-		return true
-	case PutValueParamsRedirectTrue:
-		return true
-	default:
-		return false
-	}
-}
-
-// Defines values for PutValueParamsIfNoneMatch.
-const (
-	PutValueParamsIfNoneMatchAsterisk PutValueParamsIfNoneMatch = "*"
-)
-
-// Valid indicates whether the value is a known member of the PutValueParamsIfNoneMatch enum.
-func (e PutValueParamsIfNoneMatch) Valid() bool {
-	switch e {
-	case PutValueParamsIfNoneMatchAsterisk:
-		return true
-	default:
-		return false
-	}
-}
-
 // Defines values for ProduceLinesParamsAcks.
 const (
 	ProduceLinesParamsAcksAll      ProduceLinesParamsAcks = "all"
@@ -2312,6 +2114,334 @@ func (e StreamTopicParamsRedirect) Valid() bool {
 	}
 }
 
+// Defines values for ListValuesParamsConsistency.
+const (
+	ListValuesParamsConsistencyLeader       ListValuesParamsConsistency = "leader"
+	ListValuesParamsConsistencyLinearizable ListValuesParamsConsistency = "linearizable"
+	ListValuesParamsConsistencyLocal        ListValuesParamsConsistency = "local"
+)
+
+// Valid indicates whether the value is a known member of the ListValuesParamsConsistency enum.
+func (e ListValuesParamsConsistency) Valid() bool {
+	switch e {
+	case ListValuesParamsConsistencyLeader:
+		return true
+	case ListValuesParamsConsistencyLinearizable:
+		return true
+	case ListValuesParamsConsistencyLocal:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for DeleteValueParamsKeyEncoding.
+const (
+	DeleteValueParamsKeyEncodingBase64url DeleteValueParamsKeyEncoding = "base64url"
+	DeleteValueParamsKeyEncodingText      DeleteValueParamsKeyEncoding = "text"
+)
+
+// Valid indicates whether the value is a known member of the DeleteValueParamsKeyEncoding enum.
+func (e DeleteValueParamsKeyEncoding) Valid() bool {
+	switch e {
+	case DeleteValueParamsKeyEncodingBase64url:
+		return true
+	case DeleteValueParamsKeyEncodingText:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for DeleteValueParamsAcks.
+const (
+	DeleteValueParamsAcksAll      DeleteValueParamsAcks = "all"
+	DeleteValueParamsAcksMajority DeleteValueParamsAcks = "majority"
+)
+
+// Valid indicates whether the value is a known member of the DeleteValueParamsAcks enum.
+func (e DeleteValueParamsAcks) Valid() bool {
+	switch e {
+	case DeleteValueParamsAcksAll:
+		return true
+	case DeleteValueParamsAcksMajority:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for DeleteValueParamsRedirect.
+const (
+	DeleteValueParamsRedirectFalse DeleteValueParamsRedirect = "false"
+	DeleteValueParamsRedirectTrue  DeleteValueParamsRedirect = "true"
+)
+
+// Valid indicates whether the value is a known member of the DeleteValueParamsRedirect enum.
+func (e DeleteValueParamsRedirect) Valid() bool {
+	switch e {
+	case DeleteValueParamsRedirectFalse:
+		return true
+	case DeleteValueParamsRedirectTrue:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for DeleteValueParamsIfNoneMatch.
+const (
+	DeleteValueParamsIfNoneMatchAsterisk DeleteValueParamsIfNoneMatch = "*"
+)
+
+// Valid indicates whether the value is a known member of the DeleteValueParamsIfNoneMatch enum.
+func (e DeleteValueParamsIfNoneMatch) Valid() bool {
+	switch e {
+	case DeleteValueParamsIfNoneMatchAsterisk:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for GetValueParamsKeyEncoding.
+const (
+	GetValueParamsKeyEncodingBase64url GetValueParamsKeyEncoding = "base64url"
+	GetValueParamsKeyEncodingText      GetValueParamsKeyEncoding = "text"
+)
+
+// Valid indicates whether the value is a known member of the GetValueParamsKeyEncoding enum.
+func (e GetValueParamsKeyEncoding) Valid() bool {
+	switch e {
+	case GetValueParamsKeyEncodingBase64url:
+		return true
+	case GetValueParamsKeyEncodingText:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for GetValueParamsConsistency.
+const (
+	GetValueParamsConsistencyLeader       GetValueParamsConsistency = "leader"
+	GetValueParamsConsistencyLinearizable GetValueParamsConsistency = "linearizable"
+	GetValueParamsConsistencyLocal        GetValueParamsConsistency = "local"
+)
+
+// Valid indicates whether the value is a known member of the GetValueParamsConsistency enum.
+func (e GetValueParamsConsistency) Valid() bool {
+	switch e {
+	case GetValueParamsConsistencyLeader:
+		return true
+	case GetValueParamsConsistencyLinearizable:
+		return true
+	case GetValueParamsConsistencyLocal:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for PutValueParamsKeyEncoding.
+const (
+	PutValueParamsKeyEncodingBase64url PutValueParamsKeyEncoding = "base64url"
+	PutValueParamsKeyEncodingText      PutValueParamsKeyEncoding = "text"
+)
+
+// Valid indicates whether the value is a known member of the PutValueParamsKeyEncoding enum.
+func (e PutValueParamsKeyEncoding) Valid() bool {
+	switch e {
+	case PutValueParamsKeyEncodingBase64url:
+		return true
+	case PutValueParamsKeyEncodingText:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for PutValueParamsAcks.
+const (
+	PutValueParamsAcksAll      PutValueParamsAcks = "all"
+	PutValueParamsAcksMajority PutValueParamsAcks = "majority"
+)
+
+// Valid indicates whether the value is a known member of the PutValueParamsAcks enum.
+func (e PutValueParamsAcks) Valid() bool {
+	switch e {
+	case PutValueParamsAcksAll:
+		return true
+	case PutValueParamsAcksMajority:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for PutValueParamsRedirect.
+const (
+	PutValueParamsRedirectFalse PutValueParamsRedirect = "false"
+	PutValueParamsRedirectTrue  PutValueParamsRedirect = "true"
+)
+
+// Valid indicates whether the value is a known member of the PutValueParamsRedirect enum.
+func (e PutValueParamsRedirect) Valid() bool {
+	switch e {
+	case PutValueParamsRedirectFalse:
+		return true
+	case PutValueParamsRedirectTrue:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for PutValueParamsIfNoneMatch.
+const (
+	PutValueParamsIfNoneMatchAsterisk PutValueParamsIfNoneMatch = "*"
+)
+
+// Valid indicates whether the value is a known member of the PutValueParamsIfNoneMatch enum.
+func (e PutValueParamsIfNoneMatch) Valid() bool {
+	switch e {
+	case PutValueParamsIfNoneMatchAsterisk:
+		return true
+	default:
+		return false
+	}
+}
+
+// ApiKey defines model for ApiKey.
+type ApiKey struct {
+	// CreatedAt When the key was created.
+	CreatedAt *time.Time `json:"createdAt,omitempty"`
+
+	// ExpiresAt When the key expires.
+	ExpiresAt *time.Time `json:"expiresAt,omitempty"`
+
+	// Grants What the key allows.
+	Grants []string `json:"grants"`
+
+	// Id The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
+	Id string `json:"id"`
+
+	// Limits An omitted limit means unlimited.
+	Limits Limits `json:"limits"`
+
+	// Name A label for people. It need not be unique.
+	Name string `json:"name"`
+}
+
+// ApiKeyChange defines model for ApiKeyChange.
+type ApiKeyChange struct {
+	// ExpiresAt When the key expires. `null` means never.
+	ExpiresAt *time.Time `json:"expiresAt,omitempty"`
+
+	// Grants Replaces all grants.
+	Grants *[]string `json:"grants,omitempty"`
+
+	// Limits Omitted limits are unchanged. `null` removes a limit.
+	Limits *LimitsChange `json:"limits,omitempty"`
+
+	// Name A label for people. It need not be unique.
+	Name *string `json:"name,omitempty"`
+}
+
+// ApiKeyCopies defines model for ApiKeyCopies.
+type ApiKeyCopies struct {
+	// Items The keys.
+	Items []ApiKeyCopy `json:"items"`
+}
+
+// ApiKeyCopy defines model for ApiKeyCopy.
+type ApiKeyCopy struct {
+	// CreatedAt When the key was created.
+	CreatedAt *time.Time `json:"createdAt,omitempty"`
+
+	// ExpiresAt When the key expires.
+	ExpiresAt *time.Time `json:"expiresAt,omitempty"`
+
+	// Grants What the key allows.
+	Grants []string `json:"grants"`
+
+	// Hash The SHA-256 of the secret. Only `anonymous` has none.
+	Hash *string `json:"hash,omitempty"`
+
+	// Id The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
+	Id string `json:"id"`
+
+	// Limits An omitted limit means unlimited.
+	Limits Limits `json:"limits"`
+
+	// Name A label for people. It need not be unique.
+	Name string `json:"name"`
+
+	// Scram The verifiers for Kafka’s clients. Their holder can pose as a broker towards this key’s clients.
+	Scram *struct {
+		// Sha256 For SCRAM-SHA-256.
+		Sha256 string `json:"sha256"`
+
+		// Sha512 For SCRAM-SHA-512.
+		Sha512 string `json:"sha512"`
+	} `json:"scram,omitempty"`
+}
+
+// ApiKeyCopyList defines model for ApiKeyCopyList.
+type ApiKeyCopyList struct {
+	Items []ApiKeyCopy `json:"items"`
+
+	// NextPageToken The `pageToken` for the next page. Omitted on the last page.
+	NextPageToken *string `json:"nextPageToken,omitempty"`
+}
+
+// ApiKeyDetails defines model for ApiKeyDetails.
+type ApiKeyDetails struct {
+	// CreatedAt When the key was created.
+	CreatedAt *time.Time `json:"createdAt,omitempty"`
+
+	// ExpiresAt When the key expires.
+	ExpiresAt *time.Time `json:"expiresAt,omitempty"`
+
+	// Grants What the key allows.
+	Grants []string `json:"grants"`
+
+	// Id The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
+	Id string `json:"id"`
+
+	// LastUsedAt When the key or one of its tokens was last used, to within a second. Brokers forget it when they restart.
+	LastUsedAt *time.Time `json:"lastUsedAt,omitempty"`
+
+	// Limits An omitted limit means unlimited.
+	Limits Limits `json:"limits"`
+
+	// Name A label for people. It need not be unique.
+	Name string `json:"name"`
+}
+
+// ApiKeyList defines model for ApiKeyList.
+type ApiKeyList struct {
+	Items []ApiKey `json:"items"`
+
+	// NextPageToken The `pageToken` for the next page. Omitted on the last page.
+	NextPageToken *string `json:"nextPageToken,omitempty"`
+}
+
+// ApiKeySpec defines model for ApiKeySpec.
+type ApiKeySpec struct {
+	// ExpiresAt When the key expires. Default: never.
+	ExpiresAt *time.Time `json:"expiresAt,omitempty"`
+
+	// Grants What the key allows.
+	Grants []string `json:"grants"`
+
+	// Limits An omitted limit means unlimited.
+	Limits *Limits `json:"limits,omitempty"`
+
+	// Name A label for people. It need not be unique.
+	Name string `json:"name"`
+}
+
 // Batch defines model for Batch.
 type Batch struct {
 	Records []RecordInput `json:"records"`
@@ -2335,9 +2465,6 @@ type Broker struct {
 
 	// FailureDomain A rack or zone. The replicas of a partition are spread across failure domains.
 	FailureDomain string `json:"failureDomain"`
-
-	// FeatureLevelMax The highest feature level that the broker supports.
-	FeatureLevelMax int64 `json:"featureLevelMax"`
 
 	// Id The broker’s id.
 	Id string `json:"id"`
@@ -2369,6 +2496,9 @@ type Broker struct {
 
 	// LeaderCount The number of partitions that the broker leads.
 	LeaderCount int64 `json:"leaderCount"`
+
+	// MaxFeatureLevel The highest feature level that the broker supports.
+	MaxFeatureLevel int64 `json:"maxFeatureLevel"`
 
 	// Membership A draining broker receives no new replicas.
 	Membership BrokerMembership `json:"membership"`
@@ -2444,6 +2574,33 @@ type Caller struct {
 	Rules *[]RuleOutcome `json:"rules,omitempty"`
 }
 
+// ChangedApiKey defines model for ChangedApiKey.
+type ChangedApiKey struct {
+	// BrokersBehind The change holds at all brokers except these, which are down or did not confirm it in time.
+	BrokersBehind []string `json:"brokersBehind"`
+
+	// CreatedAt When the key was created.
+	CreatedAt *time.Time `json:"createdAt,omitempty"`
+
+	// Ended When an owner loses its rights, its open transactions are aborted. Its schedules, webhooks and the copying of its dead letters stop, and keep their data. A change of credentials has this as `ended`, unless it ends nothing.
+	Ended *OwnedWork `json:"ended,omitempty"`
+
+	// ExpiresAt When the key expires.
+	ExpiresAt *time.Time `json:"expiresAt,omitempty"`
+
+	// Grants What the key allows.
+	Grants []string `json:"grants"`
+
+	// Id The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
+	Id string `json:"id"`
+
+	// Limits An omitted limit means unlimited.
+	Limits Limits `json:"limits"`
+
+	// Name A label for people. It need not be unique.
+	Name string `json:"name"`
+}
+
 // ChangedIssuer defines model for ChangedIssuer.
 type ChangedIssuer struct {
 	// Algorithms The accepted algorithms. Default: all.
@@ -2493,33 +2650,6 @@ type ChangedIssuer struct {
 
 	// SubjectClaim The claim that names the caller. Default: `sub`.
 	SubjectClaim *string `json:"subjectClaim,omitempty"`
-}
-
-// ChangedKey defines model for ChangedKey.
-type ChangedKey struct {
-	// BrokersBehind The change holds at all brokers except these, which are down or did not confirm it in time.
-	BrokersBehind []string `json:"brokersBehind"`
-
-	// CreatedAt When the key was created.
-	CreatedAt *time.Time `json:"createdAt,omitempty"`
-
-	// Ended When an owner loses its rights, its open transactions are aborted. Its schedules, webhooks and the copying of its dead letters stop, and keep their data. A change of credentials has this as `ended`, unless it ends nothing.
-	Ended *OwnedWork `json:"ended,omitempty"`
-
-	// ExpiresAt When the key expires.
-	ExpiresAt *time.Time `json:"expiresAt,omitempty"`
-
-	// Grants What the key allows.
-	Grants []string `json:"grants"`
-
-	// Id The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
-	Id string `json:"id"`
-
-	// Limits An omitted limit means unlimited.
-	Limits Limits `json:"limits"`
-
-	// Name A label for people. It need not be unique.
-	Name string `json:"name"`
 }
 
 // Cluster defines model for Cluster.
@@ -2631,8 +2761,8 @@ type CopyReceipt struct {
 	RecordCount int64 `json:"recordCount"`
 }
 
-// CreatedKey defines model for CreatedKey.
-type CreatedKey struct {
+// CreatedApiKey defines model for CreatedApiKey.
+type CreatedApiKey struct {
 	// BrokersBehind The change holds at all brokers except these, which are down or did not confirm it in time.
 	BrokersBehind []string `json:"brokersBehind"`
 
@@ -2651,14 +2781,14 @@ type CreatedKey struct {
 	// Id The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
 	Id string `json:"id"`
 
-	// Key The secret. It is shown only this once.
-	Key string `json:"key"`
-
 	// Limits An omitted limit means unlimited.
 	Limits Limits `json:"limits"`
 
 	// Name A label for people. It need not be unique.
 	Name string `json:"name"`
+
+	// Secret What a caller sends as `Authorization: Bearer`. It is shown only this once.
+	Secret string `json:"secret"`
 }
 
 // Erasure defines model for Erasure.
@@ -2700,11 +2830,11 @@ type Fetched struct {
 	// TopicId The `id` of the topic. It changes if the topic is created again or restored, here or in another cluster.
 	TopicId string `json:"topicId"`
 
-	// Why The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back. `held-back`: an open transaction has sent offsets for their partitions.
+	// Why The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `maxOpen`. `limited`: `maxConcurrency` or `ratePerSecond` holds the records back. `held-back`: an open transaction has sent offsets for their partitions.
 	Why *FetchedWhy `json:"why,omitempty"`
 }
 
-// FetchedWhy The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back. `held-back`: an open transaction has sent offsets for their partitions.
+// FetchedWhy The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `maxOpen`. `limited`: `maxConcurrency` or `ratePerSecond` holds the records back. `held-back`: an open transaction has sent offsets for their partitions.
 type FetchedWhy string
 
 // GroupChange defines model for GroupChange.
@@ -2718,29 +2848,29 @@ type GroupChange struct {
 
 // GroupConfig defines model for GroupConfig.
 type GroupConfig struct {
-	// AttemptsMax How often a record is tried before it is parked. null: no limit.
-	AttemptsMax *int64 `json:"attemptsMax"`
-
-	// ConcurrencyMax The most records of a queue that all workers together hold at a time. null: no limit.
-	ConcurrencyMax *int64 `json:"concurrencyMax"`
-
 	// DeadLetterTopic The topic to which parked records are copied before they are dismissed. null: they stay parked.
 	DeadLetterTopic *string `json:"deadLetterTopic"`
 
 	// LeaseMs How long a silent worker keeps its records or partitions.
 	LeaseMs int64 `json:"leaseMs"`
 
-	// OpenMax The most records that may be leased, waiting for a retry or parked. At the limit, a queue starts no new records.
-	OpenMax int64 `json:"openMax"`
+	// MaxAttempts How often a record is tried before it is parked. null: no limit.
+	MaxAttempts *int64 `json:"maxAttempts"`
+
+	// MaxConcurrency The most records of a queue that all workers together hold at a time. null: no limit.
+	MaxConcurrency *int64 `json:"maxConcurrency"`
+
+	// MaxOpen The most records that may be leased, waiting for a retry or parked. At the limit, a queue starts no new records.
+	MaxOpen int64 `json:"maxOpen"`
+
+	// MaxRetryMs The delay at which `retryMs` stops doubling.
+	MaxRetryMs int64 `json:"maxRetryMs"`
 
 	// Order `key` makes a queue deliver the records of each key one at a time, in order. Cannot be changed once the group exists.
 	Order GroupConfigOrder `json:"order"`
 
 	// RatePerSecond The most attempts per second that all workers of a queue together begin. null: no limit.
 	RatePerSecond *int64 `json:"ratePerSecond"`
-
-	// RetryMaxMs The delay at which `retryMs` stops doubling.
-	RetryMaxMs int64 `json:"retryMaxMs"`
 
 	// RetryMs The delay before a failed record is tried again. It doubles with each attempt, and gets up to 25 % of jitter.
 	RetryMs int64 `json:"retryMs"`
@@ -2754,29 +2884,29 @@ type GroupConfigOrder string
 
 // GroupConfigChange Omitted settings keep their values, or get their defaults in a new group.
 type GroupConfigChange struct {
-	// AttemptsMax How often a record is tried before it is parked. null: no limit.
-	AttemptsMax *int64 `json:"attemptsMax,omitempty"`
-
-	// ConcurrencyMax The most records of a queue that all workers together hold at a time. null: no limit.
-	ConcurrencyMax *int64 `json:"concurrencyMax,omitempty"`
-
 	// DeadLetterTopic The topic to which parked records are copied before they are dismissed. null: they stay parked.
 	DeadLetterTopic *string `json:"deadLetterTopic,omitempty"`
 
 	// LeaseMs How long a silent worker keeps its records or partitions.
 	LeaseMs *int64 `json:"leaseMs,omitempty"`
 
-	// OpenMax The most records that may be leased, waiting for a retry or parked. At the limit, a queue starts no new records.
-	OpenMax *int64 `json:"openMax,omitempty"`
+	// MaxAttempts How often a record is tried before it is parked. null: no limit.
+	MaxAttempts *int64 `json:"maxAttempts,omitempty"`
+
+	// MaxConcurrency The most records of a queue that all workers together hold at a time. null: no limit.
+	MaxConcurrency *int64 `json:"maxConcurrency,omitempty"`
+
+	// MaxOpen The most records that may be leased, waiting for a retry or parked. At the limit, a queue starts no new records.
+	MaxOpen *int64 `json:"maxOpen,omitempty"`
+
+	// MaxRetryMs The delay at which `retryMs` stops doubling.
+	MaxRetryMs *int64 `json:"maxRetryMs,omitempty"`
 
 	// Order `key` makes a queue deliver the records of each key one at a time, in order. Cannot be changed once the group exists.
 	Order *GroupConfigChangeOrder `json:"order,omitempty"`
 
 	// RatePerSecond The most attempts per second that all workers of a queue together begin. null: no limit.
 	RatePerSecond *int64 `json:"ratePerSecond,omitempty"`
-
-	// RetryMaxMs The delay at which `retryMs` stops doubling.
-	RetryMaxMs *int64 `json:"retryMaxMs,omitempty"`
 
 	// RetryMs The delay before a failed record is tried again. It doubles with each attempt, and gets up to 25 % of jitter.
 	RetryMs *int64 `json:"retryMs,omitempty"`
@@ -3072,7 +3202,7 @@ type GroupStatus struct {
 	// Name The name of a consumer group, with at most 255 bytes.
 	Name string `json:"name"`
 
-	// Open Records that count towards `openMax`: leased, waiting or parked.
+	// Open Records that count towards `maxOpen`: leased, waiting or parked.
 	Open int64 `json:"open"`
 
 	// Parked Records that have used up their attempts, or that were parked on purpose.
@@ -3448,136 +3578,6 @@ type JsonWebKeySet struct {
 // JwtAlgorithm defines model for JwtAlgorithm.
 type JwtAlgorithm string
 
-// Key defines model for Key.
-type Key struct {
-	// CreatedAt When the key was created.
-	CreatedAt *time.Time `json:"createdAt,omitempty"`
-
-	// ExpiresAt When the key expires.
-	ExpiresAt *time.Time `json:"expiresAt,omitempty"`
-
-	// Grants What the key allows.
-	Grants []string `json:"grants"`
-
-	// Id The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
-	Id string `json:"id"`
-
-	// Limits An omitted limit means unlimited.
-	Limits Limits `json:"limits"`
-
-	// Name A label for people. It need not be unique.
-	Name string `json:"name"`
-}
-
-// KeyChange defines model for KeyChange.
-type KeyChange struct {
-	// ExpiresAt When the key expires. `null` means never.
-	ExpiresAt *time.Time `json:"expiresAt,omitempty"`
-
-	// Grants Replaces all grants.
-	Grants *[]string `json:"grants,omitempty"`
-
-	// Limits Omitted limits are unchanged. `null` removes a limit.
-	Limits *LimitsChange `json:"limits,omitempty"`
-
-	// Name A label for people. It need not be unique.
-	Name *string `json:"name,omitempty"`
-}
-
-// KeyCopies defines model for KeyCopies.
-type KeyCopies struct {
-	// Items The keys.
-	Items []KeyCopy `json:"items"`
-}
-
-// KeyCopy defines model for KeyCopy.
-type KeyCopy struct {
-	// CreatedAt When the key was created.
-	CreatedAt *time.Time `json:"createdAt,omitempty"`
-
-	// ExpiresAt When the key expires.
-	ExpiresAt *time.Time `json:"expiresAt,omitempty"`
-
-	// Grants What the key allows.
-	Grants []string `json:"grants"`
-
-	// Hash The SHA-256 of the secret. Only `anonymous` has none.
-	Hash *string `json:"hash,omitempty"`
-
-	// Id The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
-	Id string `json:"id"`
-
-	// Limits An omitted limit means unlimited.
-	Limits Limits `json:"limits"`
-
-	// Name A label for people. It need not be unique.
-	Name string `json:"name"`
-
-	// Scram The verifiers for Kafka’s clients. Their holder can pose as a broker towards this key’s clients.
-	Scram *struct {
-		// Sha256 For SCRAM-SHA-256.
-		Sha256 string `json:"sha256"`
-
-		// Sha512 For SCRAM-SHA-512.
-		Sha512 string `json:"sha512"`
-	} `json:"scram,omitempty"`
-}
-
-// KeyCopyList defines model for KeyCopyList.
-type KeyCopyList struct {
-	Items []KeyCopy `json:"items"`
-
-	// NextPageToken The `pageToken` for the next page. Omitted on the last page.
-	NextPageToken *string `json:"nextPageToken,omitempty"`
-}
-
-// KeyDetails defines model for KeyDetails.
-type KeyDetails struct {
-	// CreatedAt When the key was created.
-	CreatedAt *time.Time `json:"createdAt,omitempty"`
-
-	// ExpiresAt When the key expires.
-	ExpiresAt *time.Time `json:"expiresAt,omitempty"`
-
-	// Grants What the key allows.
-	Grants []string `json:"grants"`
-
-	// Id The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
-	Id string `json:"id"`
-
-	// LastUsedAt When the key or one of its tokens was last used, to within a second. Brokers forget it when they restart.
-	LastUsedAt *time.Time `json:"lastUsedAt,omitempty"`
-
-	// Limits An omitted limit means unlimited.
-	Limits Limits `json:"limits"`
-
-	// Name A label for people. It need not be unique.
-	Name string `json:"name"`
-}
-
-// KeyList defines model for KeyList.
-type KeyList struct {
-	Items []Key `json:"items"`
-
-	// NextPageToken The `pageToken` for the next page. Omitted on the last page.
-	NextPageToken *string `json:"nextPageToken,omitempty"`
-}
-
-// KeySpec defines model for KeySpec.
-type KeySpec struct {
-	// ExpiresAt When the key expires. Default: never.
-	ExpiresAt *time.Time `json:"expiresAt,omitempty"`
-
-	// Grants What the key allows.
-	Grants []string `json:"grants"`
-
-	// Limits An omitted limit means unlimited.
-	Limits *Limits `json:"limits,omitempty"`
-
-	// Name A label for people. It need not be unique.
-	Name string `json:"name"`
-}
-
 // Latency defines model for Latency.
 type Latency struct {
 	// Count The number of measurements.
@@ -3896,8 +3896,8 @@ type Page struct {
 	LogStart *int64 `json:"logStart,omitempty"`
 
 	// NextOffset Where the next page begins. With `order=newest`, that page has the records below it.
-	NextOffset int64    `json:"nextOffset"`
-	Records    []Record `json:"records"`
+	NextOffset int64          `json:"nextOffset"`
+	Records    []StoredRecord `json:"records"`
 
 	// Scanned With a selection: the number of records that the broker looked at. A page that is not `upToDate` may be empty, so continue at its cursor.
 	Scanned *int64 `json:"scanned,omitempty"`
@@ -4120,46 +4120,6 @@ type Receipt struct {
 	Topic string `json:"topic"`
 }
 
-// Record A tombstone has none of value, text and base64.
-type Record struct {
-	// AppendedAt Only with `order=newest`: the time of the append, if `timestamp` is another.
-	AppendedAt *time.Time `json:"appendedAt,omitempty"`
-
-	// Base64 The value, if it is binary.
-	Base64 *string `json:"base64,omitempty"`
-
-	// ContentType The content type that the producer sent.
-	ContentType *string `json:"contentType,omitempty"`
-
-	// Headers Names keep their case. Only a Kafka producer can store a null value; a produce over HTTP leaves that header out.
-	Headers *map[string]*string `json:"headers,omitempty"`
-
-	// HeadersBase64 The headers whose values are not UTF-8, in base64.
-	HeadersBase64 *map[string]string `json:"headersBase64,omitempty"`
-	Key           *string            `json:"key,omitempty"`
-
-	// KeyBase64 Replaces `key` if the key is not UTF-8.
-	KeyBase64 *string `json:"keyBase64,omitempty"`
-
-	// Offset The position of a record in its partition. Offsets start at 0. Compaction and erasure leave gaps.
-	Offset int64 `json:"offset"`
-
-	// Partition The partition number, starting at 0.
-	Partition int64 `json:"partition"`
-
-	// Text The value, if it is text.
-	Text *string `json:"text,omitempty"`
-
-	// Timestamp The producer’s timestamp, or else the time of the append.
-	Timestamp time.Time `json:"timestamp"`
-
-	// Topic The name of a topic.
-	Topic string `json:"topic"`
-
-	// Value The value, if it was produced as JSON.
-	Value interface{} `json:"value,omitempty"`
-}
-
 // RecordAction defines model for RecordAction.
 type RecordAction struct {
 	// Action `retry` makes waiting records due now. `park` sets waiting or leased records aside. `replay` delivers parked records again, starting at attempt 1. `dismiss` treats parked records as done.
@@ -4339,8 +4299,8 @@ type Replicas struct {
 	Brokers []string `json:"brokers"`
 }
 
-// RestoredKeys defines model for RestoredKeys.
-type RestoredKeys struct {
+// RestoredApiKeys defines model for RestoredApiKeys.
+type RestoredApiKeys struct {
 	// BrokersBehind The change holds at all brokers except these, which are down or did not confirm it in time.
 	BrokersBehind []string `json:"brokersBehind"`
 
@@ -4413,7 +4373,7 @@ type Schedule struct {
 	// Name The name of a schedule.
 	Name string `json:"name"`
 
-	// Owner The principal whose rights and limits apply to it, such as `key:ID` or `jwt:ISSUER/SUBJECT`.
+	// Owner The principal whose rights and limits apply to it, such as `api-key:ID` or `jwt:ISSUER/SUBJECT`.
 	Owner string `json:"owner"`
 
 	// Partition The partition number, starting at 0.
@@ -4485,7 +4445,7 @@ type ScheduleInput struct {
 	// KeyBase64 Instead of `key`: any bytes, in base64.
 	KeyBase64 *string `json:"keyBase64,omitempty"`
 
-	// Owner With `encoded`, as a list gives it. If an administrator restores the topic and this is `key:ID`, that key owns the schedule. Otherwise the caller does.
+	// Owner With `encoded`, as a list gives it. If an administrator restores the topic and this is `api-key:ID`, that key owns the schedule. Otherwise the caller does.
 	Owner *string `json:"owner,omitempty"`
 
 	// Partition The partition number, starting at 0.
@@ -4692,6 +4652,46 @@ type StopImpactCounts struct {
 	Unknown int64 `json:"unknown"`
 }
 
+// StoredRecord A tombstone has none of value, text and base64.
+type StoredRecord struct {
+	// AppendedAt Only with `order=newest`: the time of the append, if `timestamp` is another.
+	AppendedAt *time.Time `json:"appendedAt,omitempty"`
+
+	// Base64 The value, if it is binary.
+	Base64 *string `json:"base64,omitempty"`
+
+	// ContentType The content type that the producer sent.
+	ContentType *string `json:"contentType,omitempty"`
+
+	// Headers Names keep their case. Only a Kafka producer can store a null value; a produce over HTTP leaves that header out.
+	Headers *map[string]*string `json:"headers,omitempty"`
+
+	// HeadersBase64 The headers whose values are not UTF-8, in base64.
+	HeadersBase64 *map[string]string `json:"headersBase64,omitempty"`
+	Key           *string            `json:"key,omitempty"`
+
+	// KeyBase64 Replaces `key` if the key is not UTF-8.
+	KeyBase64 *string `json:"keyBase64,omitempty"`
+
+	// Offset The position of a record in its partition. Offsets start at 0. Compaction and erasure leave gaps.
+	Offset int64 `json:"offset"`
+
+	// Partition The partition number, starting at 0.
+	Partition int64 `json:"partition"`
+
+	// Text The value, if it is text.
+	Text *string `json:"text,omitempty"`
+
+	// Timestamp The producer’s timestamp, or else the time of the append.
+	Timestamp time.Time `json:"timestamp"`
+
+	// Topic The name of a topic.
+	Topic string `json:"topic"`
+
+	// Value The value, if it was produced as JSON.
+	Value interface{} `json:"value,omitempty"`
+}
+
 // StuckRecord The record at `nextOffset` keeps failing and holds up an ordered partition.
 type StuckRecord struct {
 	// Attempts How often the record was tried.
@@ -4699,16 +4699,6 @@ type StuckRecord struct {
 
 	// Reason Why the last attempt failed.
 	Reason *string `json:"reason,omitempty"`
-}
-
-// TablePage defines model for TablePage.
-type TablePage struct {
-	// Cursor After the last page, follow the changes with `from=cursor:…`.
-	Cursor string `json:"cursor"`
-
-	// NextPageToken The `pageToken` for the next page. Omitted on the last page.
-	NextPageToken *string  `json:"nextPageToken,omitempty"`
-	Records       []Record `json:"records"`
 }
 
 // Term defines model for Term.
@@ -4823,6 +4813,9 @@ type TopicConfig struct {
 	// MaxLagSlots The most log entries that an in-sync replica may lack.
 	MaxLagSlots int64 `json:"maxLagSlots"`
 
+	// MaxRecordBytes The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB. Unless you lower it, a compressed Kafka batch may hold records of up to 10 MiB.
+	MaxRecordBytes int64 `json:"maxRecordBytes"`
+
 	// MinInSync How many replicas must be in sync to accept a record. null: a majority of the replicas.
 	MinInSync *int64 `json:"minInSync"`
 
@@ -4834,9 +4827,6 @@ type TopicConfig struct {
 
 	// Partitioner The hash that maps a key to a partition. `crc32` matches librdkafka, and `murmur2` matches Kafka’s Java client. Cannot be changed once the topic exists.
 	Partitioner TopicConfigPartitioner `json:"partitioner"`
-
-	// RecordBytesMax The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB. Unless you lower it, a compressed Kafka batch may hold records of up to 10 MiB.
-	RecordBytesMax int64 `json:"recordBytesMax"`
 
 	// RetentionBytes The size of a partition at which its oldest records are trimmed. null: no limit.
 	RetentionBytes *int64 `json:"retentionBytes"`
@@ -4913,6 +4903,9 @@ type TopicConfigChange struct {
 	// MaxLagSlots The most log entries that an in-sync replica may lack.
 	MaxLagSlots *int64 `json:"maxLagSlots,omitempty"`
 
+	// MaxRecordBytes The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB. Unless you lower it, a compressed Kafka batch may hold records of up to 10 MiB.
+	MaxRecordBytes *int64 `json:"maxRecordBytes,omitempty"`
+
 	// MinInSync How many replicas must be in sync to accept a record. null: a majority of the replicas.
 	MinInSync *int64 `json:"minInSync,omitempty"`
 
@@ -4924,9 +4917,6 @@ type TopicConfigChange struct {
 
 	// Partitioner The hash that maps a key to a partition. `crc32` matches librdkafka, and `murmur2` matches Kafka’s Java client. Cannot be changed once the topic exists.
 	Partitioner *TopicConfigChangePartitioner `json:"partitioner,omitempty"`
-
-	// RecordBytesMax The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB. Unless you lower it, a compressed Kafka batch may hold records of up to 10 MiB.
-	RecordBytesMax *int64 `json:"recordBytesMax,omitempty"`
 
 	// RetentionBytes The size of a partition at which its oldest records are trimmed. null: no limit.
 	RetentionBytes *int64 `json:"retentionBytes,omitempty"`
@@ -4976,8 +4966,8 @@ type TopicList struct {
 // TopicPage defines model for TopicPage.
 type TopicPage struct {
 	// Cursor The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
-	Cursor  string   `json:"cursor"`
-	Records []Record `json:"records"`
+	Cursor  string         `json:"cursor"`
+	Records []StoredRecord `json:"records"`
 
 	// Scanned With a selection: the number of records that the broker looked at. A page that is not `upToDate` may be empty, so continue at its cursor.
 	Scanned *int64 `json:"scanned,omitempty"`
@@ -5243,6 +5233,16 @@ type UnfinishedRecordList struct {
 	Total int64 `json:"total"`
 }
 
+// ValueList defines model for ValueList.
+type ValueList struct {
+	// Cursor After the last page, follow the changes with `from=cursor:…`.
+	Cursor string `json:"cursor"`
+
+	// NextPageToken The `pageToken` for the next page. Omitted on the last page.
+	NextPageToken *string        `json:"nextPageToken,omitempty"`
+	Records       []StoredRecord `json:"records"`
+}
+
 // Webhook The fields from `selection` on are omitted if its group is unavailable.
 type Webhook struct {
 	Config *GroupConfig `json:"config,omitempty"`
@@ -5268,7 +5268,7 @@ type Webhook struct {
 	// Name The name of a webhook.
 	Name string `json:"name"`
 
-	// Owner The principal whose rights and limits apply to it, such as `key:ID` or `jwt:ISSUER/SUBJECT`.
+	// Owner The principal whose rights and limits apply to it, such as `api-key:ID` or `jwt:ISSUER/SUBJECT`.
 	Owner string `json:"owner"`
 
 	// Parked Records that have used up their attempts, or that were parked on purpose.
@@ -5349,12 +5349,15 @@ type WebhookTest struct {
 
 // WorkTransfer defines model for WorkTransfer.
 type WorkTransfer struct {
-	// Key The id of the key that becomes the owner.
-	Key string `json:"key"`
+	// ApiKeyId The id of the key that becomes the owner.
+	ApiKeyId string `json:"apiKeyId"`
 }
 
 // AcksQuery `all` waits for every in-sync replica, in addition to a majority.
 type AcksQuery string
+
+// ApiKeyPath The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
+type ApiKeyPath = string
 
 // BrokerPath The id of a broker.
 type BrokerPath = string
@@ -5434,7 +5437,7 @@ type OperationPath = string
 // OrderQuery `newest` reads backwards: it returns the records before `from`, whose default becomes `latest`. Repeat it with each cursor.
 type OrderQuery string
 
-// OwnerPath `key:ID` for a key and its tokens, `issuer:NAME` for all callers of an issuer, `anonymous` or `cluster-secret`. It need not exist.
+// OwnerPath `api-key:ID` for a key and its tokens, `issuer:NAME` for all callers of an issuer, `anonymous` or `cluster-secret`. It need not exist.
 type OwnerPath = string
 
 // PageTokenQuery The `nextPageToken` of the previous page.
@@ -5503,6 +5506,27 @@ type WaitQuery = string
 // WebhookPath The name of a webhook.
 type WebhookPath = string
 
+// ListApiKeysParams defines parameters for ListApiKeys.
+type ListApiKeysParams struct {
+	// Limit The maximum number of items.
+	Limit *LimitQuery `form:"limit,omitempty" json:"limit,omitempty"`
+
+	// PageToken The `nextPageToken` of the previous page.
+	PageToken *PageTokenQuery `form:"pageToken,omitempty" json:"pageToken,omitempty"`
+}
+
+// RevokeApiKeyParams defines parameters for RevokeApiKey.
+type RevokeApiKeyParams struct {
+	// IfMatch Apply the request only if the key still has this ETag.
+	IfMatch *string `json:"if-match,omitempty"`
+}
+
+// AlterApiKeyParams defines parameters for AlterApiKey.
+type AlterApiKeyParams struct {
+	// IfMatch Apply the request only if the key still has this ETag.
+	IfMatch *string `json:"if-match,omitempty"`
+}
+
 // RemoveBrokerParams defines parameters for RemoveBroker.
 type RemoveBrokerParams struct {
 	// Force Confirms that the broker is permanently lost.
@@ -5524,8 +5548,8 @@ type FollowClusterParams struct {
 	LastEventId *string `json:"last-event-id,omitempty"`
 }
 
-// ListKeyCopiesParams defines parameters for ListKeyCopies.
-type ListKeyCopiesParams struct {
+// ListApiKeyCopiesParams defines parameters for ListApiKeyCopies.
+type ListApiKeyCopiesParams struct {
 	// PageToken The `nextPageToken` of the previous page.
 	PageToken *PageTokenQuery `form:"pageToken,omitempty" json:"pageToken,omitempty"`
 }
@@ -5557,27 +5581,6 @@ type DeleteIssuerParams struct {
 // PutIssuerParams defines parameters for PutIssuer.
 type PutIssuerParams struct {
 	// IfMatch Apply the request only if the issuer still has this ETag.
-	IfMatch *string `json:"if-match,omitempty"`
-}
-
-// ListKeysParams defines parameters for ListKeys.
-type ListKeysParams struct {
-	// Limit The maximum number of items.
-	Limit *LimitQuery `form:"limit,omitempty" json:"limit,omitempty"`
-
-	// PageToken The `nextPageToken` of the previous page.
-	PageToken *PageTokenQuery `form:"pageToken,omitempty" json:"pageToken,omitempty"`
-}
-
-// RevokeKeyParams defines parameters for RevokeKey.
-type RevokeKeyParams struct {
-	// IfMatch Apply the request only if the key still has this ETag.
-	IfMatch *string `json:"if-match,omitempty"`
-}
-
-// AlterKeyParams defines parameters for AlterKey.
-type AlterKeyParams struct {
-	// IfMatch Apply the request only if the key still has this ETag.
 	IfMatch *string `json:"if-match,omitempty"`
 }
 
@@ -5953,153 +5956,6 @@ type IngestRecordsParamsRedirect string
 // IngestRecordsParamsReceipts defines parameters for IngestRecords.
 type IngestRecordsParamsReceipts string
 
-// ReadTableParams defines parameters for ReadTable.
-type ReadTableParams struct {
-	// Prefix List only keys with this prefix.
-	Prefix *string `form:"prefix,omitempty" json:"prefix,omitempty"`
-
-	// PageToken The `nextPageToken` of the previous page. Repeat `prefix` with it.
-	PageToken *string `form:"pageToken,omitempty" json:"pageToken,omitempty"`
-
-	// Limit The maximum number of records.
-	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
-
-	// MaxBytes The maximum size of the records. The first record is returned even if it is larger.
-	MaxBytes *MaxBytesQuery `form:"maxBytes,omitempty" json:"maxBytes,omitempty"`
-
-	// Consistency How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position.
-	Consistency *ReadTableParamsConsistency `form:"consistency,omitempty" json:"consistency,omitempty"`
-
-	// ReadAfter A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
-	ReadAfter *ReadAfterHeader `json:"read-after,omitempty"`
-}
-
-// ReadTableParamsConsistency defines parameters for ReadTable.
-type ReadTableParamsConsistency string
-
-// DeleteValueParams defines parameters for DeleteValue.
-type DeleteValueParams struct {
-	// KeyEncoding With `base64url`, the key in the path is in that encoding. Use it for bytes, and for the keys `.` and `..`.
-	KeyEncoding *DeleteValueParamsKeyEncoding `form:"keyEncoding,omitempty" json:"keyEncoding,omitempty"`
-
-	// Acks `all` waits for every in-sync replica, in addition to a majority.
-	Acks *DeleteValueParamsAcks `form:"acks,omitempty" json:"acks,omitempty"`
-
-	// Redirect `true` returns 307 if one other broker leads all partitions of the request.
-	Redirect *DeleteValueParamsRedirect `form:"redirect,omitempty" json:"redirect,omitempty"`
-
-	// IdempotencyKey Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys.
-	IdempotencyKey *IdempotencyKeyHeader `json:"idempotency-key,omitempty"`
-
-	// ProducerId Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe.
-	ProducerId *ProducerIdHeader `json:"producer-id,omitempty"`
-
-	// ProducerEpoch A higher epoch fences producers with the same id and a lower epoch.
-	ProducerEpoch *ProducerEpochHeader `json:"producer-epoch,omitempty"`
-
-	// ProducerSeq The sequence number of the first record. It starts at 0 in each partition.
-	ProducerSeq *ProducerSeqHeader `json:"producer-seq,omitempty"`
-
-	// ProducerGaps Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs.
-	ProducerGaps *ProducerGapsHeader `json:"producer-gaps,omitempty"`
-
-	// ExpectedOffset Append only if the first record gets this offset.
-	ExpectedOffset *ExpectedOffsetHeader `json:"expected-offset,omitempty"`
-
-	// IfMatch Write only if the key still has the value with this ETag. `*` stands for any value.
-	IfMatch *string `json:"if-match,omitempty"`
-
-	// IfNoneMatch Write only if the key has no value.
-	IfNoneMatch *DeleteValueParamsIfNoneMatch `json:"if-none-match,omitempty"`
-}
-
-// DeleteValueParamsKeyEncoding defines parameters for DeleteValue.
-type DeleteValueParamsKeyEncoding string
-
-// DeleteValueParamsAcks defines parameters for DeleteValue.
-type DeleteValueParamsAcks string
-
-// DeleteValueParamsRedirect defines parameters for DeleteValue.
-type DeleteValueParamsRedirect string
-
-// DeleteValueParamsIfNoneMatch defines parameters for DeleteValue.
-type DeleteValueParamsIfNoneMatch string
-
-// GetValueParams defines parameters for GetValue.
-type GetValueParams struct {
-	// KeyEncoding With `base64url`, the key in the path is in that encoding. Use it for bytes, and for the keys `.` and `..`.
-	KeyEncoding *GetValueParamsKeyEncoding `form:"keyEncoding,omitempty" json:"keyEncoding,omitempty"`
-
-	// Consistency How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position.
-	Consistency *GetValueParamsConsistency `form:"consistency,omitempty" json:"consistency,omitempty"`
-
-	// ReadAfter A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
-	ReadAfter *ReadAfterHeader `json:"read-after,omitempty"`
-
-	// IfNoneMatch The ETag of a cached response.
-	IfNoneMatch *IfNoneMatchHeader `json:"if-none-match,omitempty"`
-}
-
-// GetValueParamsKeyEncoding defines parameters for GetValue.
-type GetValueParamsKeyEncoding string
-
-// GetValueParamsConsistency defines parameters for GetValue.
-type GetValueParamsConsistency string
-
-// PutValueParams defines parameters for PutValue.
-type PutValueParams struct {
-	// KeyEncoding With `base64url`, the key in the path is in that encoding. Use it for bytes, and for the keys `.` and `..`.
-	KeyEncoding *PutValueParamsKeyEncoding `form:"keyEncoding,omitempty" json:"keyEncoding,omitempty"`
-
-	// Acks `all` waits for every in-sync replica, in addition to a majority.
-	Acks *PutValueParamsAcks `form:"acks,omitempty" json:"acks,omitempty"`
-
-	// Redirect `true` returns 307 if one other broker leads all partitions of the request.
-	Redirect *PutValueParamsRedirect `form:"redirect,omitempty" json:"redirect,omitempty"`
-
-	// IdempotencyKey Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys.
-	IdempotencyKey *IdempotencyKeyHeader `json:"idempotency-key,omitempty"`
-
-	// ProducerId Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe.
-	ProducerId *ProducerIdHeader `json:"producer-id,omitempty"`
-
-	// ProducerEpoch A higher epoch fences producers with the same id and a lower epoch.
-	ProducerEpoch *ProducerEpochHeader `json:"producer-epoch,omitempty"`
-
-	// ProducerSeq The sequence number of the first record. It starts at 0 in each partition.
-	ProducerSeq *ProducerSeqHeader `json:"producer-seq,omitempty"`
-
-	// ProducerGaps Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs.
-	ProducerGaps *ProducerGapsHeader `json:"producer-gaps,omitempty"`
-
-	// ExpectedOffset Append only if the first record gets this offset.
-	ExpectedOffset *ExpectedOffsetHeader `json:"expected-offset,omitempty"`
-
-	// IfMatch Write only if the key still has the value with this ETag. `*` stands for any value.
-	IfMatch *string `json:"if-match,omitempty"`
-
-	// IfNoneMatch Write only if the key has no value.
-	IfNoneMatch *PutValueParamsIfNoneMatch `json:"if-none-match,omitempty"`
-
-	// RecordHeadersBase64 Record headers with values of any bytes, as `name=base64, name=base64`. Proxies cannot change the case of these names.
-	RecordHeadersBase64 *RecordHeadersBase64Header `json:"record-headers-base64,omitempty"`
-
-	// RecordTimestamp The producer’s timestamp. Readers see it, but the broker does not use it.
-	RecordTimestamp *RecordTimestampHeader `json:"record-timestamp,omitempty"`
-}
-
-// PutValueParamsKeyEncoding defines parameters for PutValue.
-type PutValueParamsKeyEncoding string
-
-// PutValueParamsAcks defines parameters for PutValue.
-type PutValueParamsAcks string
-
-// PutValueParamsRedirect defines parameters for PutValue.
-type PutValueParamsRedirect string
-
-// PutValueParamsIfNoneMatch defines parameters for PutValue.
-type PutValueParamsIfNoneMatch string
-
 // ProduceLinesParams defines parameters for ProduceLines.
 type ProduceLinesParams struct {
 	// Key A JSON pointer to the key in each line, such as `/host`. A line without that field has no key.
@@ -6415,6 +6271,153 @@ type StreamTopicParamsConsistency string
 // StreamTopicParamsRedirect defines parameters for StreamTopic.
 type StreamTopicParamsRedirect string
 
+// ListValuesParams defines parameters for ListValues.
+type ListValuesParams struct {
+	// Prefix List only keys with this prefix.
+	Prefix *string `form:"prefix,omitempty" json:"prefix,omitempty"`
+
+	// PageToken The `nextPageToken` of the previous page. Repeat `prefix` with it.
+	PageToken *string `form:"pageToken,omitempty" json:"pageToken,omitempty"`
+
+	// Limit The maximum number of records.
+	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
+
+	// MaxBytes The maximum size of the records. The first record is returned even if it is larger.
+	MaxBytes *MaxBytesQuery `form:"maxBytes,omitempty" json:"maxBytes,omitempty"`
+
+	// Consistency How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position.
+	Consistency *ListValuesParamsConsistency `form:"consistency,omitempty" json:"consistency,omitempty"`
+
+	// ReadAfter A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
+	ReadAfter *ReadAfterHeader `json:"read-after,omitempty"`
+}
+
+// ListValuesParamsConsistency defines parameters for ListValues.
+type ListValuesParamsConsistency string
+
+// DeleteValueParams defines parameters for DeleteValue.
+type DeleteValueParams struct {
+	// KeyEncoding With `base64url`, the key in the path is in that encoding. Use it for bytes, and for the keys `.` and `..`.
+	KeyEncoding *DeleteValueParamsKeyEncoding `form:"keyEncoding,omitempty" json:"keyEncoding,omitempty"`
+
+	// Acks `all` waits for every in-sync replica, in addition to a majority.
+	Acks *DeleteValueParamsAcks `form:"acks,omitempty" json:"acks,omitempty"`
+
+	// Redirect `true` returns 307 if one other broker leads all partitions of the request.
+	Redirect *DeleteValueParamsRedirect `form:"redirect,omitempty" json:"redirect,omitempty"`
+
+	// IdempotencyKey Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys.
+	IdempotencyKey *IdempotencyKeyHeader `json:"idempotency-key,omitempty"`
+
+	// ProducerId Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe.
+	ProducerId *ProducerIdHeader `json:"producer-id,omitempty"`
+
+	// ProducerEpoch A higher epoch fences producers with the same id and a lower epoch.
+	ProducerEpoch *ProducerEpochHeader `json:"producer-epoch,omitempty"`
+
+	// ProducerSeq The sequence number of the first record. It starts at 0 in each partition.
+	ProducerSeq *ProducerSeqHeader `json:"producer-seq,omitempty"`
+
+	// ProducerGaps Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs.
+	ProducerGaps *ProducerGapsHeader `json:"producer-gaps,omitempty"`
+
+	// ExpectedOffset Append only if the first record gets this offset.
+	ExpectedOffset *ExpectedOffsetHeader `json:"expected-offset,omitempty"`
+
+	// IfMatch Write only if the key still has the value with this ETag. `*` stands for any value.
+	IfMatch *string `json:"if-match,omitempty"`
+
+	// IfNoneMatch Write only if the key has no value.
+	IfNoneMatch *DeleteValueParamsIfNoneMatch `json:"if-none-match,omitempty"`
+}
+
+// DeleteValueParamsKeyEncoding defines parameters for DeleteValue.
+type DeleteValueParamsKeyEncoding string
+
+// DeleteValueParamsAcks defines parameters for DeleteValue.
+type DeleteValueParamsAcks string
+
+// DeleteValueParamsRedirect defines parameters for DeleteValue.
+type DeleteValueParamsRedirect string
+
+// DeleteValueParamsIfNoneMatch defines parameters for DeleteValue.
+type DeleteValueParamsIfNoneMatch string
+
+// GetValueParams defines parameters for GetValue.
+type GetValueParams struct {
+	// KeyEncoding With `base64url`, the key in the path is in that encoding. Use it for bytes, and for the keys `.` and `..`.
+	KeyEncoding *GetValueParamsKeyEncoding `form:"keyEncoding,omitempty" json:"keyEncoding,omitempty"`
+
+	// Consistency How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position.
+	Consistency *GetValueParamsConsistency `form:"consistency,omitempty" json:"consistency,omitempty"`
+
+	// ReadAfter A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
+	ReadAfter *ReadAfterHeader `json:"read-after,omitempty"`
+
+	// IfNoneMatch The ETag of a cached response.
+	IfNoneMatch *IfNoneMatchHeader `json:"if-none-match,omitempty"`
+}
+
+// GetValueParamsKeyEncoding defines parameters for GetValue.
+type GetValueParamsKeyEncoding string
+
+// GetValueParamsConsistency defines parameters for GetValue.
+type GetValueParamsConsistency string
+
+// PutValueParams defines parameters for PutValue.
+type PutValueParams struct {
+	// KeyEncoding With `base64url`, the key in the path is in that encoding. Use it for bytes, and for the keys `.` and `..`.
+	KeyEncoding *PutValueParamsKeyEncoding `form:"keyEncoding,omitempty" json:"keyEncoding,omitempty"`
+
+	// Acks `all` waits for every in-sync replica, in addition to a majority.
+	Acks *PutValueParamsAcks `form:"acks,omitempty" json:"acks,omitempty"`
+
+	// Redirect `true` returns 307 if one other broker leads all partitions of the request.
+	Redirect *PutValueParamsRedirect `form:"redirect,omitempty" json:"redirect,omitempty"`
+
+	// IdempotencyKey Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys.
+	IdempotencyKey *IdempotencyKeyHeader `json:"idempotency-key,omitempty"`
+
+	// ProducerId Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe.
+	ProducerId *ProducerIdHeader `json:"producer-id,omitempty"`
+
+	// ProducerEpoch A higher epoch fences producers with the same id and a lower epoch.
+	ProducerEpoch *ProducerEpochHeader `json:"producer-epoch,omitempty"`
+
+	// ProducerSeq The sequence number of the first record. It starts at 0 in each partition.
+	ProducerSeq *ProducerSeqHeader `json:"producer-seq,omitempty"`
+
+	// ProducerGaps Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs.
+	ProducerGaps *ProducerGapsHeader `json:"producer-gaps,omitempty"`
+
+	// ExpectedOffset Append only if the first record gets this offset.
+	ExpectedOffset *ExpectedOffsetHeader `json:"expected-offset,omitempty"`
+
+	// IfMatch Write only if the key still has the value with this ETag. `*` stands for any value.
+	IfMatch *string `json:"if-match,omitempty"`
+
+	// IfNoneMatch Write only if the key has no value.
+	IfNoneMatch *PutValueParamsIfNoneMatch `json:"if-none-match,omitempty"`
+
+	// RecordHeadersBase64 Record headers with values of any bytes, as `name=base64, name=base64`. Proxies cannot change the case of these names.
+	RecordHeadersBase64 *RecordHeadersBase64Header `json:"record-headers-base64,omitempty"`
+
+	// RecordTimestamp The producer’s timestamp. Readers see it, but the broker does not use it.
+	RecordTimestamp *RecordTimestampHeader `json:"record-timestamp,omitempty"`
+}
+
+// PutValueParamsKeyEncoding defines parameters for PutValue.
+type PutValueParamsKeyEncoding string
+
+// PutValueParamsAcks defines parameters for PutValue.
+type PutValueParamsAcks string
+
+// PutValueParamsRedirect defines parameters for PutValue.
+type PutValueParamsRedirect string
+
+// PutValueParamsIfNoneMatch defines parameters for PutValue.
+type PutValueParamsIfNoneMatch string
+
 // ListTopicWebhooksParams defines parameters for ListTopicWebhooks.
 type ListTopicWebhooksParams struct {
 	// Limit The maximum number of items.
@@ -6451,23 +6454,23 @@ type ListWebhooksParams struct {
 	PageToken *PageTokenQuery `form:"pageToken,omitempty" json:"pageToken,omitempty"`
 }
 
+// CreateApiKeyJSONRequestBody defines body for CreateApiKey for application/json ContentType.
+type CreateApiKeyJSONRequestBody = ApiKeySpec
+
+// AlterApiKeyApplicationMergePatchPlusJSONRequestBody defines body for AlterApiKey for application/merge-patch+json ContentType.
+type AlterApiKeyApplicationMergePatchPlusJSONRequestBody = ApiKeyChange
+
 // AlterClusterApplicationMergePatchPlusJSONRequestBody defines body for AlterCluster for application/merge-patch+json ContentType.
 type AlterClusterApplicationMergePatchPlusJSONRequestBody = ClusterChange
 
 // RecoverClusterJSONRequestBody defines body for RecoverCluster for application/json ContentType.
 type RecoverClusterJSONRequestBody = RecoveryRequest
 
-// RestoreKeysJSONRequestBody defines body for RestoreKeys for application/json ContentType.
-type RestoreKeysJSONRequestBody = KeyCopies
+// RestoreApiKeysJSONRequestBody defines body for RestoreApiKeys for application/json ContentType.
+type RestoreApiKeysJSONRequestBody = ApiKeyCopies
 
 // PutIssuerJSONRequestBody defines body for PutIssuer for application/json ContentType.
 type PutIssuerJSONRequestBody = IssuerSpec
-
-// CreateKeyJSONRequestBody defines body for CreateKey for application/json ContentType.
-type CreateKeyJSONRequestBody = KeySpec
-
-// AlterKeyApplicationMergePatchPlusJSONRequestBody defines body for AlterKey for application/merge-patch+json ContentType.
-type AlterKeyApplicationMergePatchPlusJSONRequestBody = KeyChange
 
 // TransferOwnedWorkJSONRequestBody defines body for TransferOwnedWork for application/json ContentType.
 type TransferOwnedWorkJSONRequestBody = WorkTransfer
@@ -6857,6 +6860,63 @@ type ClientInterface interface {
 	// Corresponds with GET /startupz (the `GetStarted` operationId).
 	GetStarted(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// ListApiKeys List the keys, without their secrets
+	//
+	// The entry `anonymous` comes first. The keys follow, sorted by id. Needs `admin`.
+	//
+	// Corresponds with GET /v1/api-keys (the `ListApiKeys` operationId).
+	ListApiKeys(ctx context.Context, params *ListApiKeysParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// CreateApiKeyWithBody Create a key
+	//
+	// Once the first key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret. Needs `admin`.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/api-keys (the `CreateApiKey` operationId).
+	CreateApiKeyWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// CreateApiKey Create a key
+	//
+	// Once the first key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret. Needs `admin`.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/api-keys (the `CreateApiKey` operationId).
+	CreateApiKey(ctx context.Context, body CreateApiKeyJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// RevokeApiKey Revoke a key and its tokens
+	//
+	// Responds when all live brokers reject the key and have ended its open connections. This cannot be undone. `ended` lists the transactions that it aborts, and the schedules and webhooks that it stops. Needs `admin`.
+	//
+	// Corresponds with DELETE /v1/api-keys/{apiKey} (the `RevokeApiKey` operationId).
+	RevokeApiKey(ctx context.Context, apiKey ApiKeyPath, params *RevokeApiKeyParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// GetApiKey Show a key, without its secret
+	//
+	// `lastUsedAt` covers all brokers that respond. The rest is the view of the responding broker. Needs `admin`.
+	//
+	// Corresponds with GET /v1/api-keys/{apiKey} (the `GetApiKey` operationId).
+	GetApiKey(ctx context.Context, apiKey ApiKeyPath, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// AlterApiKeyWithBody Change the grants, limits, name or expiry of a key
+	//
+	// A JSON merge patch: omitted fields are unchanged. The change also applies to the key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with PATCH /v1/api-keys/{apiKey} (the `AlterApiKey` operationId).
+	AlterApiKeyWithBody(ctx context.Context, apiKey ApiKeyPath, params *AlterApiKeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// AlterApiKeyWithApplicationMergePatchPlusJSONBody Change the grants, limits, name or expiry of a key
+	//
+	// A JSON merge patch: omitted fields are unchanged. The change also applies to the key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
+	//
+	// Takes a body of the `application/merge-patch+json` content type.
+	//
+	// Corresponds with PATCH /v1/api-keys/{apiKey} (the `AlterApiKey` operationId).
+	AlterApiKeyWithApplicationMergePatchPlusJSONBody(ctx context.Context, apiKey ApiKeyPath, params *AlterApiKeyParams, body AlterApiKeyApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// ListBrokers List the brokers
 	//
 	// Lists all members, sorted by id. Removed brokers are not included. Each broker reports its own disk space, rate and latency, so these are omitted if it does not respond. Rate and latency need the right `observe`. Needs credentials, but no particular grant.
@@ -6984,30 +7044,30 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/cluster/upgrade (the `FinishUpgrade` operationId).
 	FinishUpgrade(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// ListKeyCopies Read the keys with their hashes, for a backup
+	// ListApiKeyCopies Read the keys with their hashes, for a backup
 	//
 	// Sorted by id. It includes `anonymous` if that entry was changed. The audit log records each request. The items of one page fit into one restore. Needs `admin`.
 	//
-	// Corresponds with GET /v1/copy/keys (the `ListKeyCopies` operationId).
-	ListKeyCopies(ctx context.Context, params *ListKeyCopiesParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+	// Corresponds with GET /v1/copy/api-keys (the `ListApiKeyCopies` operationId).
+	ListApiKeyCopies(ctx context.Context, params *ListApiKeyCopiesParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// RestoreKeysWithBody Restore keys, so that their secrets work again
+	// RestoreApiKeysWithBody Restore keys, so that their secrets work again
 	//
 	// Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. A body can have 64 KiB. If further requests follow, create an admin key for them first. Needs `admin`.
 	//
 	// Takes any type of body and a specified content type.
 	//
-	// Corresponds with POST /v1/copy/keys (the `RestoreKeys` operationId).
-	RestoreKeysWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+	// Corresponds with POST /v1/copy/api-keys (the `RestoreApiKeys` operationId).
+	RestoreApiKeysWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// RestoreKeys Restore keys, so that their secrets work again
+	// RestoreApiKeys Restore keys, so that their secrets work again
 	//
 	// Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. A body can have 64 KiB. If further requests follow, create an admin key for them first. Needs `admin`.
 	//
 	// Takes a body of the `application/json` content type.
 	//
-	// Corresponds with POST /v1/copy/keys (the `RestoreKeys` operationId).
-	RestoreKeys(ctx context.Context, body RestoreKeysJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+	// Corresponds with POST /v1/copy/api-keys (the `RestoreApiKeys` operationId).
+	RestoreApiKeys(ctx context.Context, body RestoreApiKeysJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetCopyCut Show which transactions a backup must hold
 	//
@@ -7061,63 +7121,6 @@ type ClientInterface interface {
 	//
 	// Corresponds with PUT /v1/issuers/{issuer} (the `PutIssuer` operationId).
 	PutIssuer(ctx context.Context, issuer IssuerPath, params *PutIssuerParams, body PutIssuerJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
-
-	// ListKeys List the keys, without their secrets
-	//
-	// The entry `anonymous` comes first. The keys follow, sorted by id. Needs `admin`.
-	//
-	// Corresponds with GET /v1/keys (the `ListKeys` operationId).
-	ListKeys(ctx context.Context, params *ListKeysParams, reqEditors ...RequestEditorFn) (*http.Response, error)
-
-	// CreateKeyWithBody Create a key
-	//
-	// Once the first key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret. Needs `admin`.
-	//
-	// Takes any type of body and a specified content type.
-	//
-	// Corresponds with POST /v1/keys (the `CreateKey` operationId).
-	CreateKeyWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
-
-	// CreateKey Create a key
-	//
-	// Once the first key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret. Needs `admin`.
-	//
-	// Takes a body of the `application/json` content type.
-	//
-	// Corresponds with POST /v1/keys (the `CreateKey` operationId).
-	CreateKey(ctx context.Context, body CreateKeyJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
-
-	// RevokeKey Revoke a key and its tokens
-	//
-	// Responds when all live brokers reject the key and have ended its open connections. This cannot be undone. `ended` lists the transactions that it aborts, and the schedules and webhooks that it stops. Needs `admin`.
-	//
-	// Corresponds with DELETE /v1/keys/{key} (the `RevokeKey` operationId).
-	RevokeKey(ctx context.Context, key string, params *RevokeKeyParams, reqEditors ...RequestEditorFn) (*http.Response, error)
-
-	// GetKey Show a key, without its secret
-	//
-	// `lastUsedAt` covers all brokers that respond. The rest is the view of the responding broker. Needs `admin`.
-	//
-	// Corresponds with GET /v1/keys/{key} (the `GetKey` operationId).
-	GetKey(ctx context.Context, key string, reqEditors ...RequestEditorFn) (*http.Response, error)
-
-	// AlterKeyWithBody Change the grants, limits, name or expiry of a key
-	//
-	// A JSON merge patch: omitted fields are unchanged. The change also applies to the key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
-	//
-	// Takes any type of body and a specified content type.
-	//
-	// Corresponds with PATCH /v1/keys/{key} (the `AlterKey` operationId).
-	AlterKeyWithBody(ctx context.Context, key string, params *AlterKeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
-
-	// AlterKeyWithApplicationMergePatchPlusJSONBody Change the grants, limits, name or expiry of a key
-	//
-	// A JSON merge patch: omitted fields are unchanged. The change also applies to the key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
-	//
-	// Takes a body of the `application/merge-patch+json` content type.
-	//
-	// Corresponds with PATCH /v1/keys/{key} (the `AlterKey` operationId).
-	AlterKeyWithApplicationMergePatchPlusJSONBody(ctx context.Context, key string, params *AlterKeyParams, body AlterKeyApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// Login Log a browser in, for the broker’s own pages
 	//
@@ -7523,36 +7526,6 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/topics/{topic}/ingest (the `IngestRecords` operationId).
 	IngestRecordsWithBody(ctx context.Context, topic TopicPath, params *IngestRecordsParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// ReadTable List the latest record of each key
-	//
-	// All pages show the topic as it was at the first page, in the order of partitions and offsets. Deleted keys are left out. A page may be short or empty: only a missing `nextPageToken` marks the end. The topic needs `keyIndex`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
-	//
-	// Corresponds with GET /v1/topics/{topic}/keys (the `ReadTable` operationId).
-	ReadTable(ctx context.Context, topic TopicPath, params *ReadTableParams, reqEditors ...RequestEditorFn) (*http.Response, error)
-
-	// DeleteValue Delete the value of a key
-	//
-	// Appends a tombstone. The key’s earlier records stay until they are compacted, trimmed or erased. If a condition does not hold, the response is 412, with the current ETag if the key has a value. A retry with the same Idempotency-Key gets the first receipt. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
-	//
-	// Corresponds with DELETE /v1/topics/{topic}/keys/{key} (the `DeleteValue` operationId).
-	DeleteValue(ctx context.Context, topic TopicPath, key KeyPath, params *DeleteValueParams, reqEditors ...RequestEditorFn) (*http.Response, error)
-
-	// GetValue Read the latest value of a key
-	//
-	// Responds as the read of one record does. After a tombstone, the key has no value. The topic needs `keyIndex`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
-	//
-	// Corresponds with GET /v1/topics/{topic}/keys/{key} (the `GetValue` operationId).
-	GetValue(ctx context.Context, topic TopicPath, key KeyPath, params *GetValueParams, reqEditors ...RequestEditorFn) (*http.Response, error)
-
-	// PutValueWithBody Set the value of a key: the body is the value
-	//
-	// Appends a record, as a produce does. The topic needs `keyIndex`. If a condition does not hold, the response is 412, with the current ETag if the key has a value. A retry with the same Idempotency-Key gets the first receipt. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
-	//
-	// Takes any type of body and a specified content type.
-	//
-	// Corresponds with PUT /v1/topics/{topic}/keys/{key} (the `PutValue` operationId).
-	PutValueWithBody(ctx context.Context, topic TopicPath, key KeyPath, params *PutValueParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
-
 	// ProduceLinesWithBody Append plain lines, as log shippers send them
 	//
 	// Each line that is not blank becomes the value of a record, byte for byte. With `application/json`, so does each value, or each element of an array. `text/plain` and `Content-Encoding: gzip` are accepted too. A body has at most 10 MiB and 250,000 lines after decompression. Invalid JSON is stored as text, and a line that is too long in pieces. The broker responds once all records are stored. Every error that may pass has status 503 or 429, also `topic-full` and `topic-closed`. Some lines may be stored by then, and a retry without an Idempotency-Key stores them again. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
@@ -7786,6 +7759,36 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/topics/{topic}/terms (the `OpenTerm` operationId).
 	OpenTerm(ctx context.Context, topic TopicPath, body OpenTermJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// ListValues List the latest record of each key
+	//
+	// All pages show the topic as it was at the first page, in the order of partitions and offsets. Deleted keys are left out. A page may be short or empty: only a missing `nextPageToken` marks the end. The topic needs `keyIndex`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+	//
+	// Corresponds with GET /v1/topics/{topic}/values (the `ListValues` operationId).
+	ListValues(ctx context.Context, topic TopicPath, params *ListValuesParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// DeleteValue Delete the value of a key
+	//
+	// Appends a tombstone. The key’s earlier records stay until they are compacted, trimmed or erased. If a condition does not hold, the response is 412, with the current ETag if the key has a value. A retry with the same Idempotency-Key gets the first receipt. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+	//
+	// Corresponds with DELETE /v1/topics/{topic}/values/{key} (the `DeleteValue` operationId).
+	DeleteValue(ctx context.Context, topic TopicPath, key KeyPath, params *DeleteValueParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// GetValue Read the latest value of a key
+	//
+	// Responds as the read of one record does. After a tombstone, the key has no value. The topic needs `keyIndex`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+	//
+	// Corresponds with GET /v1/topics/{topic}/values/{key} (the `GetValue` operationId).
+	GetValue(ctx context.Context, topic TopicPath, key KeyPath, params *GetValueParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PutValueWithBody Set the value of a key: the body is the value
+	//
+	// Appends a record, as a produce does. The topic needs `keyIndex`. If a condition does not hold, the response is 412, with the current ETag if the key has a value. A retry with the same Idempotency-Key gets the first receipt. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with PUT /v1/topics/{topic}/values/{key} (the `PutValue` operationId).
+	PutValueWithBody(ctx context.Context, topic TopicPath, key KeyPath, params *PutValueParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// ListTopicWebhooks List the webhooks of a topic
 	//
 	// Sorted by name. Needs `manage:{topic}`.
@@ -7809,7 +7812,7 @@ type ClientInterface interface {
 
 	// PutWebhookWithBody Create or replace a webhook
 	//
-	// The brokers send each record to `url`, signed, and at least once. A webhook that exists keeps its secret, its position and the omitted settings of `config`. A new one has `order: key`, `timeoutMs: 15000`, `concurrencyMax: 8` and `attemptsMax: 15`. Needs `read:{topic}` and `manage:{topic}`.
+	// The brokers send each record to `url`, signed, and at least once. A webhook that exists keeps its secret, its position and the omitted settings of `config`. A new one has `order: key`, `timeoutMs: 15000`, `maxConcurrency: 8` and `maxAttempts: 15`. Needs `read:{topic}` and `manage:{topic}`.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -7818,7 +7821,7 @@ type ClientInterface interface {
 
 	// PutWebhook Create or replace a webhook
 	//
-	// The brokers send each record to `url`, signed, and at least once. A webhook that exists keeps its secret, its position and the omitted settings of `config`. A new one has `order: key`, `timeoutMs: 15000`, `concurrencyMax: 8` and `attemptsMax: 15`. Needs `read:{topic}` and `manage:{topic}`.
+	// The brokers send each record to `url`, signed, and at least once. A webhook that exists keeps its secret, its position and the omitted settings of `config`. A new one has `order: key`, `timeoutMs: 15000`, `maxConcurrency: 8` and `maxAttempts: 15`. Needs `read:{topic}` and `manage:{topic}`.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -7979,6 +7982,133 @@ func (c *Client) GetReady(ctx context.Context, reqEditors ...RequestEditorFn) (*
 // Corresponds with GET /startupz (the `GetStarted` operationId).
 func (c *Client) GetStarted(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewGetStartedRequest(c.Server)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ListApiKeys List the keys, without their secrets
+//
+// The entry `anonymous` comes first. The keys follow, sorted by id. Needs `admin`.
+//
+// Corresponds with GET /v1/api-keys (the `ListApiKeys` operationId).
+func (c *Client) ListApiKeys(ctx context.Context, params *ListApiKeysParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewListApiKeysRequest(c.Server, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// CreateApiKeyWithBody Create a key
+//
+// Once the first key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret. Needs `admin`.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/api-keys (the `CreateApiKey` operationId).
+func (c *Client) CreateApiKeyWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewCreateApiKeyRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// CreateApiKey Create a key
+//
+// Once the first key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret. Needs `admin`.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/api-keys (the `CreateApiKey` operationId).
+func (c *Client) CreateApiKey(ctx context.Context, body CreateApiKeyJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewCreateApiKeyRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// RevokeApiKey Revoke a key and its tokens
+//
+// Responds when all live brokers reject the key and have ended its open connections. This cannot be undone. `ended` lists the transactions that it aborts, and the schedules and webhooks that it stops. Needs `admin`.
+//
+// Corresponds with DELETE /v1/api-keys/{apiKey} (the `RevokeApiKey` operationId).
+func (c *Client) RevokeApiKey(ctx context.Context, apiKey ApiKeyPath, params *RevokeApiKeyParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewRevokeApiKeyRequest(c.Server, apiKey, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// GetApiKey Show a key, without its secret
+//
+// `lastUsedAt` covers all brokers that respond. The rest is the view of the responding broker. Needs `admin`.
+//
+// Corresponds with GET /v1/api-keys/{apiKey} (the `GetApiKey` operationId).
+func (c *Client) GetApiKey(ctx context.Context, apiKey ApiKeyPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetApiKeyRequest(c.Server, apiKey)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// AlterApiKeyWithBody Change the grants, limits, name or expiry of a key
+//
+// A JSON merge patch: omitted fields are unchanged. The change also applies to the key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with PATCH /v1/api-keys/{apiKey} (the `AlterApiKey` operationId).
+func (c *Client) AlterApiKeyWithBody(ctx context.Context, apiKey ApiKeyPath, params *AlterApiKeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewAlterApiKeyRequestWithBody(c.Server, apiKey, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// AlterApiKeyWithApplicationMergePatchPlusJSONBody Change the grants, limits, name or expiry of a key
+//
+// A JSON merge patch: omitted fields are unchanged. The change also applies to the key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
+//
+// Takes a body of the `application/merge-patch+json` content type.
+//
+// Corresponds with PATCH /v1/api-keys/{apiKey} (the `AlterApiKey` operationId).
+func (c *Client) AlterApiKeyWithApplicationMergePatchPlusJSONBody(ctx context.Context, apiKey ApiKeyPath, params *AlterApiKeyParams, body AlterApiKeyApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewAlterApiKeyRequestWithApplicationMergePatchPlusJSONBody(c.Server, apiKey, params, body)
 	if err != nil {
 		return nil, err
 	}
@@ -8286,13 +8416,13 @@ func (c *Client) FinishUpgrade(ctx context.Context, reqEditors ...RequestEditorF
 	return c.Client.Do(req)
 }
 
-// ListKeyCopies Read the keys with their hashes, for a backup
+// ListApiKeyCopies Read the keys with their hashes, for a backup
 //
 // Sorted by id. It includes `anonymous` if that entry was changed. The audit log records each request. The items of one page fit into one restore. Needs `admin`.
 //
-// Corresponds with GET /v1/copy/keys (the `ListKeyCopies` operationId).
-func (c *Client) ListKeyCopies(ctx context.Context, params *ListKeyCopiesParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewListKeyCopiesRequest(c.Server, params)
+// Corresponds with GET /v1/copy/api-keys (the `ListApiKeyCopies` operationId).
+func (c *Client) ListApiKeyCopies(ctx context.Context, params *ListApiKeyCopiesParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewListApiKeyCopiesRequest(c.Server, params)
 	if err != nil {
 		return nil, err
 	}
@@ -8303,15 +8433,15 @@ func (c *Client) ListKeyCopies(ctx context.Context, params *ListKeyCopiesParams,
 	return c.Client.Do(req)
 }
 
-// RestoreKeysWithBody Restore keys, so that their secrets work again
+// RestoreApiKeysWithBody Restore keys, so that their secrets work again
 //
 // Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. A body can have 64 KiB. If further requests follow, create an admin key for them first. Needs `admin`.
 //
 // Takes any type of body and a specified content type.
 //
-// Corresponds with POST /v1/copy/keys (the `RestoreKeys` operationId).
-func (c *Client) RestoreKeysWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewRestoreKeysRequestWithBody(c.Server, contentType, body)
+// Corresponds with POST /v1/copy/api-keys (the `RestoreApiKeys` operationId).
+func (c *Client) RestoreApiKeysWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewRestoreApiKeysRequestWithBody(c.Server, contentType, body)
 	if err != nil {
 		return nil, err
 	}
@@ -8322,15 +8452,15 @@ func (c *Client) RestoreKeysWithBody(ctx context.Context, contentType string, bo
 	return c.Client.Do(req)
 }
 
-// RestoreKeys Restore keys, so that their secrets work again
+// RestoreApiKeys Restore keys, so that their secrets work again
 //
 // Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. A body can have 64 KiB. If further requests follow, create an admin key for them first. Needs `admin`.
 //
 // Takes a body of the `application/json` content type.
 //
-// Corresponds with POST /v1/copy/keys (the `RestoreKeys` operationId).
-func (c *Client) RestoreKeys(ctx context.Context, body RestoreKeysJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewRestoreKeysRequest(c.Server, body)
+// Corresponds with POST /v1/copy/api-keys (the `RestoreApiKeys` operationId).
+func (c *Client) RestoreApiKeys(ctx context.Context, body RestoreApiKeysJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewRestoreApiKeysRequest(c.Server, body)
 	if err != nil {
 		return nil, err
 	}
@@ -8454,133 +8584,6 @@ func (c *Client) PutIssuerWithBody(ctx context.Context, issuer IssuerPath, param
 // Corresponds with PUT /v1/issuers/{issuer} (the `PutIssuer` operationId).
 func (c *Client) PutIssuer(ctx context.Context, issuer IssuerPath, params *PutIssuerParams, body PutIssuerJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewPutIssuerRequest(c.Server, issuer, params, body)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
-// ListKeys List the keys, without their secrets
-//
-// The entry `anonymous` comes first. The keys follow, sorted by id. Needs `admin`.
-//
-// Corresponds with GET /v1/keys (the `ListKeys` operationId).
-func (c *Client) ListKeys(ctx context.Context, params *ListKeysParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewListKeysRequest(c.Server, params)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
-// CreateKeyWithBody Create a key
-//
-// Once the first key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret. Needs `admin`.
-//
-// Takes any type of body and a specified content type.
-//
-// Corresponds with POST /v1/keys (the `CreateKey` operationId).
-func (c *Client) CreateKeyWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewCreateKeyRequestWithBody(c.Server, contentType, body)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
-// CreateKey Create a key
-//
-// Once the first key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret. Needs `admin`.
-//
-// Takes a body of the `application/json` content type.
-//
-// Corresponds with POST /v1/keys (the `CreateKey` operationId).
-func (c *Client) CreateKey(ctx context.Context, body CreateKeyJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewCreateKeyRequest(c.Server, body)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
-// RevokeKey Revoke a key and its tokens
-//
-// Responds when all live brokers reject the key and have ended its open connections. This cannot be undone. `ended` lists the transactions that it aborts, and the schedules and webhooks that it stops. Needs `admin`.
-//
-// Corresponds with DELETE /v1/keys/{key} (the `RevokeKey` operationId).
-func (c *Client) RevokeKey(ctx context.Context, key string, params *RevokeKeyParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewRevokeKeyRequest(c.Server, key, params)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
-// GetKey Show a key, without its secret
-//
-// `lastUsedAt` covers all brokers that respond. The rest is the view of the responding broker. Needs `admin`.
-//
-// Corresponds with GET /v1/keys/{key} (the `GetKey` operationId).
-func (c *Client) GetKey(ctx context.Context, key string, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewGetKeyRequest(c.Server, key)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
-// AlterKeyWithBody Change the grants, limits, name or expiry of a key
-//
-// A JSON merge patch: omitted fields are unchanged. The change also applies to the key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
-//
-// Takes any type of body and a specified content type.
-//
-// Corresponds with PATCH /v1/keys/{key} (the `AlterKey` operationId).
-func (c *Client) AlterKeyWithBody(ctx context.Context, key string, params *AlterKeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewAlterKeyRequestWithBody(c.Server, key, params, contentType, body)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
-// AlterKeyWithApplicationMergePatchPlusJSONBody Change the grants, limits, name or expiry of a key
-//
-// A JSON merge patch: omitted fields are unchanged. The change also applies to the key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
-//
-// Takes a body of the `application/merge-patch+json` content type.
-//
-// Corresponds with PATCH /v1/keys/{key} (the `AlterKey` operationId).
-func (c *Client) AlterKeyWithApplicationMergePatchPlusJSONBody(ctx context.Context, key string, params *AlterKeyParams, body AlterKeyApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewAlterKeyRequestWithApplicationMergePatchPlusJSONBody(c.Server, key, params, body)
 	if err != nil {
 		return nil, err
 	}
@@ -9495,76 +9498,6 @@ func (c *Client) IngestRecordsWithBody(ctx context.Context, topic TopicPath, par
 	return c.Client.Do(req)
 }
 
-// ReadTable List the latest record of each key
-//
-// All pages show the topic as it was at the first page, in the order of partitions and offsets. Deleted keys are left out. A page may be short or empty: only a missing `nextPageToken` marks the end. The topic needs `keyIndex`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
-//
-// Corresponds with GET /v1/topics/{topic}/keys (the `ReadTable` operationId).
-func (c *Client) ReadTable(ctx context.Context, topic TopicPath, params *ReadTableParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewReadTableRequest(c.Server, topic, params)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
-// DeleteValue Delete the value of a key
-//
-// Appends a tombstone. The key’s earlier records stay until they are compacted, trimmed or erased. If a condition does not hold, the response is 412, with the current ETag if the key has a value. A retry with the same Idempotency-Key gets the first receipt. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
-//
-// Corresponds with DELETE /v1/topics/{topic}/keys/{key} (the `DeleteValue` operationId).
-func (c *Client) DeleteValue(ctx context.Context, topic TopicPath, key KeyPath, params *DeleteValueParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewDeleteValueRequest(c.Server, topic, key, params)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
-// GetValue Read the latest value of a key
-//
-// Responds as the read of one record does. After a tombstone, the key has no value. The topic needs `keyIndex`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
-//
-// Corresponds with GET /v1/topics/{topic}/keys/{key} (the `GetValue` operationId).
-func (c *Client) GetValue(ctx context.Context, topic TopicPath, key KeyPath, params *GetValueParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewGetValueRequest(c.Server, topic, key, params)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
-// PutValueWithBody Set the value of a key: the body is the value
-//
-// Appends a record, as a produce does. The topic needs `keyIndex`. If a condition does not hold, the response is 412, with the current ETag if the key has a value. A retry with the same Idempotency-Key gets the first receipt. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
-//
-// Takes any type of body and a specified content type.
-//
-// Corresponds with PUT /v1/topics/{topic}/keys/{key} (the `PutValue` operationId).
-func (c *Client) PutValueWithBody(ctx context.Context, topic TopicPath, key KeyPath, params *PutValueParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewPutValueRequestWithBody(c.Server, topic, key, params, contentType, body)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
 // ProduceLinesWithBody Append plain lines, as log shippers send them
 //
 // Each line that is not blank becomes the value of a record, byte for byte. With `application/json`, so does each value, or each element of an array. `text/plain` and `Content-Encoding: gzip` are accepted too. A body has at most 10 MiB and 250,000 lines after decompression. Invalid JSON is stored as text, and a line that is too long in pieces. The broker responds once all records are stored. Every error that may pass has status 503 or 429, also `topic-full` and `topic-closed`. Some lines may be stored by then, and a retry without an Idempotency-Key stores them again. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
@@ -10088,6 +10021,76 @@ func (c *Client) OpenTerm(ctx context.Context, topic TopicPath, body OpenTermJSO
 	return c.Client.Do(req)
 }
 
+// ListValues List the latest record of each key
+//
+// All pages show the topic as it was at the first page, in the order of partitions and offsets. Deleted keys are left out. A page may be short or empty: only a missing `nextPageToken` marks the end. The topic needs `keyIndex`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+//
+// Corresponds with GET /v1/topics/{topic}/values (the `ListValues` operationId).
+func (c *Client) ListValues(ctx context.Context, topic TopicPath, params *ListValuesParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewListValuesRequest(c.Server, topic, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// DeleteValue Delete the value of a key
+//
+// Appends a tombstone. The key’s earlier records stay until they are compacted, trimmed or erased. If a condition does not hold, the response is 412, with the current ETag if the key has a value. A retry with the same Idempotency-Key gets the first receipt. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+//
+// Corresponds with DELETE /v1/topics/{topic}/values/{key} (the `DeleteValue` operationId).
+func (c *Client) DeleteValue(ctx context.Context, topic TopicPath, key KeyPath, params *DeleteValueParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewDeleteValueRequest(c.Server, topic, key, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// GetValue Read the latest value of a key
+//
+// Responds as the read of one record does. After a tombstone, the key has no value. The topic needs `keyIndex`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+//
+// Corresponds with GET /v1/topics/{topic}/values/{key} (the `GetValue` operationId).
+func (c *Client) GetValue(ctx context.Context, topic TopicPath, key KeyPath, params *GetValueParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetValueRequest(c.Server, topic, key, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PutValueWithBody Set the value of a key: the body is the value
+//
+// Appends a record, as a produce does. The topic needs `keyIndex`. If a condition does not hold, the response is 412, with the current ETag if the key has a value. A retry with the same Idempotency-Key gets the first receipt. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with PUT /v1/topics/{topic}/values/{key} (the `PutValue` operationId).
+func (c *Client) PutValueWithBody(ctx context.Context, topic TopicPath, key KeyPath, params *PutValueParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPutValueRequestWithBody(c.Server, topic, key, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // ListTopicWebhooks List the webhooks of a topic
 //
 // Sorted by name. Needs `manage:{topic}`.
@@ -10141,7 +10144,7 @@ func (c *Client) GetWebhook(ctx context.Context, topic TopicPath, webhook Webhoo
 
 // PutWebhookWithBody Create or replace a webhook
 //
-// The brokers send each record to `url`, signed, and at least once. A webhook that exists keeps its secret, its position and the omitted settings of `config`. A new one has `order: key`, `timeoutMs: 15000`, `concurrencyMax: 8` and `attemptsMax: 15`. Needs `read:{topic}` and `manage:{topic}`.
+// The brokers send each record to `url`, signed, and at least once. A webhook that exists keeps its secret, its position and the omitted settings of `config`. A new one has `order: key`, `timeoutMs: 15000`, `maxConcurrency: 8` and `maxAttempts: 15`. Needs `read:{topic}` and `manage:{topic}`.
 //
 // Takes any type of body and a specified content type.
 //
@@ -10160,7 +10163,7 @@ func (c *Client) PutWebhookWithBody(ctx context.Context, topic TopicPath, webhoo
 
 // PutWebhook Create or replace a webhook
 //
-// The brokers send each record to `url`, signed, and at least once. A webhook that exists keeps its secret, its position and the omitted settings of `config`. A new one has `order: key`, `timeoutMs: 15000`, `concurrencyMax: 8` and `attemptsMax: 15`. Needs `read:{topic}` and `manage:{topic}`.
+// The brokers send each record to `url`, signed, and at least once. A webhook that exists keeps its secret, its position and the omitted settings of `config`. A new one has `order: key`, `timeoutMs: 15000`, `maxConcurrency: 8` and `maxAttempts: 15`. Needs `read:{topic}` and `manage:{topic}`.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -10485,6 +10488,257 @@ func NewGetStartedRequest(server string) (*http.Request, error) {
 	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
 	if err != nil {
 		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewListApiKeysRequest constructs an http.Request for the ListApiKeys method
+func NewListApiKeysRequest(server string, params *ListApiKeysParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/api-keys")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Limit != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "limit", *params.Limit, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.PageToken != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "pageToken", *params.PageToken, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewCreateApiKeyRequest calls the generic CreateApiKey builder with application/json body
+func NewCreateApiKeyRequest(server string, body CreateApiKeyJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewCreateApiKeyRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewCreateApiKeyRequestWithBody constructs an http.Request for the CreateApiKey method, with any body, and a specified content type
+func NewCreateApiKeyRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/api-keys")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
+// NewRevokeApiKeyRequest constructs an http.Request for the RevokeApiKey method
+func NewRevokeApiKeyRequest(server string, apiKey ApiKeyPath, params *RevokeApiKeyParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "apiKey", apiKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/api-keys/%s", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodDelete, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+
+		if params.IfMatch != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "if-match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("if-match", headerParam0)
+		}
+
+	}
+
+	return req, nil
+}
+
+// NewGetApiKeyRequest constructs an http.Request for the GetApiKey method
+func NewGetApiKeyRequest(server string, apiKey ApiKeyPath) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "apiKey", apiKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/api-keys/%s", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewAlterApiKeyRequestWithApplicationMergePatchPlusJSONBody calls the generic AlterApiKey builder with application/merge-patch+json body
+func NewAlterApiKeyRequestWithApplicationMergePatchPlusJSONBody(server string, apiKey ApiKeyPath, params *AlterApiKeyParams, body AlterApiKeyApplicationMergePatchPlusJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewAlterApiKeyRequestWithBody(server, apiKey, params, "application/merge-patch+json", bodyReader)
+}
+
+// NewAlterApiKeyRequestWithBody constructs an http.Request for the AlterApiKey method, with any body, and a specified content type
+func NewAlterApiKeyRequestWithBody(server string, apiKey ApiKeyPath, params *AlterApiKeyParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "apiKey", apiKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/api-keys/%s", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPatch, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		if params.IfMatch != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "if-match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("if-match", headerParam0)
+		}
+
 	}
 
 	return req, nil
@@ -11044,8 +11298,8 @@ func NewFinishUpgradeRequest(server string) (*http.Request, error) {
 	return req, nil
 }
 
-// NewListKeyCopiesRequest constructs an http.Request for the ListKeyCopies method
-func NewListKeyCopiesRequest(server string, params *ListKeyCopiesParams) (*http.Request, error) {
+// NewListApiKeyCopiesRequest constructs an http.Request for the ListApiKeyCopies method
+func NewListApiKeyCopiesRequest(server string, params *ListApiKeyCopiesParams) (*http.Request, error) {
 	var err error
 
 	serverURL, err := url.Parse(server)
@@ -11053,7 +11307,7 @@ func NewListKeyCopiesRequest(server string, params *ListKeyCopiesParams) (*http.
 		return nil, err
 	}
 
-	operationPath := fmt.Sprintf("/v1/copy/keys")
+	operationPath := fmt.Sprintf("/v1/copy/api-keys")
 	if operationPath[0] == '/' {
 		operationPath = "." + operationPath
 	}
@@ -11098,19 +11352,19 @@ func NewListKeyCopiesRequest(server string, params *ListKeyCopiesParams) (*http.
 	return req, nil
 }
 
-// NewRestoreKeysRequest calls the generic RestoreKeys builder with application/json body
-func NewRestoreKeysRequest(server string, body RestoreKeysJSONRequestBody) (*http.Request, error) {
+// NewRestoreApiKeysRequest calls the generic RestoreApiKeys builder with application/json body
+func NewRestoreApiKeysRequest(server string, body RestoreApiKeysJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
 	buf, err := json.Marshal(body)
 	if err != nil {
 		return nil, err
 	}
 	bodyReader = bytes.NewReader(buf)
-	return NewRestoreKeysRequestWithBody(server, "application/json", bodyReader)
+	return NewRestoreApiKeysRequestWithBody(server, "application/json", bodyReader)
 }
 
-// NewRestoreKeysRequestWithBody constructs an http.Request for the RestoreKeys method, with any body, and a specified content type
-func NewRestoreKeysRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+// NewRestoreApiKeysRequestWithBody constructs an http.Request for the RestoreApiKeys method, with any body, and a specified content type
+func NewRestoreApiKeysRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
 	var err error
 
 	serverURL, err := url.Parse(server)
@@ -11118,7 +11372,7 @@ func NewRestoreKeysRequestWithBody(server string, contentType string, body io.Re
 		return nil, err
 	}
 
-	operationPath := fmt.Sprintf("/v1/copy/keys")
+	operationPath := fmt.Sprintf("/v1/copy/api-keys")
 	if operationPath[0] == '/' {
 		operationPath = "." + operationPath
 	}
@@ -11403,257 +11657,6 @@ func NewPutIssuerRequestWithBody(server string, issuer IssuerPath, params *PutIs
 	}
 
 	req, err := http.NewRequest(http.MethodPut, queryURL.String(), body)
-	if err != nil {
-		return nil, err
-	}
-
-	req.Header.Add("Content-Type", contentType)
-
-	if params != nil {
-
-		if params.IfMatch != nil {
-			var headerParam0 string
-
-			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "if-match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
-			if err != nil {
-				return nil, err
-			}
-
-			req.Header.Set("if-match", headerParam0)
-		}
-
-	}
-
-	return req, nil
-}
-
-// NewListKeysRequest constructs an http.Request for the ListKeys method
-func NewListKeysRequest(server string, params *ListKeysParams) (*http.Request, error) {
-	var err error
-
-	serverURL, err := url.Parse(server)
-	if err != nil {
-		return nil, err
-	}
-
-	operationPath := fmt.Sprintf("/v1/keys")
-	if operationPath[0] == '/' {
-		operationPath = "." + operationPath
-	}
-
-	queryURL, err := serverURL.Parse(operationPath)
-	if err != nil {
-		return nil, err
-	}
-
-	if params != nil {
-		// queryValues collects non-styled parameters (passthrough, JSON)
-		// that are safe to round-trip through url.Values.Encode().
-		queryValues := queryURL.Query()
-		// rawQueryFragments collects pre-encoded query fragments from
-		// styled parameters, preserving literal commas as delimiters
-		// per the OpenAPI spec (e.g. "color=blue,black,brown").
-		var rawQueryFragments []string
-
-		if params.Limit != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "limit", *params.Limit, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if params.PageToken != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "pageToken", *params.PageToken, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if encoded := queryValues.Encode(); encoded != "" {
-			rawQueryFragments = append(rawQueryFragments, encoded)
-		}
-		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
-	}
-
-	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
-	if err != nil {
-		return nil, err
-	}
-
-	return req, nil
-}
-
-// NewCreateKeyRequest calls the generic CreateKey builder with application/json body
-func NewCreateKeyRequest(server string, body CreateKeyJSONRequestBody) (*http.Request, error) {
-	var bodyReader io.Reader
-	buf, err := json.Marshal(body)
-	if err != nil {
-		return nil, err
-	}
-	bodyReader = bytes.NewReader(buf)
-	return NewCreateKeyRequestWithBody(server, "application/json", bodyReader)
-}
-
-// NewCreateKeyRequestWithBody constructs an http.Request for the CreateKey method, with any body, and a specified content type
-func NewCreateKeyRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
-	var err error
-
-	serverURL, err := url.Parse(server)
-	if err != nil {
-		return nil, err
-	}
-
-	operationPath := fmt.Sprintf("/v1/keys")
-	if operationPath[0] == '/' {
-		operationPath = "." + operationPath
-	}
-
-	queryURL, err := serverURL.Parse(operationPath)
-	if err != nil {
-		return nil, err
-	}
-
-	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
-	if err != nil {
-		return nil, err
-	}
-
-	req.Header.Add("Content-Type", contentType)
-
-	return req, nil
-}
-
-// NewRevokeKeyRequest constructs an http.Request for the RevokeKey method
-func NewRevokeKeyRequest(server string, key string, params *RevokeKeyParams) (*http.Request, error) {
-	var err error
-
-	var pathParam0 string
-
-	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "key", key, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
-	if err != nil {
-		return nil, err
-	}
-
-	serverURL, err := url.Parse(server)
-	if err != nil {
-		return nil, err
-	}
-
-	operationPath := fmt.Sprintf("/v1/keys/%s", pathParam0)
-	if operationPath[0] == '/' {
-		operationPath = "." + operationPath
-	}
-
-	queryURL, err := serverURL.Parse(operationPath)
-	if err != nil {
-		return nil, err
-	}
-
-	req, err := http.NewRequest(http.MethodDelete, queryURL.String(), nil)
-	if err != nil {
-		return nil, err
-	}
-
-	if params != nil {
-
-		if params.IfMatch != nil {
-			var headerParam0 string
-
-			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "if-match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
-			if err != nil {
-				return nil, err
-			}
-
-			req.Header.Set("if-match", headerParam0)
-		}
-
-	}
-
-	return req, nil
-}
-
-// NewGetKeyRequest constructs an http.Request for the GetKey method
-func NewGetKeyRequest(server string, key string) (*http.Request, error) {
-	var err error
-
-	var pathParam0 string
-
-	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "key", key, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
-	if err != nil {
-		return nil, err
-	}
-
-	serverURL, err := url.Parse(server)
-	if err != nil {
-		return nil, err
-	}
-
-	operationPath := fmt.Sprintf("/v1/keys/%s", pathParam0)
-	if operationPath[0] == '/' {
-		operationPath = "." + operationPath
-	}
-
-	queryURL, err := serverURL.Parse(operationPath)
-	if err != nil {
-		return nil, err
-	}
-
-	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
-	if err != nil {
-		return nil, err
-	}
-
-	return req, nil
-}
-
-// NewAlterKeyRequestWithApplicationMergePatchPlusJSONBody calls the generic AlterKey builder with application/merge-patch+json body
-func NewAlterKeyRequestWithApplicationMergePatchPlusJSONBody(server string, key string, params *AlterKeyParams, body AlterKeyApplicationMergePatchPlusJSONRequestBody) (*http.Request, error) {
-	var bodyReader io.Reader
-	buf, err := json.Marshal(body)
-	if err != nil {
-		return nil, err
-	}
-	bodyReader = bytes.NewReader(buf)
-	return NewAlterKeyRequestWithBody(server, key, params, "application/merge-patch+json", bodyReader)
-}
-
-// NewAlterKeyRequestWithBody constructs an http.Request for the AlterKey method, with any body, and a specified content type
-func NewAlterKeyRequestWithBody(server string, key string, params *AlterKeyParams, contentType string, body io.Reader) (*http.Request, error) {
-	var err error
-
-	var pathParam0 string
-
-	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "key", key, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
-	if err != nil {
-		return nil, err
-	}
-
-	serverURL, err := url.Parse(server)
-	if err != nil {
-		return nil, err
-	}
-
-	operationPath := fmt.Sprintf("/v1/keys/%s", pathParam0)
-	if operationPath[0] == '/' {
-		operationPath = "." + operationPath
-	}
-
-	queryURL, err := serverURL.Parse(operationPath)
-	if err != nil {
-		return nil, err
-	}
-
-	req, err := http.NewRequest(http.MethodPatch, queryURL.String(), body)
 	if err != nil {
 		return nil, err
 	}
@@ -14451,628 +14454,6 @@ func NewIngestRecordsRequestWithBody(server string, topic TopicPath, params *Ing
 	return req, nil
 }
 
-// NewReadTableRequest constructs an http.Request for the ReadTable method
-func NewReadTableRequest(server string, topic TopicPath, params *ReadTableParams) (*http.Request, error) {
-	var err error
-
-	var pathParam0 string
-
-	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
-	if err != nil {
-		return nil, err
-	}
-
-	serverURL, err := url.Parse(server)
-	if err != nil {
-		return nil, err
-	}
-
-	operationPath := fmt.Sprintf("/v1/topics/%s/keys", pathParam0)
-	if operationPath[0] == '/' {
-		operationPath = "." + operationPath
-	}
-
-	queryURL, err := serverURL.Parse(operationPath)
-	if err != nil {
-		return nil, err
-	}
-
-	if params != nil {
-		// queryValues collects non-styled parameters (passthrough, JSON)
-		// that are safe to round-trip through url.Values.Encode().
-		queryValues := queryURL.Query()
-		// rawQueryFragments collects pre-encoded query fragments from
-		// styled parameters, preserving literal commas as delimiters
-		// per the OpenAPI spec (e.g. "color=blue,black,brown").
-		var rawQueryFragments []string
-
-		if params.Prefix != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "prefix", *params.Prefix, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if params.PageToken != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "pageToken", *params.PageToken, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if params.Limit != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "limit", *params.Limit, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if params.MaxBytes != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "maxBytes", *params.MaxBytes, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if params.Consistency != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistency", *params.Consistency, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if encoded := queryValues.Encode(); encoded != "" {
-			rawQueryFragments = append(rawQueryFragments, encoded)
-		}
-		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
-	}
-
-	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
-	if err != nil {
-		return nil, err
-	}
-
-	if params != nil {
-
-		if params.ReadAfter != nil {
-			var headerParam0 string
-
-			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "read-after", *params.ReadAfter, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
-			if err != nil {
-				return nil, err
-			}
-
-			req.Header.Set("read-after", headerParam0)
-		}
-
-	}
-
-	return req, nil
-}
-
-// NewDeleteValueRequest constructs an http.Request for the DeleteValue method
-func NewDeleteValueRequest(server string, topic TopicPath, key KeyPath, params *DeleteValueParams) (*http.Request, error) {
-	var err error
-
-	var pathParam0 string
-
-	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
-	if err != nil {
-		return nil, err
-	}
-
-	var pathParam1 string
-
-	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "key", key, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
-	if err != nil {
-		return nil, err
-	}
-
-	serverURL, err := url.Parse(server)
-	if err != nil {
-		return nil, err
-	}
-
-	operationPath := fmt.Sprintf("/v1/topics/%s/keys/%s", pathParam0, pathParam1)
-	if operationPath[0] == '/' {
-		operationPath = "." + operationPath
-	}
-
-	queryURL, err := serverURL.Parse(operationPath)
-	if err != nil {
-		return nil, err
-	}
-
-	if params != nil {
-		// queryValues collects non-styled parameters (passthrough, JSON)
-		// that are safe to round-trip through url.Values.Encode().
-		queryValues := queryURL.Query()
-		// rawQueryFragments collects pre-encoded query fragments from
-		// styled parameters, preserving literal commas as delimiters
-		// per the OpenAPI spec (e.g. "color=blue,black,brown").
-		var rawQueryFragments []string
-
-		if params.KeyEncoding != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "keyEncoding", *params.KeyEncoding, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if params.Acks != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "acks", *params.Acks, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if params.Redirect != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "redirect", *params.Redirect, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if encoded := queryValues.Encode(); encoded != "" {
-			rawQueryFragments = append(rawQueryFragments, encoded)
-		}
-		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
-	}
-
-	req, err := http.NewRequest(http.MethodDelete, queryURL.String(), nil)
-	if err != nil {
-		return nil, err
-	}
-
-	if params != nil {
-
-		if params.IdempotencyKey != nil {
-			var headerParam0 string
-
-			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "idempotency-key", *params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
-			if err != nil {
-				return nil, err
-			}
-
-			req.Header.Set("idempotency-key", headerParam0)
-		}
-
-		if params.ProducerId != nil {
-			var headerParam1 string
-
-			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "producer-id", *params.ProducerId, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
-			if err != nil {
-				return nil, err
-			}
-
-			req.Header.Set("producer-id", headerParam1)
-		}
-
-		if params.ProducerEpoch != nil {
-			var headerParam2 string
-
-			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "producer-epoch", *params.ProducerEpoch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "integer", Format: "int64"})
-			if err != nil {
-				return nil, err
-			}
-
-			req.Header.Set("producer-epoch", headerParam2)
-		}
-
-		if params.ProducerSeq != nil {
-			var headerParam3 string
-
-			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "producer-seq", *params.ProducerSeq, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "integer", Format: "int64"})
-			if err != nil {
-				return nil, err
-			}
-
-			req.Header.Set("producer-seq", headerParam3)
-		}
-
-		if params.ProducerGaps != nil {
-			var headerParam4 string
-
-			headerParam4, err = runtime.StyleParamWithOptions("simple", false, "producer-gaps", *params.ProducerGaps, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "boolean", Format: ""})
-			if err != nil {
-				return nil, err
-			}
-
-			req.Header.Set("producer-gaps", headerParam4)
-		}
-
-		if params.ExpectedOffset != nil {
-			var headerParam5 string
-
-			headerParam5, err = runtime.StyleParamWithOptions("simple", false, "expected-offset", *params.ExpectedOffset, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "integer", Format: "int64"})
-			if err != nil {
-				return nil, err
-			}
-
-			req.Header.Set("expected-offset", headerParam5)
-		}
-
-		if params.IfMatch != nil {
-			var headerParam6 string
-
-			headerParam6, err = runtime.StyleParamWithOptions("simple", false, "if-match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
-			if err != nil {
-				return nil, err
-			}
-
-			req.Header.Set("if-match", headerParam6)
-		}
-
-		if params.IfNoneMatch != nil {
-			var headerParam7 string
-
-			headerParam7, err = runtime.StyleParamWithOptions("simple", false, "if-none-match", *params.IfNoneMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
-			if err != nil {
-				return nil, err
-			}
-
-			req.Header.Set("if-none-match", headerParam7)
-		}
-
-	}
-
-	return req, nil
-}
-
-// NewGetValueRequest constructs an http.Request for the GetValue method
-func NewGetValueRequest(server string, topic TopicPath, key KeyPath, params *GetValueParams) (*http.Request, error) {
-	var err error
-
-	var pathParam0 string
-
-	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
-	if err != nil {
-		return nil, err
-	}
-
-	var pathParam1 string
-
-	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "key", key, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
-	if err != nil {
-		return nil, err
-	}
-
-	serverURL, err := url.Parse(server)
-	if err != nil {
-		return nil, err
-	}
-
-	operationPath := fmt.Sprintf("/v1/topics/%s/keys/%s", pathParam0, pathParam1)
-	if operationPath[0] == '/' {
-		operationPath = "." + operationPath
-	}
-
-	queryURL, err := serverURL.Parse(operationPath)
-	if err != nil {
-		return nil, err
-	}
-
-	if params != nil {
-		// queryValues collects non-styled parameters (passthrough, JSON)
-		// that are safe to round-trip through url.Values.Encode().
-		queryValues := queryURL.Query()
-		// rawQueryFragments collects pre-encoded query fragments from
-		// styled parameters, preserving literal commas as delimiters
-		// per the OpenAPI spec (e.g. "color=blue,black,brown").
-		var rawQueryFragments []string
-
-		if params.KeyEncoding != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "keyEncoding", *params.KeyEncoding, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if params.Consistency != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistency", *params.Consistency, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if encoded := queryValues.Encode(); encoded != "" {
-			rawQueryFragments = append(rawQueryFragments, encoded)
-		}
-		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
-	}
-
-	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
-	if err != nil {
-		return nil, err
-	}
-
-	if params != nil {
-
-		if params.ReadAfter != nil {
-			var headerParam0 string
-
-			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "read-after", *params.ReadAfter, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
-			if err != nil {
-				return nil, err
-			}
-
-			req.Header.Set("read-after", headerParam0)
-		}
-
-		if params.IfNoneMatch != nil {
-			var headerParam1 string
-
-			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "if-none-match", *params.IfNoneMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
-			if err != nil {
-				return nil, err
-			}
-
-			req.Header.Set("if-none-match", headerParam1)
-		}
-
-	}
-
-	return req, nil
-}
-
-// NewPutValueRequestWithBody constructs an http.Request for the PutValue method, with any body, and a specified content type
-func NewPutValueRequestWithBody(server string, topic TopicPath, key KeyPath, params *PutValueParams, contentType string, body io.Reader) (*http.Request, error) {
-	var err error
-
-	var pathParam0 string
-
-	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
-	if err != nil {
-		return nil, err
-	}
-
-	var pathParam1 string
-
-	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "key", key, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
-	if err != nil {
-		return nil, err
-	}
-
-	serverURL, err := url.Parse(server)
-	if err != nil {
-		return nil, err
-	}
-
-	operationPath := fmt.Sprintf("/v1/topics/%s/keys/%s", pathParam0, pathParam1)
-	if operationPath[0] == '/' {
-		operationPath = "." + operationPath
-	}
-
-	queryURL, err := serverURL.Parse(operationPath)
-	if err != nil {
-		return nil, err
-	}
-
-	if params != nil {
-		// queryValues collects non-styled parameters (passthrough, JSON)
-		// that are safe to round-trip through url.Values.Encode().
-		queryValues := queryURL.Query()
-		// rawQueryFragments collects pre-encoded query fragments from
-		// styled parameters, preserving literal commas as delimiters
-		// per the OpenAPI spec (e.g. "color=blue,black,brown").
-		var rawQueryFragments []string
-
-		if params.KeyEncoding != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "keyEncoding", *params.KeyEncoding, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if params.Acks != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "acks", *params.Acks, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if params.Redirect != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "redirect", *params.Redirect, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if encoded := queryValues.Encode(); encoded != "" {
-			rawQueryFragments = append(rawQueryFragments, encoded)
-		}
-		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
-	}
-
-	req, err := http.NewRequest(http.MethodPut, queryURL.String(), body)
-	if err != nil {
-		return nil, err
-	}
-
-	req.Header.Add("Content-Type", contentType)
-
-	if params != nil {
-
-		if params.IdempotencyKey != nil {
-			var headerParam0 string
-
-			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "idempotency-key", *params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
-			if err != nil {
-				return nil, err
-			}
-
-			req.Header.Set("idempotency-key", headerParam0)
-		}
-
-		if params.ProducerId != nil {
-			var headerParam1 string
-
-			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "producer-id", *params.ProducerId, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
-			if err != nil {
-				return nil, err
-			}
-
-			req.Header.Set("producer-id", headerParam1)
-		}
-
-		if params.ProducerEpoch != nil {
-			var headerParam2 string
-
-			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "producer-epoch", *params.ProducerEpoch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "integer", Format: "int64"})
-			if err != nil {
-				return nil, err
-			}
-
-			req.Header.Set("producer-epoch", headerParam2)
-		}
-
-		if params.ProducerSeq != nil {
-			var headerParam3 string
-
-			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "producer-seq", *params.ProducerSeq, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "integer", Format: "int64"})
-			if err != nil {
-				return nil, err
-			}
-
-			req.Header.Set("producer-seq", headerParam3)
-		}
-
-		if params.ProducerGaps != nil {
-			var headerParam4 string
-
-			headerParam4, err = runtime.StyleParamWithOptions("simple", false, "producer-gaps", *params.ProducerGaps, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "boolean", Format: ""})
-			if err != nil {
-				return nil, err
-			}
-
-			req.Header.Set("producer-gaps", headerParam4)
-		}
-
-		if params.ExpectedOffset != nil {
-			var headerParam5 string
-
-			headerParam5, err = runtime.StyleParamWithOptions("simple", false, "expected-offset", *params.ExpectedOffset, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "integer", Format: "int64"})
-			if err != nil {
-				return nil, err
-			}
-
-			req.Header.Set("expected-offset", headerParam5)
-		}
-
-		if params.IfMatch != nil {
-			var headerParam6 string
-
-			headerParam6, err = runtime.StyleParamWithOptions("simple", false, "if-match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
-			if err != nil {
-				return nil, err
-			}
-
-			req.Header.Set("if-match", headerParam6)
-		}
-
-		if params.IfNoneMatch != nil {
-			var headerParam7 string
-
-			headerParam7, err = runtime.StyleParamWithOptions("simple", false, "if-none-match", *params.IfNoneMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
-			if err != nil {
-				return nil, err
-			}
-
-			req.Header.Set("if-none-match", headerParam7)
-		}
-
-		if params.RecordHeadersBase64 != nil {
-			var headerParam8 string
-
-			headerParam8, err = runtime.StyleParamWithOptions("simple", false, "record-headers-base64", *params.RecordHeadersBase64, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
-			if err != nil {
-				return nil, err
-			}
-
-			req.Header.Set("record-headers-base64", headerParam8)
-		}
-
-		if params.RecordTimestamp != nil {
-			var headerParam9 string
-
-			headerParam9, err = runtime.StyleParamWithOptions("simple", false, "record-timestamp", *params.RecordTimestamp, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: "date-time"})
-			if err != nil {
-				return nil, err
-			}
-
-			req.Header.Set("record-timestamp", headerParam9)
-		}
-
-	}
-
-	return req, nil
-}
-
 // NewProduceLinesRequestWithBody constructs an http.Request for the ProduceLines method, with any body, and a specified content type
 func NewProduceLinesRequestWithBody(server string, topic TopicPath, params *ProduceLinesParams, contentType string, body io.Reader) (*http.Request, error) {
 	var err error
@@ -17169,6 +16550,628 @@ func NewOpenTermRequestWithBody(server string, topic TopicPath, contentType stri
 	return req, nil
 }
 
+// NewListValuesRequest constructs an http.Request for the ListValues method
+func NewListValuesRequest(server string, topic TopicPath, params *ListValuesParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/topics/%s/values", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Prefix != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "prefix", *params.Prefix, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.PageToken != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "pageToken", *params.PageToken, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Limit != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "limit", *params.Limit, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.MaxBytes != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "maxBytes", *params.MaxBytes, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Consistency != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistency", *params.Consistency, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+
+		if params.ReadAfter != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "read-after", *params.ReadAfter, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("read-after", headerParam0)
+		}
+
+	}
+
+	return req, nil
+}
+
+// NewDeleteValueRequest constructs an http.Request for the DeleteValue method
+func NewDeleteValueRequest(server string, topic TopicPath, key KeyPath, params *DeleteValueParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	var pathParam1 string
+
+	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "key", key, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/topics/%s/values/%s", pathParam0, pathParam1)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.KeyEncoding != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "keyEncoding", *params.KeyEncoding, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Acks != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "acks", *params.Acks, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Redirect != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "redirect", *params.Redirect, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodDelete, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+
+		if params.IdempotencyKey != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "idempotency-key", *params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("idempotency-key", headerParam0)
+		}
+
+		if params.ProducerId != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "producer-id", *params.ProducerId, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("producer-id", headerParam1)
+		}
+
+		if params.ProducerEpoch != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "producer-epoch", *params.ProducerEpoch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "integer", Format: "int64"})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("producer-epoch", headerParam2)
+		}
+
+		if params.ProducerSeq != nil {
+			var headerParam3 string
+
+			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "producer-seq", *params.ProducerSeq, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "integer", Format: "int64"})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("producer-seq", headerParam3)
+		}
+
+		if params.ProducerGaps != nil {
+			var headerParam4 string
+
+			headerParam4, err = runtime.StyleParamWithOptions("simple", false, "producer-gaps", *params.ProducerGaps, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "boolean", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("producer-gaps", headerParam4)
+		}
+
+		if params.ExpectedOffset != nil {
+			var headerParam5 string
+
+			headerParam5, err = runtime.StyleParamWithOptions("simple", false, "expected-offset", *params.ExpectedOffset, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "integer", Format: "int64"})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("expected-offset", headerParam5)
+		}
+
+		if params.IfMatch != nil {
+			var headerParam6 string
+
+			headerParam6, err = runtime.StyleParamWithOptions("simple", false, "if-match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("if-match", headerParam6)
+		}
+
+		if params.IfNoneMatch != nil {
+			var headerParam7 string
+
+			headerParam7, err = runtime.StyleParamWithOptions("simple", false, "if-none-match", *params.IfNoneMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("if-none-match", headerParam7)
+		}
+
+	}
+
+	return req, nil
+}
+
+// NewGetValueRequest constructs an http.Request for the GetValue method
+func NewGetValueRequest(server string, topic TopicPath, key KeyPath, params *GetValueParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	var pathParam1 string
+
+	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "key", key, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/topics/%s/values/%s", pathParam0, pathParam1)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.KeyEncoding != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "keyEncoding", *params.KeyEncoding, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Consistency != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistency", *params.Consistency, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+
+		if params.ReadAfter != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "read-after", *params.ReadAfter, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("read-after", headerParam0)
+		}
+
+		if params.IfNoneMatch != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "if-none-match", *params.IfNoneMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("if-none-match", headerParam1)
+		}
+
+	}
+
+	return req, nil
+}
+
+// NewPutValueRequestWithBody constructs an http.Request for the PutValue method, with any body, and a specified content type
+func NewPutValueRequestWithBody(server string, topic TopicPath, key KeyPath, params *PutValueParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	var pathParam1 string
+
+	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "key", key, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/topics/%s/values/%s", pathParam0, pathParam1)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.KeyEncoding != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "keyEncoding", *params.KeyEncoding, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Acks != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "acks", *params.Acks, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Redirect != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "redirect", *params.Redirect, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPut, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		if params.IdempotencyKey != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "idempotency-key", *params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("idempotency-key", headerParam0)
+		}
+
+		if params.ProducerId != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "producer-id", *params.ProducerId, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("producer-id", headerParam1)
+		}
+
+		if params.ProducerEpoch != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "producer-epoch", *params.ProducerEpoch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "integer", Format: "int64"})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("producer-epoch", headerParam2)
+		}
+
+		if params.ProducerSeq != nil {
+			var headerParam3 string
+
+			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "producer-seq", *params.ProducerSeq, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "integer", Format: "int64"})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("producer-seq", headerParam3)
+		}
+
+		if params.ProducerGaps != nil {
+			var headerParam4 string
+
+			headerParam4, err = runtime.StyleParamWithOptions("simple", false, "producer-gaps", *params.ProducerGaps, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "boolean", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("producer-gaps", headerParam4)
+		}
+
+		if params.ExpectedOffset != nil {
+			var headerParam5 string
+
+			headerParam5, err = runtime.StyleParamWithOptions("simple", false, "expected-offset", *params.ExpectedOffset, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "integer", Format: "int64"})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("expected-offset", headerParam5)
+		}
+
+		if params.IfMatch != nil {
+			var headerParam6 string
+
+			headerParam6, err = runtime.StyleParamWithOptions("simple", false, "if-match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("if-match", headerParam6)
+		}
+
+		if params.IfNoneMatch != nil {
+			var headerParam7 string
+
+			headerParam7, err = runtime.StyleParamWithOptions("simple", false, "if-none-match", *params.IfNoneMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("if-none-match", headerParam7)
+		}
+
+		if params.RecordHeadersBase64 != nil {
+			var headerParam8 string
+
+			headerParam8, err = runtime.StyleParamWithOptions("simple", false, "record-headers-base64", *params.RecordHeadersBase64, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("record-headers-base64", headerParam8)
+		}
+
+		if params.RecordTimestamp != nil {
+			var headerParam9 string
+
+			headerParam9, err = runtime.StyleParamWithOptions("simple", false, "record-timestamp", *params.RecordTimestamp, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: "date-time"})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("record-timestamp", headerParam9)
+		}
+
+	}
+
+	return req, nil
+}
+
 // NewListTopicWebhooksRequest constructs an http.Request for the ListTopicWebhooks method
 func NewListTopicWebhooksRequest(server string, topic TopicPath, params *ListTopicWebhooksParams) (*http.Request, error) {
 	var err error
@@ -17849,6 +17852,69 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /startupz (the `GetStarted` operationId).
 	GetStartedWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetStartedResponse, error)
 
+	// ListApiKeysWithResponse List the keys, without their secrets
+	//
+	// The entry `anonymous` comes first. The keys follow, sorted by id. Needs `admin`.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/api-keys (the `ListApiKeys` operationId).
+	ListApiKeysWithResponse(ctx context.Context, params *ListApiKeysParams, reqEditors ...RequestEditorFn) (*ListApiKeysResponse, error)
+
+	// CreateApiKeyWithBodyWithResponse Create a key
+	//
+	// Once the first key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret. Needs `admin`.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/api-keys (the `CreateApiKey` operationId).
+	CreateApiKeyWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*CreateApiKeyResponse, error)
+
+	// CreateApiKeyWithResponse Create a key
+	//
+	// Once the first key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret. Needs `admin`.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/api-keys (the `CreateApiKey` operationId).
+	CreateApiKeyWithResponse(ctx context.Context, body CreateApiKeyJSONRequestBody, reqEditors ...RequestEditorFn) (*CreateApiKeyResponse, error)
+
+	// RevokeApiKeyWithResponse Revoke a key and its tokens
+	//
+	// Responds when all live brokers reject the key and have ended its open connections. This cannot be undone. `ended` lists the transactions that it aborts, and the schedules and webhooks that it stops. Needs `admin`.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with DELETE /v1/api-keys/{apiKey} (the `RevokeApiKey` operationId).
+	RevokeApiKeyWithResponse(ctx context.Context, apiKey ApiKeyPath, params *RevokeApiKeyParams, reqEditors ...RequestEditorFn) (*RevokeApiKeyResponse, error)
+
+	// GetApiKeyWithResponse Show a key, without its secret
+	//
+	// `lastUsedAt` covers all brokers that respond. The rest is the view of the responding broker. Needs `admin`.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/api-keys/{apiKey} (the `GetApiKey` operationId).
+	GetApiKeyWithResponse(ctx context.Context, apiKey ApiKeyPath, reqEditors ...RequestEditorFn) (*GetApiKeyResponse, error)
+
+	// AlterApiKeyWithBodyWithResponse Change the grants, limits, name or expiry of a key
+	//
+	// A JSON merge patch: omitted fields are unchanged. The change also applies to the key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with PATCH /v1/api-keys/{apiKey} (the `AlterApiKey` operationId).
+	AlterApiKeyWithBodyWithResponse(ctx context.Context, apiKey ApiKeyPath, params *AlterApiKeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*AlterApiKeyResponse, error)
+
+	// AlterApiKeyWithApplicationMergePatchPlusJSONBodyWithResponse Change the grants, limits, name or expiry of a key
+	//
+	// A JSON merge patch: omitted fields are unchanged. The change also applies to the key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
+	//
+	// Takes a body of the `application/merge-patch+json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with PATCH /v1/api-keys/{apiKey} (the `AlterApiKey` operationId).
+	AlterApiKeyWithApplicationMergePatchPlusJSONBodyWithResponse(ctx context.Context, apiKey ApiKeyPath, params *AlterApiKeyParams, body AlterApiKeyApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*AlterApiKeyResponse, error)
+
 	// ListBrokersWithResponse List the brokers
 	//
 	// Lists all members, sorted by id. Removed brokers are not included. Each broker reports its own disk space, rate and latency, so these are omitted if it does not respond. Rate and latency need the right `observe`. Needs credentials, but no particular grant.
@@ -18002,32 +18068,32 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/cluster/upgrade (the `FinishUpgrade` operationId).
 	FinishUpgradeWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*FinishUpgradeResponse, error)
 
-	// ListKeyCopiesWithResponse Read the keys with their hashes, for a backup
+	// ListApiKeyCopiesWithResponse Read the keys with their hashes, for a backup
 	//
 	// Sorted by id. It includes `anonymous` if that entry was changed. The audit log records each request. The items of one page fit into one restore. Needs `admin`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
-	// Corresponds with GET /v1/copy/keys (the `ListKeyCopies` operationId).
-	ListKeyCopiesWithResponse(ctx context.Context, params *ListKeyCopiesParams, reqEditors ...RequestEditorFn) (*ListKeyCopiesResponse, error)
+	// Corresponds with GET /v1/copy/api-keys (the `ListApiKeyCopies` operationId).
+	ListApiKeyCopiesWithResponse(ctx context.Context, params *ListApiKeyCopiesParams, reqEditors ...RequestEditorFn) (*ListApiKeyCopiesResponse, error)
 
-	// RestoreKeysWithBodyWithResponse Restore keys, so that their secrets work again
+	// RestoreApiKeysWithBodyWithResponse Restore keys, so that their secrets work again
 	//
 	// Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. A body can have 64 KiB. If further requests follow, create an admin key for them first. Needs `admin`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
-	// Corresponds with POST /v1/copy/keys (the `RestoreKeys` operationId).
-	RestoreKeysWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*RestoreKeysResponse, error)
+	// Corresponds with POST /v1/copy/api-keys (the `RestoreApiKeys` operationId).
+	RestoreApiKeysWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*RestoreApiKeysResponse, error)
 
-	// RestoreKeysWithResponse Restore keys, so that their secrets work again
+	// RestoreApiKeysWithResponse Restore keys, so that their secrets work again
 	//
 	// Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. A body can have 64 KiB. If further requests follow, create an admin key for them first. Needs `admin`.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
-	// Corresponds with POST /v1/copy/keys (the `RestoreKeys` operationId).
-	RestoreKeysWithResponse(ctx context.Context, body RestoreKeysJSONRequestBody, reqEditors ...RequestEditorFn) (*RestoreKeysResponse, error)
+	// Corresponds with POST /v1/copy/api-keys (the `RestoreApiKeys` operationId).
+	RestoreApiKeysWithResponse(ctx context.Context, body RestoreApiKeysJSONRequestBody, reqEditors ...RequestEditorFn) (*RestoreApiKeysResponse, error)
 
 	// GetCopyCutWithResponse Show which transactions a backup must hold
 	//
@@ -18091,69 +18157,6 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with PUT /v1/issuers/{issuer} (the `PutIssuer` operationId).
 	PutIssuerWithResponse(ctx context.Context, issuer IssuerPath, params *PutIssuerParams, body PutIssuerJSONRequestBody, reqEditors ...RequestEditorFn) (*PutIssuerResponse, error)
-
-	// ListKeysWithResponse List the keys, without their secrets
-	//
-	// The entry `anonymous` comes first. The keys follow, sorted by id. Needs `admin`.
-	//
-	// Returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with GET /v1/keys (the `ListKeys` operationId).
-	ListKeysWithResponse(ctx context.Context, params *ListKeysParams, reqEditors ...RequestEditorFn) (*ListKeysResponse, error)
-
-	// CreateKeyWithBodyWithResponse Create a key
-	//
-	// Once the first key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret. Needs `admin`.
-	//
-	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with POST /v1/keys (the `CreateKey` operationId).
-	CreateKeyWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*CreateKeyResponse, error)
-
-	// CreateKeyWithResponse Create a key
-	//
-	// Once the first key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret. Needs `admin`.
-	//
-	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with POST /v1/keys (the `CreateKey` operationId).
-	CreateKeyWithResponse(ctx context.Context, body CreateKeyJSONRequestBody, reqEditors ...RequestEditorFn) (*CreateKeyResponse, error)
-
-	// RevokeKeyWithResponse Revoke a key and its tokens
-	//
-	// Responds when all live brokers reject the key and have ended its open connections. This cannot be undone. `ended` lists the transactions that it aborts, and the schedules and webhooks that it stops. Needs `admin`.
-	//
-	// Returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with DELETE /v1/keys/{key} (the `RevokeKey` operationId).
-	RevokeKeyWithResponse(ctx context.Context, key string, params *RevokeKeyParams, reqEditors ...RequestEditorFn) (*RevokeKeyResponse, error)
-
-	// GetKeyWithResponse Show a key, without its secret
-	//
-	// `lastUsedAt` covers all brokers that respond. The rest is the view of the responding broker. Needs `admin`.
-	//
-	// Returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with GET /v1/keys/{key} (the `GetKey` operationId).
-	GetKeyWithResponse(ctx context.Context, key string, reqEditors ...RequestEditorFn) (*GetKeyResponse, error)
-
-	// AlterKeyWithBodyWithResponse Change the grants, limits, name or expiry of a key
-	//
-	// A JSON merge patch: omitted fields are unchanged. The change also applies to the key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
-	//
-	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with PATCH /v1/keys/{key} (the `AlterKey` operationId).
-	AlterKeyWithBodyWithResponse(ctx context.Context, key string, params *AlterKeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*AlterKeyResponse, error)
-
-	// AlterKeyWithApplicationMergePatchPlusJSONBodyWithResponse Change the grants, limits, name or expiry of a key
-	//
-	// A JSON merge patch: omitted fields are unchanged. The change also applies to the key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
-	//
-	// Takes a body of the `application/merge-patch+json` content type, and returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with PATCH /v1/keys/{key} (the `AlterKey` operationId).
-	AlterKeyWithApplicationMergePatchPlusJSONBodyWithResponse(ctx context.Context, key string, params *AlterKeyParams, body AlterKeyApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*AlterKeyResponse, error)
 
 	// LoginWithResponse Log a browser in, for the broker’s own pages
 	//
@@ -18605,42 +18608,6 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/topics/{topic}/ingest (the `IngestRecords` operationId).
 	IngestRecordsWithBodyWithResponse(ctx context.Context, topic TopicPath, params *IngestRecordsParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*IngestRecordsResponse, error)
 
-	// ReadTableWithResponse List the latest record of each key
-	//
-	// All pages show the topic as it was at the first page, in the order of partitions and offsets. Deleted keys are left out. A page may be short or empty: only a missing `nextPageToken` marks the end. The topic needs `keyIndex`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
-	//
-	// Returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with GET /v1/topics/{topic}/keys (the `ReadTable` operationId).
-	ReadTableWithResponse(ctx context.Context, topic TopicPath, params *ReadTableParams, reqEditors ...RequestEditorFn) (*ReadTableResponse, error)
-
-	// DeleteValueWithResponse Delete the value of a key
-	//
-	// Appends a tombstone. The key’s earlier records stay until they are compacted, trimmed or erased. If a condition does not hold, the response is 412, with the current ETag if the key has a value. A retry with the same Idempotency-Key gets the first receipt. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
-	//
-	// Returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with DELETE /v1/topics/{topic}/keys/{key} (the `DeleteValue` operationId).
-	DeleteValueWithResponse(ctx context.Context, topic TopicPath, key KeyPath, params *DeleteValueParams, reqEditors ...RequestEditorFn) (*DeleteValueResponse, error)
-
-	// GetValueWithResponse Read the latest value of a key
-	//
-	// Responds as the read of one record does. After a tombstone, the key has no value. The topic needs `keyIndex`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
-	//
-	// Returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with GET /v1/topics/{topic}/keys/{key} (the `GetValue` operationId).
-	GetValueWithResponse(ctx context.Context, topic TopicPath, key KeyPath, params *GetValueParams, reqEditors ...RequestEditorFn) (*GetValueResponse, error)
-
-	// PutValueWithBodyWithResponse Set the value of a key: the body is the value
-	//
-	// Appends a record, as a produce does. The topic needs `keyIndex`. If a condition does not hold, the response is 412, with the current ETag if the key has a value. A retry with the same Idempotency-Key gets the first receipt. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
-	//
-	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with PUT /v1/topics/{topic}/keys/{key} (the `PutValue` operationId).
-	PutValueWithBodyWithResponse(ctx context.Context, topic TopicPath, key KeyPath, params *PutValueParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PutValueResponse, error)
-
 	// ProduceLinesWithBodyWithResponse Append plain lines, as log shippers send them
 	//
 	// Each line that is not blank becomes the value of a record, byte for byte. With `application/json`, so does each value, or each element of an array. `text/plain` and `Content-Encoding: gzip` are accepted too. A body has at most 10 MiB and 250,000 lines after decompression. Invalid JSON is stored as text, and a line that is too long in pieces. The broker responds once all records are stored. Every error that may pass has status 503 or 429, also `topic-full` and `topic-closed`. Some lines may be stored by then, and a retry without an Idempotency-Key stores them again. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
@@ -18902,6 +18869,42 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/topics/{topic}/terms (the `OpenTerm` operationId).
 	OpenTermWithResponse(ctx context.Context, topic TopicPath, body OpenTermJSONRequestBody, reqEditors ...RequestEditorFn) (*OpenTermResponse, error)
 
+	// ListValuesWithResponse List the latest record of each key
+	//
+	// All pages show the topic as it was at the first page, in the order of partitions and offsets. Deleted keys are left out. A page may be short or empty: only a missing `nextPageToken` marks the end. The topic needs `keyIndex`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/topics/{topic}/values (the `ListValues` operationId).
+	ListValuesWithResponse(ctx context.Context, topic TopicPath, params *ListValuesParams, reqEditors ...RequestEditorFn) (*ListValuesResponse, error)
+
+	// DeleteValueWithResponse Delete the value of a key
+	//
+	// Appends a tombstone. The key’s earlier records stay until they are compacted, trimmed or erased. If a condition does not hold, the response is 412, with the current ETag if the key has a value. A retry with the same Idempotency-Key gets the first receipt. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with DELETE /v1/topics/{topic}/values/{key} (the `DeleteValue` operationId).
+	DeleteValueWithResponse(ctx context.Context, topic TopicPath, key KeyPath, params *DeleteValueParams, reqEditors ...RequestEditorFn) (*DeleteValueResponse, error)
+
+	// GetValueWithResponse Read the latest value of a key
+	//
+	// Responds as the read of one record does. After a tombstone, the key has no value. The topic needs `keyIndex`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/topics/{topic}/values/{key} (the `GetValue` operationId).
+	GetValueWithResponse(ctx context.Context, topic TopicPath, key KeyPath, params *GetValueParams, reqEditors ...RequestEditorFn) (*GetValueResponse, error)
+
+	// PutValueWithBodyWithResponse Set the value of a key: the body is the value
+	//
+	// Appends a record, as a produce does. The topic needs `keyIndex`. If a condition does not hold, the response is 412, with the current ETag if the key has a value. A retry with the same Idempotency-Key gets the first receipt. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with PUT /v1/topics/{topic}/values/{key} (the `PutValue` operationId).
+	PutValueWithBodyWithResponse(ctx context.Context, topic TopicPath, key KeyPath, params *PutValueParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PutValueResponse, error)
+
 	// ListTopicWebhooksWithResponse List the webhooks of a topic
 	//
 	// Sorted by name. Needs `manage:{topic}`.
@@ -18931,7 +18934,7 @@ type ClientWithResponsesInterface interface {
 
 	// PutWebhookWithBodyWithResponse Create or replace a webhook
 	//
-	// The brokers send each record to `url`, signed, and at least once. A webhook that exists keeps its secret, its position and the omitted settings of `config`. A new one has `order: key`, `timeoutMs: 15000`, `concurrencyMax: 8` and `attemptsMax: 15`. Needs `read:{topic}` and `manage:{topic}`.
+	// The brokers send each record to `url`, signed, and at least once. A webhook that exists keeps its secret, its position and the omitted settings of `config`. A new one has `order: key`, `timeoutMs: 15000`, `maxConcurrency: 8` and `maxAttempts: 15`. Needs `read:{topic}` and `manage:{topic}`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -18940,7 +18943,7 @@ type ClientWithResponsesInterface interface {
 
 	// PutWebhookWithResponse Create or replace a webhook
 	//
-	// The brokers send each record to `url`, signed, and at least once. A webhook that exists keeps its secret, its position and the omitted settings of `config`. A new one has `order: key`, `timeoutMs: 15000`, `concurrencyMax: 8` and `attemptsMax: 15`. Needs `read:{topic}` and `manage:{topic}`.
+	// The brokers send each record to `url`, signed, and at least once. A webhook that exists keeps its secret, its position and the omitted settings of `config`. A new one has `order: key`, `timeoutMs: 15000`, `maxConcurrency: 8` and `maxAttempts: 15`. Needs `read:{topic}` and `manage:{topic}`.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -19328,6 +19331,267 @@ func (r GetStartedResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r GetStartedResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type ListApiKeysResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *ApiKeyList
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ListApiKeysResponse) GetJSON200() *ApiKeyList {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ListApiKeysResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ListApiKeysResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ListApiKeysResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ListApiKeysResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ListApiKeysResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// CreateApiKeyResponse201Headers the declared response headers of an HTTP 201 response for CreateApiKey
+type CreateApiKeyResponse201Headers struct {
+	ETag string
+}
+
+type CreateApiKeyResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON201 the response for an HTTP 201 `application/json` response
+	JSON201 *CreatedApiKey
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+	// Headers201 the parsed response headers for an HTTP 201 response
+	Headers201 *CreateApiKeyResponse201Headers
+}
+
+// GetJSON201 returns the response for an HTTP 201 `application/json` response
+func (r CreateApiKeyResponse) GetJSON201() *CreatedApiKey {
+	return r.JSON201
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r CreateApiKeyResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r CreateApiKeyResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r CreateApiKeyResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r CreateApiKeyResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r CreateApiKeyResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type RevokeApiKeyResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *ChangedApiKey
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r RevokeApiKeyResponse) GetJSON200() *ChangedApiKey {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r RevokeApiKeyResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r RevokeApiKeyResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r RevokeApiKeyResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r RevokeApiKeyResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r RevokeApiKeyResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// GetApiKeyResponse200Headers the declared response headers of an HTTP 200 response for GetApiKey
+type GetApiKeyResponse200Headers struct {
+	ETag string
+}
+
+type GetApiKeyResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *ApiKeyDetails
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *GetApiKeyResponse200Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r GetApiKeyResponse) GetJSON200() *ApiKeyDetails {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r GetApiKeyResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r GetApiKeyResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetApiKeyResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetApiKeyResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetApiKeyResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// AlterApiKeyResponse200Headers the declared response headers of an HTTP 200 response for AlterApiKey
+type AlterApiKeyResponse200Headers struct {
+	ETag string
+}
+
+type AlterApiKeyResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *ChangedApiKey
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *AlterApiKeyResponse200Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r AlterApiKeyResponse) GetJSON200() *ChangedApiKey {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r AlterApiKeyResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r AlterApiKeyResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r AlterApiKeyResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r AlterApiKeyResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r AlterApiKeyResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -20047,32 +20311,32 @@ func (r FinishUpgradeResponse) ContentType() string {
 	return ""
 }
 
-type ListKeyCopiesResponse struct {
+type ListApiKeyCopiesResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
-	JSON200 *KeyCopyList
+	JSON200 *ApiKeyCopyList
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
-func (r ListKeyCopiesResponse) GetJSON200() *KeyCopyList {
+func (r ListApiKeyCopiesResponse) GetJSON200() *ApiKeyCopyList {
 	return r.JSON200
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r ListKeyCopiesResponse) GetApplicationproblemJSONDefault() *Problem {
+func (r ListApiKeyCopiesResponse) GetApplicationproblemJSONDefault() *Problem {
 	return r.ApplicationproblemJSONDefault
 }
 
 // GetBody returns the raw response body bytes
-func (r ListKeyCopiesResponse) GetBody() []byte {
+func (r ListApiKeyCopiesResponse) GetBody() []byte {
 	return r.Body
 }
 
 // Status returns HTTPResponse.Status
-func (r ListKeyCopiesResponse) Status() string {
+func (r ListApiKeyCopiesResponse) Status() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Status
 	}
@@ -20080,7 +20344,7 @@ func (r ListKeyCopiesResponse) Status() string {
 }
 
 // StatusCode returns HTTPResponse.StatusCode
-func (r ListKeyCopiesResponse) StatusCode() int {
+func (r ListApiKeyCopiesResponse) StatusCode() int {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.StatusCode
 	}
@@ -20088,39 +20352,39 @@ func (r ListKeyCopiesResponse) StatusCode() int {
 }
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r ListKeyCopiesResponse) ContentType() string {
+func (r ListApiKeyCopiesResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
 	return ""
 }
 
-type RestoreKeysResponse struct {
+type RestoreApiKeysResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
-	JSON200 *RestoredKeys
+	JSON200 *RestoredApiKeys
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
-func (r RestoreKeysResponse) GetJSON200() *RestoredKeys {
+func (r RestoreApiKeysResponse) GetJSON200() *RestoredApiKeys {
 	return r.JSON200
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r RestoreKeysResponse) GetApplicationproblemJSONDefault() *Problem {
+func (r RestoreApiKeysResponse) GetApplicationproblemJSONDefault() *Problem {
 	return r.ApplicationproblemJSONDefault
 }
 
 // GetBody returns the raw response body bytes
-func (r RestoreKeysResponse) GetBody() []byte {
+func (r RestoreApiKeysResponse) GetBody() []byte {
 	return r.Body
 }
 
 // Status returns HTTPResponse.Status
-func (r RestoreKeysResponse) Status() string {
+func (r RestoreApiKeysResponse) Status() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Status
 	}
@@ -20128,7 +20392,7 @@ func (r RestoreKeysResponse) Status() string {
 }
 
 // StatusCode returns HTTPResponse.StatusCode
-func (r RestoreKeysResponse) StatusCode() int {
+func (r RestoreApiKeysResponse) StatusCode() int {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.StatusCode
 	}
@@ -20136,7 +20400,7 @@ func (r RestoreKeysResponse) StatusCode() int {
 }
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r RestoreKeysResponse) ContentType() string {
+func (r RestoreApiKeysResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -20453,267 +20717,6 @@ func (r PutIssuerResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r PutIssuerResponse) ContentType() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Header.Get("Content-Type")
-	}
-	return ""
-}
-
-type ListKeysResponse struct {
-	Body         []byte
-	HTTPResponse *http.Response
-	// JSON200 the response for an HTTP 200 `application/json` response
-	JSON200 *KeyList
-	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
-	ApplicationproblemJSONDefault *Problem
-}
-
-// GetJSON200 returns the response for an HTTP 200 `application/json` response
-func (r ListKeysResponse) GetJSON200() *KeyList {
-	return r.JSON200
-}
-
-// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r ListKeysResponse) GetApplicationproblemJSONDefault() *Problem {
-	return r.ApplicationproblemJSONDefault
-}
-
-// GetBody returns the raw response body bytes
-func (r ListKeysResponse) GetBody() []byte {
-	return r.Body
-}
-
-// Status returns HTTPResponse.Status
-func (r ListKeysResponse) Status() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Status
-	}
-	return http.StatusText(0)
-}
-
-// StatusCode returns HTTPResponse.StatusCode
-func (r ListKeysResponse) StatusCode() int {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.StatusCode
-	}
-	return 0
-}
-
-// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r ListKeysResponse) ContentType() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Header.Get("Content-Type")
-	}
-	return ""
-}
-
-// CreateKeyResponse201Headers the declared response headers of an HTTP 201 response for CreateKey
-type CreateKeyResponse201Headers struct {
-	ETag string
-}
-
-type CreateKeyResponse struct {
-	Body         []byte
-	HTTPResponse *http.Response
-	// JSON201 the response for an HTTP 201 `application/json` response
-	JSON201 *CreatedKey
-	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
-	ApplicationproblemJSONDefault *Problem
-	// Headers201 the parsed response headers for an HTTP 201 response
-	Headers201 *CreateKeyResponse201Headers
-}
-
-// GetJSON201 returns the response for an HTTP 201 `application/json` response
-func (r CreateKeyResponse) GetJSON201() *CreatedKey {
-	return r.JSON201
-}
-
-// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r CreateKeyResponse) GetApplicationproblemJSONDefault() *Problem {
-	return r.ApplicationproblemJSONDefault
-}
-
-// GetBody returns the raw response body bytes
-func (r CreateKeyResponse) GetBody() []byte {
-	return r.Body
-}
-
-// Status returns HTTPResponse.Status
-func (r CreateKeyResponse) Status() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Status
-	}
-	return http.StatusText(0)
-}
-
-// StatusCode returns HTTPResponse.StatusCode
-func (r CreateKeyResponse) StatusCode() int {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.StatusCode
-	}
-	return 0
-}
-
-// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r CreateKeyResponse) ContentType() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Header.Get("Content-Type")
-	}
-	return ""
-}
-
-type RevokeKeyResponse struct {
-	Body         []byte
-	HTTPResponse *http.Response
-	// JSON200 the response for an HTTP 200 `application/json` response
-	JSON200 *ChangedKey
-	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
-	ApplicationproblemJSONDefault *Problem
-}
-
-// GetJSON200 returns the response for an HTTP 200 `application/json` response
-func (r RevokeKeyResponse) GetJSON200() *ChangedKey {
-	return r.JSON200
-}
-
-// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r RevokeKeyResponse) GetApplicationproblemJSONDefault() *Problem {
-	return r.ApplicationproblemJSONDefault
-}
-
-// GetBody returns the raw response body bytes
-func (r RevokeKeyResponse) GetBody() []byte {
-	return r.Body
-}
-
-// Status returns HTTPResponse.Status
-func (r RevokeKeyResponse) Status() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Status
-	}
-	return http.StatusText(0)
-}
-
-// StatusCode returns HTTPResponse.StatusCode
-func (r RevokeKeyResponse) StatusCode() int {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.StatusCode
-	}
-	return 0
-}
-
-// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r RevokeKeyResponse) ContentType() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Header.Get("Content-Type")
-	}
-	return ""
-}
-
-// GetKeyResponse200Headers the declared response headers of an HTTP 200 response for GetKey
-type GetKeyResponse200Headers struct {
-	ETag string
-}
-
-type GetKeyResponse struct {
-	Body         []byte
-	HTTPResponse *http.Response
-	// JSON200 the response for an HTTP 200 `application/json` response
-	JSON200 *KeyDetails
-	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
-	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *GetKeyResponse200Headers
-}
-
-// GetJSON200 returns the response for an HTTP 200 `application/json` response
-func (r GetKeyResponse) GetJSON200() *KeyDetails {
-	return r.JSON200
-}
-
-// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r GetKeyResponse) GetApplicationproblemJSONDefault() *Problem {
-	return r.ApplicationproblemJSONDefault
-}
-
-// GetBody returns the raw response body bytes
-func (r GetKeyResponse) GetBody() []byte {
-	return r.Body
-}
-
-// Status returns HTTPResponse.Status
-func (r GetKeyResponse) Status() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Status
-	}
-	return http.StatusText(0)
-}
-
-// StatusCode returns HTTPResponse.StatusCode
-func (r GetKeyResponse) StatusCode() int {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.StatusCode
-	}
-	return 0
-}
-
-// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r GetKeyResponse) ContentType() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Header.Get("Content-Type")
-	}
-	return ""
-}
-
-// AlterKeyResponse200Headers the declared response headers of an HTTP 200 response for AlterKey
-type AlterKeyResponse200Headers struct {
-	ETag string
-}
-
-type AlterKeyResponse struct {
-	Body         []byte
-	HTTPResponse *http.Response
-	// JSON200 the response for an HTTP 200 `application/json` response
-	JSON200 *ChangedKey
-	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
-	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *AlterKeyResponse200Headers
-}
-
-// GetJSON200 returns the response for an HTTP 200 `application/json` response
-func (r AlterKeyResponse) GetJSON200() *ChangedKey {
-	return r.JSON200
-}
-
-// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r AlterKeyResponse) GetApplicationproblemJSONDefault() *Problem {
-	return r.ApplicationproblemJSONDefault
-}
-
-// GetBody returns the raw response body bytes
-func (r AlterKeyResponse) GetBody() []byte {
-	return r.Body
-}
-
-// Status returns HTTPResponse.Status
-func (r AlterKeyResponse) Status() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Status
-	}
-	return http.StatusText(0)
-}
-
-// StatusCode returns HTTPResponse.StatusCode
-func (r AlterKeyResponse) StatusCode() int {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.StatusCode
-	}
-	return 0
-}
-
-// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r AlterKeyResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -22623,261 +22626,6 @@ func (r IngestRecordsResponse) ContentType() string {
 	return ""
 }
 
-type ReadTableResponse struct {
-	Body         []byte
-	HTTPResponse *http.Response
-	// JSON200 the response for an HTTP 200 `application/json` response
-	JSON200 *TablePage
-	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
-	ApplicationproblemJSONDefault *Problem
-}
-
-// GetJSON200 returns the response for an HTTP 200 `application/json` response
-func (r ReadTableResponse) GetJSON200() *TablePage {
-	return r.JSON200
-}
-
-// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r ReadTableResponse) GetApplicationproblemJSONDefault() *Problem {
-	return r.ApplicationproblemJSONDefault
-}
-
-// GetBody returns the raw response body bytes
-func (r ReadTableResponse) GetBody() []byte {
-	return r.Body
-}
-
-// Status returns HTTPResponse.Status
-func (r ReadTableResponse) Status() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Status
-	}
-	return http.StatusText(0)
-}
-
-// StatusCode returns HTTPResponse.StatusCode
-func (r ReadTableResponse) StatusCode() int {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.StatusCode
-	}
-	return 0
-}
-
-// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r ReadTableResponse) ContentType() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Header.Get("Content-Type")
-	}
-	return ""
-}
-
-// DeleteValueResponse200Headers the declared response headers of an HTTP 200 response for DeleteValue
-type DeleteValueResponse200Headers struct {
-	IdempotencyReplayed *string
-	RecordSlot          *string
-	SynodLeader         *string
-}
-
-// DeleteValueResponse307Headers the declared response headers of an HTTP 307 response for DeleteValue
-type DeleteValueResponse307Headers struct {
-	Location string
-}
-
-type DeleteValueResponse struct {
-	Body         []byte
-	HTTPResponse *http.Response
-	// JSON200 the response for an HTTP 200 `application/json` response
-	JSON200 *Receipt
-	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
-	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *DeleteValueResponse200Headers
-	// Headers307 the parsed response headers for an HTTP 307 response
-	Headers307 *DeleteValueResponse307Headers
-}
-
-// GetJSON200 returns the response for an HTTP 200 `application/json` response
-func (r DeleteValueResponse) GetJSON200() *Receipt {
-	return r.JSON200
-}
-
-// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r DeleteValueResponse) GetApplicationproblemJSONDefault() *Problem {
-	return r.ApplicationproblemJSONDefault
-}
-
-// GetBody returns the raw response body bytes
-func (r DeleteValueResponse) GetBody() []byte {
-	return r.Body
-}
-
-// Status returns HTTPResponse.Status
-func (r DeleteValueResponse) Status() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Status
-	}
-	return http.StatusText(0)
-}
-
-// StatusCode returns HTTPResponse.StatusCode
-func (r DeleteValueResponse) StatusCode() int {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.StatusCode
-	}
-	return 0
-}
-
-// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r DeleteValueResponse) ContentType() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Header.Get("Content-Type")
-	}
-	return ""
-}
-
-// GetValueResponse200Headers the declared response headers of an HTTP 200 response for GetValue
-type GetValueResponse200Headers struct {
-	ETag                *string
-	RecordHeadersBase64 *string
-	RecordKey           *string
-	RecordKeyBase64     *string
-	RecordOffset        string
-	RecordOmitted       *string
-	RecordPartition     string
-	RecordTimestamp     string
-}
-
-// GetValueResponse304Headers the declared response headers of an HTTP 304 response for GetValue
-type GetValueResponse304Headers struct {
-	ETag *string
-}
-
-type GetValueResponse struct {
-	Body         []byte
-	HTTPResponse *http.Response
-	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
-	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *GetValueResponse200Headers
-	// Headers304 the parsed response headers for an HTTP 304 response
-	Headers304 *GetValueResponse304Headers
-}
-
-// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r GetValueResponse) GetApplicationproblemJSONDefault() *Problem {
-	return r.ApplicationproblemJSONDefault
-}
-
-// GetBody returns the raw response body bytes
-func (r GetValueResponse) GetBody() []byte {
-	return r.Body
-}
-
-// Status returns HTTPResponse.Status
-func (r GetValueResponse) Status() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Status
-	}
-	return http.StatusText(0)
-}
-
-// StatusCode returns HTTPResponse.StatusCode
-func (r GetValueResponse) StatusCode() int {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.StatusCode
-	}
-	return 0
-}
-
-// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r GetValueResponse) ContentType() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Header.Get("Content-Type")
-	}
-	return ""
-}
-
-// PutValueResponse200Headers the declared response headers of an HTTP 200 response for PutValue
-type PutValueResponse200Headers struct {
-	ETag                *string
-	IdempotencyReplayed *string
-	RecordSlot          *string
-	SynodLeader         *string
-}
-
-// PutValueResponse201Headers the declared response headers of an HTTP 201 response for PutValue
-type PutValueResponse201Headers struct {
-	ETag        *string
-	RecordSlot  *string
-	SynodLeader *string
-}
-
-// PutValueResponse307Headers the declared response headers of an HTTP 307 response for PutValue
-type PutValueResponse307Headers struct {
-	Location string
-}
-
-type PutValueResponse struct {
-	Body         []byte
-	HTTPResponse *http.Response
-	// JSON200 the response for an HTTP 200 `application/json` response
-	JSON200 *Receipt
-	// JSON201 the response for an HTTP 201 `application/json` response
-	JSON201 *Receipt
-	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
-	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *PutValueResponse200Headers
-	// Headers201 the parsed response headers for an HTTP 201 response
-	Headers201 *PutValueResponse201Headers
-	// Headers307 the parsed response headers for an HTTP 307 response
-	Headers307 *PutValueResponse307Headers
-}
-
-// GetJSON200 returns the response for an HTTP 200 `application/json` response
-func (r PutValueResponse) GetJSON200() *Receipt {
-	return r.JSON200
-}
-
-// GetJSON201 returns the response for an HTTP 201 `application/json` response
-func (r PutValueResponse) GetJSON201() *Receipt {
-	return r.JSON201
-}
-
-// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r PutValueResponse) GetApplicationproblemJSONDefault() *Problem {
-	return r.ApplicationproblemJSONDefault
-}
-
-// GetBody returns the raw response body bytes
-func (r PutValueResponse) GetBody() []byte {
-	return r.Body
-}
-
-// Status returns HTTPResponse.Status
-func (r PutValueResponse) Status() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Status
-	}
-	return http.StatusText(0)
-}
-
-// StatusCode returns HTTPResponse.StatusCode
-func (r PutValueResponse) StatusCode() int {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.StatusCode
-	}
-	return 0
-}
-
-// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r PutValueResponse) ContentType() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Header.Get("Content-Type")
-	}
-	return ""
-}
-
 // ProduceLinesResponse200Headers the declared response headers of an HTTP 200 response for ProduceLines
 type ProduceLinesResponse200Headers struct {
 	IdempotencyReplayed *string
@@ -24126,6 +23874,261 @@ func (r OpenTermResponse) ContentType() string {
 	return ""
 }
 
+type ListValuesResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *ValueList
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ListValuesResponse) GetJSON200() *ValueList {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ListValuesResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ListValuesResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ListValuesResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ListValuesResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ListValuesResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// DeleteValueResponse200Headers the declared response headers of an HTTP 200 response for DeleteValue
+type DeleteValueResponse200Headers struct {
+	IdempotencyReplayed *string
+	RecordSlot          *string
+	SynodLeader         *string
+}
+
+// DeleteValueResponse307Headers the declared response headers of an HTTP 307 response for DeleteValue
+type DeleteValueResponse307Headers struct {
+	Location string
+}
+
+type DeleteValueResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Receipt
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *DeleteValueResponse200Headers
+	// Headers307 the parsed response headers for an HTTP 307 response
+	Headers307 *DeleteValueResponse307Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r DeleteValueResponse) GetJSON200() *Receipt {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r DeleteValueResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r DeleteValueResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r DeleteValueResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r DeleteValueResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r DeleteValueResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// GetValueResponse200Headers the declared response headers of an HTTP 200 response for GetValue
+type GetValueResponse200Headers struct {
+	ETag                *string
+	RecordHeadersBase64 *string
+	RecordKey           *string
+	RecordKeyBase64     *string
+	RecordOffset        string
+	RecordOmitted       *string
+	RecordPartition     string
+	RecordTimestamp     string
+}
+
+// GetValueResponse304Headers the declared response headers of an HTTP 304 response for GetValue
+type GetValueResponse304Headers struct {
+	ETag *string
+}
+
+type GetValueResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *GetValueResponse200Headers
+	// Headers304 the parsed response headers for an HTTP 304 response
+	Headers304 *GetValueResponse304Headers
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r GetValueResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r GetValueResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetValueResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetValueResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetValueResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// PutValueResponse200Headers the declared response headers of an HTTP 200 response for PutValue
+type PutValueResponse200Headers struct {
+	ETag                *string
+	IdempotencyReplayed *string
+	RecordSlot          *string
+	SynodLeader         *string
+}
+
+// PutValueResponse201Headers the declared response headers of an HTTP 201 response for PutValue
+type PutValueResponse201Headers struct {
+	ETag        *string
+	RecordSlot  *string
+	SynodLeader *string
+}
+
+// PutValueResponse307Headers the declared response headers of an HTTP 307 response for PutValue
+type PutValueResponse307Headers struct {
+	Location string
+}
+
+type PutValueResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Receipt
+	// JSON201 the response for an HTTP 201 `application/json` response
+	JSON201 *Receipt
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *PutValueResponse200Headers
+	// Headers201 the parsed response headers for an HTTP 201 response
+	Headers201 *PutValueResponse201Headers
+	// Headers307 the parsed response headers for an HTTP 307 response
+	Headers307 *PutValueResponse307Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r PutValueResponse) GetJSON200() *Receipt {
+	return r.JSON200
+}
+
+// GetJSON201 returns the response for an HTTP 201 `application/json` response
+func (r PutValueResponse) GetJSON201() *Receipt {
+	return r.JSON201
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r PutValueResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r PutValueResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r PutValueResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r PutValueResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r PutValueResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 type ListTopicWebhooksResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
@@ -24805,6 +24808,111 @@ func (c *ClientWithResponses) GetStartedWithResponse(ctx context.Context, reqEdi
 	return ParseGetStartedResponse(rsp)
 }
 
+// ListApiKeysWithResponse List the keys, without their secrets
+//
+// The entry `anonymous` comes first. The keys follow, sorted by id. Needs `admin`.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/api-keys (the `ListApiKeys` operationId).
+func (c *ClientWithResponses) ListApiKeysWithResponse(ctx context.Context, params *ListApiKeysParams, reqEditors ...RequestEditorFn) (*ListApiKeysResponse, error) {
+	rsp, err := c.ListApiKeys(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseListApiKeysResponse(rsp)
+}
+
+// CreateApiKeyWithBodyWithResponse Create a key
+//
+// Once the first key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret. Needs `admin`.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/api-keys (the `CreateApiKey` operationId).
+func (c *ClientWithResponses) CreateApiKeyWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*CreateApiKeyResponse, error) {
+	rsp, err := c.CreateApiKeyWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseCreateApiKeyResponse(rsp)
+}
+
+// CreateApiKeyWithResponse Create a key
+//
+// Once the first key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret. Needs `admin`.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/api-keys (the `CreateApiKey` operationId).
+func (c *ClientWithResponses) CreateApiKeyWithResponse(ctx context.Context, body CreateApiKeyJSONRequestBody, reqEditors ...RequestEditorFn) (*CreateApiKeyResponse, error) {
+	rsp, err := c.CreateApiKey(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseCreateApiKeyResponse(rsp)
+}
+
+// RevokeApiKeyWithResponse Revoke a key and its tokens
+//
+// Responds when all live brokers reject the key and have ended its open connections. This cannot be undone. `ended` lists the transactions that it aborts, and the schedules and webhooks that it stops. Needs `admin`.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with DELETE /v1/api-keys/{apiKey} (the `RevokeApiKey` operationId).
+func (c *ClientWithResponses) RevokeApiKeyWithResponse(ctx context.Context, apiKey ApiKeyPath, params *RevokeApiKeyParams, reqEditors ...RequestEditorFn) (*RevokeApiKeyResponse, error) {
+	rsp, err := c.RevokeApiKey(ctx, apiKey, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseRevokeApiKeyResponse(rsp)
+}
+
+// GetApiKeyWithResponse Show a key, without its secret
+//
+// `lastUsedAt` covers all brokers that respond. The rest is the view of the responding broker. Needs `admin`.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/api-keys/{apiKey} (the `GetApiKey` operationId).
+func (c *ClientWithResponses) GetApiKeyWithResponse(ctx context.Context, apiKey ApiKeyPath, reqEditors ...RequestEditorFn) (*GetApiKeyResponse, error) {
+	rsp, err := c.GetApiKey(ctx, apiKey, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetApiKeyResponse(rsp)
+}
+
+// AlterApiKeyWithBodyWithResponse Change the grants, limits, name or expiry of a key
+//
+// A JSON merge patch: omitted fields are unchanged. The change also applies to the key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with PATCH /v1/api-keys/{apiKey} (the `AlterApiKey` operationId).
+func (c *ClientWithResponses) AlterApiKeyWithBodyWithResponse(ctx context.Context, apiKey ApiKeyPath, params *AlterApiKeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*AlterApiKeyResponse, error) {
+	rsp, err := c.AlterApiKeyWithBody(ctx, apiKey, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseAlterApiKeyResponse(rsp)
+}
+
+// AlterApiKeyWithApplicationMergePatchPlusJSONBodyWithResponse Change the grants, limits, name or expiry of a key
+//
+// A JSON merge patch: omitted fields are unchanged. The change also applies to the key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
+//
+// Takes a body of the `application/merge-patch+json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with PATCH /v1/api-keys/{apiKey} (the `AlterApiKey` operationId).
+func (c *ClientWithResponses) AlterApiKeyWithApplicationMergePatchPlusJSONBodyWithResponse(ctx context.Context, apiKey ApiKeyPath, params *AlterApiKeyParams, body AlterApiKeyApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*AlterApiKeyResponse, error) {
+	rsp, err := c.AlterApiKeyWithApplicationMergePatchPlusJSONBody(ctx, apiKey, params, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseAlterApiKeyResponse(rsp)
+}
+
 // ListBrokersWithResponse List the brokers
 //
 // Lists all members, sorted by id. Removed brokers are not included. Each broker reports its own disk space, rate and latency, so these are omitted if it does not respond. Rate and latency need the right `observe`. Needs credentials, but no particular grant.
@@ -25060,49 +25168,49 @@ func (c *ClientWithResponses) FinishUpgradeWithResponse(ctx context.Context, req
 	return ParseFinishUpgradeResponse(rsp)
 }
 
-// ListKeyCopiesWithResponse Read the keys with their hashes, for a backup
+// ListApiKeyCopiesWithResponse Read the keys with their hashes, for a backup
 //
 // Sorted by id. It includes `anonymous` if that entry was changed. The audit log records each request. The items of one page fit into one restore. Needs `admin`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
-// Corresponds with GET /v1/copy/keys (the `ListKeyCopies` operationId).
-func (c *ClientWithResponses) ListKeyCopiesWithResponse(ctx context.Context, params *ListKeyCopiesParams, reqEditors ...RequestEditorFn) (*ListKeyCopiesResponse, error) {
-	rsp, err := c.ListKeyCopies(ctx, params, reqEditors...)
+// Corresponds with GET /v1/copy/api-keys (the `ListApiKeyCopies` operationId).
+func (c *ClientWithResponses) ListApiKeyCopiesWithResponse(ctx context.Context, params *ListApiKeyCopiesParams, reqEditors ...RequestEditorFn) (*ListApiKeyCopiesResponse, error) {
+	rsp, err := c.ListApiKeyCopies(ctx, params, reqEditors...)
 	if err != nil {
 		return nil, err
 	}
-	return ParseListKeyCopiesResponse(rsp)
+	return ParseListApiKeyCopiesResponse(rsp)
 }
 
-// RestoreKeysWithBodyWithResponse Restore keys, so that their secrets work again
+// RestoreApiKeysWithBodyWithResponse Restore keys, so that their secrets work again
 //
 // Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. A body can have 64 KiB. If further requests follow, create an admin key for them first. Needs `admin`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
-// Corresponds with POST /v1/copy/keys (the `RestoreKeys` operationId).
-func (c *ClientWithResponses) RestoreKeysWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*RestoreKeysResponse, error) {
-	rsp, err := c.RestoreKeysWithBody(ctx, contentType, body, reqEditors...)
+// Corresponds with POST /v1/copy/api-keys (the `RestoreApiKeys` operationId).
+func (c *ClientWithResponses) RestoreApiKeysWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*RestoreApiKeysResponse, error) {
+	rsp, err := c.RestoreApiKeysWithBody(ctx, contentType, body, reqEditors...)
 	if err != nil {
 		return nil, err
 	}
-	return ParseRestoreKeysResponse(rsp)
+	return ParseRestoreApiKeysResponse(rsp)
 }
 
-// RestoreKeysWithResponse Restore keys, so that their secrets work again
+// RestoreApiKeysWithResponse Restore keys, so that their secrets work again
 //
 // Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. A body can have 64 KiB. If further requests follow, create an admin key for them first. Needs `admin`.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
-// Corresponds with POST /v1/copy/keys (the `RestoreKeys` operationId).
-func (c *ClientWithResponses) RestoreKeysWithResponse(ctx context.Context, body RestoreKeysJSONRequestBody, reqEditors ...RequestEditorFn) (*RestoreKeysResponse, error) {
-	rsp, err := c.RestoreKeys(ctx, body, reqEditors...)
+// Corresponds with POST /v1/copy/api-keys (the `RestoreApiKeys` operationId).
+func (c *ClientWithResponses) RestoreApiKeysWithResponse(ctx context.Context, body RestoreApiKeysJSONRequestBody, reqEditors ...RequestEditorFn) (*RestoreApiKeysResponse, error) {
+	rsp, err := c.RestoreApiKeys(ctx, body, reqEditors...)
 	if err != nil {
 		return nil, err
 	}
-	return ParseRestoreKeysResponse(rsp)
+	return ParseRestoreApiKeysResponse(rsp)
 }
 
 // GetCopyCutWithResponse Show which transactions a backup must hold
@@ -25208,111 +25316,6 @@ func (c *ClientWithResponses) PutIssuerWithResponse(ctx context.Context, issuer 
 		return nil, err
 	}
 	return ParsePutIssuerResponse(rsp)
-}
-
-// ListKeysWithResponse List the keys, without their secrets
-//
-// The entry `anonymous` comes first. The keys follow, sorted by id. Needs `admin`.
-//
-// Returns a wrapper object for the known response body format(s).
-//
-// Corresponds with GET /v1/keys (the `ListKeys` operationId).
-func (c *ClientWithResponses) ListKeysWithResponse(ctx context.Context, params *ListKeysParams, reqEditors ...RequestEditorFn) (*ListKeysResponse, error) {
-	rsp, err := c.ListKeys(ctx, params, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseListKeysResponse(rsp)
-}
-
-// CreateKeyWithBodyWithResponse Create a key
-//
-// Once the first key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret. Needs `admin`.
-//
-// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
-//
-// Corresponds with POST /v1/keys (the `CreateKey` operationId).
-func (c *ClientWithResponses) CreateKeyWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*CreateKeyResponse, error) {
-	rsp, err := c.CreateKeyWithBody(ctx, contentType, body, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseCreateKeyResponse(rsp)
-}
-
-// CreateKeyWithResponse Create a key
-//
-// Once the first key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret. Needs `admin`.
-//
-// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
-//
-// Corresponds with POST /v1/keys (the `CreateKey` operationId).
-func (c *ClientWithResponses) CreateKeyWithResponse(ctx context.Context, body CreateKeyJSONRequestBody, reqEditors ...RequestEditorFn) (*CreateKeyResponse, error) {
-	rsp, err := c.CreateKey(ctx, body, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseCreateKeyResponse(rsp)
-}
-
-// RevokeKeyWithResponse Revoke a key and its tokens
-//
-// Responds when all live brokers reject the key and have ended its open connections. This cannot be undone. `ended` lists the transactions that it aborts, and the schedules and webhooks that it stops. Needs `admin`.
-//
-// Returns a wrapper object for the known response body format(s).
-//
-// Corresponds with DELETE /v1/keys/{key} (the `RevokeKey` operationId).
-func (c *ClientWithResponses) RevokeKeyWithResponse(ctx context.Context, key string, params *RevokeKeyParams, reqEditors ...RequestEditorFn) (*RevokeKeyResponse, error) {
-	rsp, err := c.RevokeKey(ctx, key, params, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseRevokeKeyResponse(rsp)
-}
-
-// GetKeyWithResponse Show a key, without its secret
-//
-// `lastUsedAt` covers all brokers that respond. The rest is the view of the responding broker. Needs `admin`.
-//
-// Returns a wrapper object for the known response body format(s).
-//
-// Corresponds with GET /v1/keys/{key} (the `GetKey` operationId).
-func (c *ClientWithResponses) GetKeyWithResponse(ctx context.Context, key string, reqEditors ...RequestEditorFn) (*GetKeyResponse, error) {
-	rsp, err := c.GetKey(ctx, key, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseGetKeyResponse(rsp)
-}
-
-// AlterKeyWithBodyWithResponse Change the grants, limits, name or expiry of a key
-//
-// A JSON merge patch: omitted fields are unchanged. The change also applies to the key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
-//
-// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
-//
-// Corresponds with PATCH /v1/keys/{key} (the `AlterKey` operationId).
-func (c *ClientWithResponses) AlterKeyWithBodyWithResponse(ctx context.Context, key string, params *AlterKeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*AlterKeyResponse, error) {
-	rsp, err := c.AlterKeyWithBody(ctx, key, params, contentType, body, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseAlterKeyResponse(rsp)
-}
-
-// AlterKeyWithApplicationMergePatchPlusJSONBodyWithResponse Change the grants, limits, name or expiry of a key
-//
-// A JSON merge patch: omitted fields are unchanged. The change also applies to the key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
-//
-// Takes a body of the `application/merge-patch+json` content type, and returns a wrapper object for the known response body format(s).
-//
-// Corresponds with PATCH /v1/keys/{key} (the `AlterKey` operationId).
-func (c *ClientWithResponses) AlterKeyWithApplicationMergePatchPlusJSONBodyWithResponse(ctx context.Context, key string, params *AlterKeyParams, body AlterKeyApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*AlterKeyResponse, error) {
-	rsp, err := c.AlterKeyWithApplicationMergePatchPlusJSONBody(ctx, key, params, body, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseAlterKeyResponse(rsp)
 }
 
 // LoginWithResponse Log a browser in, for the broker’s own pages
@@ -26065,66 +26068,6 @@ func (c *ClientWithResponses) IngestRecordsWithBodyWithResponse(ctx context.Cont
 	return ParseIngestRecordsResponse(rsp)
 }
 
-// ReadTableWithResponse List the latest record of each key
-//
-// All pages show the topic as it was at the first page, in the order of partitions and offsets. Deleted keys are left out. A page may be short or empty: only a missing `nextPageToken` marks the end. The topic needs `keyIndex`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
-//
-// Returns a wrapper object for the known response body format(s).
-//
-// Corresponds with GET /v1/topics/{topic}/keys (the `ReadTable` operationId).
-func (c *ClientWithResponses) ReadTableWithResponse(ctx context.Context, topic TopicPath, params *ReadTableParams, reqEditors ...RequestEditorFn) (*ReadTableResponse, error) {
-	rsp, err := c.ReadTable(ctx, topic, params, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseReadTableResponse(rsp)
-}
-
-// DeleteValueWithResponse Delete the value of a key
-//
-// Appends a tombstone. The key’s earlier records stay until they are compacted, trimmed or erased. If a condition does not hold, the response is 412, with the current ETag if the key has a value. A retry with the same Idempotency-Key gets the first receipt. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
-//
-// Returns a wrapper object for the known response body format(s).
-//
-// Corresponds with DELETE /v1/topics/{topic}/keys/{key} (the `DeleteValue` operationId).
-func (c *ClientWithResponses) DeleteValueWithResponse(ctx context.Context, topic TopicPath, key KeyPath, params *DeleteValueParams, reqEditors ...RequestEditorFn) (*DeleteValueResponse, error) {
-	rsp, err := c.DeleteValue(ctx, topic, key, params, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseDeleteValueResponse(rsp)
-}
-
-// GetValueWithResponse Read the latest value of a key
-//
-// Responds as the read of one record does. After a tombstone, the key has no value. The topic needs `keyIndex`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
-//
-// Returns a wrapper object for the known response body format(s).
-//
-// Corresponds with GET /v1/topics/{topic}/keys/{key} (the `GetValue` operationId).
-func (c *ClientWithResponses) GetValueWithResponse(ctx context.Context, topic TopicPath, key KeyPath, params *GetValueParams, reqEditors ...RequestEditorFn) (*GetValueResponse, error) {
-	rsp, err := c.GetValue(ctx, topic, key, params, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseGetValueResponse(rsp)
-}
-
-// PutValueWithBodyWithResponse Set the value of a key: the body is the value
-//
-// Appends a record, as a produce does. The topic needs `keyIndex`. If a condition does not hold, the response is 412, with the current ETag if the key has a value. A retry with the same Idempotency-Key gets the first receipt. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
-//
-// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
-//
-// Corresponds with PUT /v1/topics/{topic}/keys/{key} (the `PutValue` operationId).
-func (c *ClientWithResponses) PutValueWithBodyWithResponse(ctx context.Context, topic TopicPath, key KeyPath, params *PutValueParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PutValueResponse, error) {
-	rsp, err := c.PutValueWithBody(ctx, topic, key, params, contentType, body, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParsePutValueResponse(rsp)
-}
-
 // ProduceLinesWithBodyWithResponse Append plain lines, as log shippers send them
 //
 // Each line that is not blank becomes the value of a record, byte for byte. With `application/json`, so does each value, or each element of an array. `text/plain` and `Content-Encoding: gzip` are accepted too. A body has at most 10 MiB and 250,000 lines after decompression. Invalid JSON is stored as text, and a line that is too long in pieces. The broker responds once all records are stored. Every error that may pass has status 503 or 429, also `topic-full` and `topic-closed`. Some lines may be stored by then, and a retry without an Idempotency-Key stores them again. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
@@ -26560,6 +26503,66 @@ func (c *ClientWithResponses) OpenTermWithResponse(ctx context.Context, topic To
 	return ParseOpenTermResponse(rsp)
 }
 
+// ListValuesWithResponse List the latest record of each key
+//
+// All pages show the topic as it was at the first page, in the order of partitions and offsets. Deleted keys are left out. A page may be short or empty: only a missing `nextPageToken` marks the end. The topic needs `keyIndex`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/topics/{topic}/values (the `ListValues` operationId).
+func (c *ClientWithResponses) ListValuesWithResponse(ctx context.Context, topic TopicPath, params *ListValuesParams, reqEditors ...RequestEditorFn) (*ListValuesResponse, error) {
+	rsp, err := c.ListValues(ctx, topic, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseListValuesResponse(rsp)
+}
+
+// DeleteValueWithResponse Delete the value of a key
+//
+// Appends a tombstone. The key’s earlier records stay until they are compacted, trimmed or erased. If a condition does not hold, the response is 412, with the current ETag if the key has a value. A retry with the same Idempotency-Key gets the first receipt. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with DELETE /v1/topics/{topic}/values/{key} (the `DeleteValue` operationId).
+func (c *ClientWithResponses) DeleteValueWithResponse(ctx context.Context, topic TopicPath, key KeyPath, params *DeleteValueParams, reqEditors ...RequestEditorFn) (*DeleteValueResponse, error) {
+	rsp, err := c.DeleteValue(ctx, topic, key, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseDeleteValueResponse(rsp)
+}
+
+// GetValueWithResponse Read the latest value of a key
+//
+// Responds as the read of one record does. After a tombstone, the key has no value. The topic needs `keyIndex`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/topics/{topic}/values/{key} (the `GetValue` operationId).
+func (c *ClientWithResponses) GetValueWithResponse(ctx context.Context, topic TopicPath, key KeyPath, params *GetValueParams, reqEditors ...RequestEditorFn) (*GetValueResponse, error) {
+	rsp, err := c.GetValue(ctx, topic, key, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetValueResponse(rsp)
+}
+
+// PutValueWithBodyWithResponse Set the value of a key: the body is the value
+//
+// Appends a record, as a produce does. The topic needs `keyIndex`. If a condition does not hold, the response is 412, with the current ETag if the key has a value. A retry with the same Idempotency-Key gets the first receipt. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with PUT /v1/topics/{topic}/values/{key} (the `PutValue` operationId).
+func (c *ClientWithResponses) PutValueWithBodyWithResponse(ctx context.Context, topic TopicPath, key KeyPath, params *PutValueParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PutValueResponse, error) {
+	rsp, err := c.PutValueWithBody(ctx, topic, key, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePutValueResponse(rsp)
+}
+
 // ListTopicWebhooksWithResponse List the webhooks of a topic
 //
 // Sorted by name. Needs `manage:{topic}`.
@@ -26607,7 +26610,7 @@ func (c *ClientWithResponses) GetWebhookWithResponse(ctx context.Context, topic 
 
 // PutWebhookWithBodyWithResponse Create or replace a webhook
 //
-// The brokers send each record to `url`, signed, and at least once. A webhook that exists keeps its secret, its position and the omitted settings of `config`. A new one has `order: key`, `timeoutMs: 15000`, `concurrencyMax: 8` and `attemptsMax: 15`. Needs `read:{topic}` and `manage:{topic}`.
+// The brokers send each record to `url`, signed, and at least once. A webhook that exists keeps its secret, its position and the omitted settings of `config`. A new one has `order: key`, `timeoutMs: 15000`, `maxConcurrency: 8` and `maxAttempts: 15`. Needs `read:{topic}` and `manage:{topic}`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -26622,7 +26625,7 @@ func (c *ClientWithResponses) PutWebhookWithBodyWithResponse(ctx context.Context
 
 // PutWebhookWithResponse Create or replace a webhook
 //
-// The brokers send each record to `url`, signed, and at least once. A webhook that exists keeps its secret, its position and the omitted settings of `config`. A new one has `order: key`, `timeoutMs: 15000`, `concurrencyMax: 8` and `attemptsMax: 15`. Needs `read:{topic}` and `manage:{topic}`.
+// The brokers send each record to `url`, signed, and at least once. A webhook that exists keeps its secret, its position and the omitted settings of `config`. A new one has `order: key`, `timeoutMs: 15000`, `maxConcurrency: 8` and `maxAttempts: 15`. Needs `read:{topic}` and `manage:{topic}`.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -27028,6 +27031,210 @@ func ParseGetStartedResponse(rsp *http.Response) (*GetStartedResponse, error) {
 			headers.SynodCluster = value
 		}
 		response.Headers503 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseListApiKeysResponse parses an HTTP response from a ListApiKeysWithResponse call
+func ParseListApiKeysResponse(rsp *http.Response) (*ListApiKeysResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ListApiKeysResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest ApiKeyList
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseCreateApiKeyResponse parses an HTTP response from a CreateApiKeyWithResponse call
+func ParseCreateApiKeyResponse(rsp *http.Response) (*CreateApiKeyResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &CreateApiKeyResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 201:
+		var dest CreatedApiKey
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON201 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 201:
+		var headers CreateApiKeyResponse201Headers
+		if values := rsp.Header.Values("ETag"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.ETag = value
+		}
+		response.Headers201 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseRevokeApiKeyResponse parses an HTTP response from a RevokeApiKeyWithResponse call
+func ParseRevokeApiKeyResponse(rsp *http.Response) (*RevokeApiKeyResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &RevokeApiKeyResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest ChangedApiKey
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseGetApiKeyResponse parses an HTTP response from a GetApiKeyWithResponse call
+func ParseGetApiKeyResponse(rsp *http.Response) (*GetApiKeyResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetApiKeyResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest ApiKeyDetails
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers GetApiKeyResponse200Headers
+		if values := rsp.Header.Values("ETag"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.ETag = value
+		}
+		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseAlterApiKeyResponse parses an HTTP response from a AlterApiKeyWithResponse call
+func ParseAlterApiKeyResponse(rsp *http.Response) (*AlterApiKeyResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &AlterApiKeyResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest ChangedApiKey
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers AlterApiKeyResponse200Headers
+		if values := rsp.Header.Values("ETag"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.ETag = value
+		}
+		response.Headers200 = &headers
 	}
 
 	return response, nil
@@ -27548,22 +27755,22 @@ func ParseFinishUpgradeResponse(rsp *http.Response) (*FinishUpgradeResponse, err
 	return response, nil
 }
 
-// ParseListKeyCopiesResponse parses an HTTP response from a ListKeyCopiesWithResponse call
-func ParseListKeyCopiesResponse(rsp *http.Response) (*ListKeyCopiesResponse, error) {
+// ParseListApiKeyCopiesResponse parses an HTTP response from a ListApiKeyCopiesWithResponse call
+func ParseListApiKeyCopiesResponse(rsp *http.Response) (*ListApiKeyCopiesResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
 	defer func() { _ = rsp.Body.Close() }()
 	if err != nil {
 		return nil, err
 	}
 
-	response := &ListKeyCopiesResponse{
+	response := &ListApiKeyCopiesResponse{
 		Body:         bodyBytes,
 		HTTPResponse: rsp,
 	}
 
 	switch {
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
-		var dest KeyCopyList
+		var dest ApiKeyCopyList
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
@@ -27581,22 +27788,22 @@ func ParseListKeyCopiesResponse(rsp *http.Response) (*ListKeyCopiesResponse, err
 	return response, nil
 }
 
-// ParseRestoreKeysResponse parses an HTTP response from a RestoreKeysWithResponse call
-func ParseRestoreKeysResponse(rsp *http.Response) (*RestoreKeysResponse, error) {
+// ParseRestoreApiKeysResponse parses an HTTP response from a RestoreApiKeysWithResponse call
+func ParseRestoreApiKeysResponse(rsp *http.Response) (*RestoreApiKeysResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
 	defer func() { _ = rsp.Body.Close() }()
 	if err != nil {
 		return nil, err
 	}
 
-	response := &RestoreKeysResponse{
+	response := &RestoreApiKeysResponse{
 		Body:         bodyBytes,
 		HTTPResponse: rsp,
 	}
 
 	switch {
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
-		var dest RestoredKeys
+		var dest RestoredApiKeys
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
@@ -27850,210 +28057,6 @@ func ParsePutIssuerResponse(rsp *http.Response) (*PutIssuerResponse, error) {
 			headers.ETag = value
 		}
 		response.Headers201 = &headers
-	}
-
-	return response, nil
-}
-
-// ParseListKeysResponse parses an HTTP response from a ListKeysWithResponse call
-func ParseListKeysResponse(rsp *http.Response) (*ListKeysResponse, error) {
-	bodyBytes, err := io.ReadAll(rsp.Body)
-	defer func() { _ = rsp.Body.Close() }()
-	if err != nil {
-		return nil, err
-	}
-
-	response := &ListKeysResponse{
-		Body:         bodyBytes,
-		HTTPResponse: rsp,
-	}
-
-	switch {
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
-		var dest KeyList
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.JSON200 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSONDefault = &dest
-
-	}
-
-	return response, nil
-}
-
-// ParseCreateKeyResponse parses an HTTP response from a CreateKeyWithResponse call
-func ParseCreateKeyResponse(rsp *http.Response) (*CreateKeyResponse, error) {
-	bodyBytes, err := io.ReadAll(rsp.Body)
-	defer func() { _ = rsp.Body.Close() }()
-	if err != nil {
-		return nil, err
-	}
-
-	response := &CreateKeyResponse{
-		Body:         bodyBytes,
-		HTTPResponse: rsp,
-	}
-
-	switch {
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 201:
-		var dest CreatedKey
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.JSON201 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSONDefault = &dest
-
-	}
-
-	switch {
-	case rsp.StatusCode == 201:
-		var headers CreateKeyResponse201Headers
-		if values := rsp.Header.Values("ETag"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.ETag = value
-		}
-		response.Headers201 = &headers
-	}
-
-	return response, nil
-}
-
-// ParseRevokeKeyResponse parses an HTTP response from a RevokeKeyWithResponse call
-func ParseRevokeKeyResponse(rsp *http.Response) (*RevokeKeyResponse, error) {
-	bodyBytes, err := io.ReadAll(rsp.Body)
-	defer func() { _ = rsp.Body.Close() }()
-	if err != nil {
-		return nil, err
-	}
-
-	response := &RevokeKeyResponse{
-		Body:         bodyBytes,
-		HTTPResponse: rsp,
-	}
-
-	switch {
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
-		var dest ChangedKey
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.JSON200 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSONDefault = &dest
-
-	}
-
-	return response, nil
-}
-
-// ParseGetKeyResponse parses an HTTP response from a GetKeyWithResponse call
-func ParseGetKeyResponse(rsp *http.Response) (*GetKeyResponse, error) {
-	bodyBytes, err := io.ReadAll(rsp.Body)
-	defer func() { _ = rsp.Body.Close() }()
-	if err != nil {
-		return nil, err
-	}
-
-	response := &GetKeyResponse{
-		Body:         bodyBytes,
-		HTTPResponse: rsp,
-	}
-
-	switch {
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
-		var dest KeyDetails
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.JSON200 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSONDefault = &dest
-
-	}
-
-	switch {
-	case rsp.StatusCode == 200:
-		var headers GetKeyResponse200Headers
-		if values := rsp.Header.Values("ETag"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.ETag = value
-		}
-		response.Headers200 = &headers
-	}
-
-	return response, nil
-}
-
-// ParseAlterKeyResponse parses an HTTP response from a AlterKeyWithResponse call
-func ParseAlterKeyResponse(rsp *http.Response) (*AlterKeyResponse, error) {
-	bodyBytes, err := io.ReadAll(rsp.Body)
-	defer func() { _ = rsp.Body.Close() }()
-	if err != nil {
-		return nil, err
-	}
-
-	response := &AlterKeyResponse{
-		Body:         bodyBytes,
-		HTTPResponse: rsp,
-	}
-
-	switch {
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
-		var dest ChangedKey
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.JSON200 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSONDefault = &dest
-
-	}
-
-	switch {
-	case rsp.StatusCode == 200:
-		var headers AlterKeyResponse200Headers
-		if values := rsp.Header.Values("ETag"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.ETag = value
-		}
-		response.Headers200 = &headers
 	}
 
 	return response, nil
@@ -29671,324 +29674,6 @@ func ParseIngestRecordsResponse(rsp *http.Response) (*IngestRecordsResponse, err
 	return response, nil
 }
 
-// ParseReadTableResponse parses an HTTP response from a ReadTableWithResponse call
-func ParseReadTableResponse(rsp *http.Response) (*ReadTableResponse, error) {
-	bodyBytes, err := io.ReadAll(rsp.Body)
-	defer func() { _ = rsp.Body.Close() }()
-	if err != nil {
-		return nil, err
-	}
-
-	response := &ReadTableResponse{
-		Body:         bodyBytes,
-		HTTPResponse: rsp,
-	}
-
-	switch {
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
-		var dest TablePage
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.JSON200 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSONDefault = &dest
-
-	}
-
-	return response, nil
-}
-
-// ParseDeleteValueResponse parses an HTTP response from a DeleteValueWithResponse call
-func ParseDeleteValueResponse(rsp *http.Response) (*DeleteValueResponse, error) {
-	bodyBytes, err := io.ReadAll(rsp.Body)
-	defer func() { _ = rsp.Body.Close() }()
-	if err != nil {
-		return nil, err
-	}
-
-	response := &DeleteValueResponse{
-		Body:         bodyBytes,
-		HTTPResponse: rsp,
-	}
-
-	switch {
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
-		var dest Receipt
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.JSON200 = &dest
-
-	case rsp.StatusCode == 307:
-		break // No content-type
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSONDefault = &dest
-
-	}
-
-	switch {
-	case rsp.StatusCode == 200:
-		var headers DeleteValueResponse200Headers
-		if values := rsp.Header.Values("Idempotency-Replayed"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Idempotency-Replayed", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.IdempotencyReplayed = &value
-		}
-		if values := rsp.Header.Values("Record-Slot"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Record-Slot", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RecordSlot = &value
-		}
-		if values := rsp.Header.Values("Synod-Leader"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Leader", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodLeader = &value
-		}
-		response.Headers200 = &headers
-	case rsp.StatusCode == 307:
-		var headers DeleteValueResponse307Headers
-		if values := rsp.Header.Values("Location"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Location", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.Location = value
-		}
-		response.Headers307 = &headers
-	}
-
-	return response, nil
-}
-
-// ParseGetValueResponse parses an HTTP response from a GetValueWithResponse call
-func ParseGetValueResponse(rsp *http.Response) (*GetValueResponse, error) {
-	bodyBytes, err := io.ReadAll(rsp.Body)
-	defer func() { _ = rsp.Body.Close() }()
-	if err != nil {
-		return nil, err
-	}
-
-	response := &GetValueResponse{
-		Body:         bodyBytes,
-		HTTPResponse: rsp,
-	}
-
-	switch {
-	case rsp.StatusCode == 304:
-		break // No content-type
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSONDefault = &dest
-
-	}
-
-	switch {
-	case rsp.StatusCode == 200:
-		var headers GetValueResponse200Headers
-		if values := rsp.Header.Values("ETag"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.ETag = &value
-		}
-		if values := rsp.Header.Values("Record-Headers-Base64"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Record-Headers-Base64", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RecordHeadersBase64 = &value
-		}
-		if values := rsp.Header.Values("Record-Key"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Record-Key", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RecordKey = &value
-		}
-		if values := rsp.Header.Values("Record-Key-Base64"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Record-Key-Base64", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RecordKeyBase64 = &value
-		}
-		if values := rsp.Header.Values("Record-Offset"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Record-Offset", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RecordOffset = value
-		}
-		if values := rsp.Header.Values("Record-Omitted"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Record-Omitted", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RecordOmitted = &value
-		}
-		if values := rsp.Header.Values("Record-Partition"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Record-Partition", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RecordPartition = value
-		}
-		if values := rsp.Header.Values("Record-Timestamp"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Record-Timestamp", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RecordTimestamp = value
-		}
-		response.Headers200 = &headers
-	case rsp.StatusCode == 304:
-		var headers GetValueResponse304Headers
-		if values := rsp.Header.Values("ETag"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.ETag = &value
-		}
-		response.Headers304 = &headers
-	}
-
-	return response, nil
-}
-
-// ParsePutValueResponse parses an HTTP response from a PutValueWithResponse call
-func ParsePutValueResponse(rsp *http.Response) (*PutValueResponse, error) {
-	bodyBytes, err := io.ReadAll(rsp.Body)
-	defer func() { _ = rsp.Body.Close() }()
-	if err != nil {
-		return nil, err
-	}
-
-	response := &PutValueResponse{
-		Body:         bodyBytes,
-		HTTPResponse: rsp,
-	}
-
-	switch {
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
-		var dest Receipt
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.JSON200 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 201:
-		var dest Receipt
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.JSON201 = &dest
-
-	case rsp.StatusCode == 307:
-		break // No content-type
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSONDefault = &dest
-
-	}
-
-	switch {
-	case rsp.StatusCode == 200:
-		var headers PutValueResponse200Headers
-		if values := rsp.Header.Values("ETag"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.ETag = &value
-		}
-		if values := rsp.Header.Values("Idempotency-Replayed"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Idempotency-Replayed", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.IdempotencyReplayed = &value
-		}
-		if values := rsp.Header.Values("Record-Slot"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Record-Slot", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RecordSlot = &value
-		}
-		if values := rsp.Header.Values("Synod-Leader"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Leader", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodLeader = &value
-		}
-		response.Headers200 = &headers
-	case rsp.StatusCode == 201:
-		var headers PutValueResponse201Headers
-		if values := rsp.Header.Values("ETag"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.ETag = &value
-		}
-		if values := rsp.Header.Values("Record-Slot"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Record-Slot", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RecordSlot = &value
-		}
-		if values := rsp.Header.Values("Synod-Leader"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Leader", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodLeader = &value
-		}
-		response.Headers201 = &headers
-	case rsp.StatusCode == 307:
-		var headers PutValueResponse307Headers
-		if values := rsp.Header.Values("Location"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Location", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.Location = value
-		}
-		response.Headers307 = &headers
-	}
-
-	return response, nil
-}
-
 // ParseProduceLinesResponse parses an HTTP response from a ProduceLinesWithResponse call
 func ParseProduceLinesResponse(rsp *http.Response) (*ProduceLinesResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -31115,6 +30800,324 @@ func ParseOpenTermResponse(rsp *http.Response) (*OpenTermResponse, error) {
 			headers.ETag = value
 		}
 		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseListValuesResponse parses an HTTP response from a ListValuesWithResponse call
+func ParseListValuesResponse(rsp *http.Response) (*ListValuesResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ListValuesResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest ValueList
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseDeleteValueResponse parses an HTTP response from a DeleteValueWithResponse call
+func ParseDeleteValueResponse(rsp *http.Response) (*DeleteValueResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &DeleteValueResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Receipt
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case rsp.StatusCode == 307:
+		break // No content-type
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers DeleteValueResponse200Headers
+		if values := rsp.Header.Values("Idempotency-Replayed"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Idempotency-Replayed", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.IdempotencyReplayed = &value
+		}
+		if values := rsp.Header.Values("Record-Slot"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Record-Slot", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RecordSlot = &value
+		}
+		if values := rsp.Header.Values("Synod-Leader"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Leader", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.SynodLeader = &value
+		}
+		response.Headers200 = &headers
+	case rsp.StatusCode == 307:
+		var headers DeleteValueResponse307Headers
+		if values := rsp.Header.Values("Location"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Location", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.Location = value
+		}
+		response.Headers307 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseGetValueResponse parses an HTTP response from a GetValueWithResponse call
+func ParseGetValueResponse(rsp *http.Response) (*GetValueResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetValueResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case rsp.StatusCode == 304:
+		break // No content-type
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers GetValueResponse200Headers
+		if values := rsp.Header.Values("ETag"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.ETag = &value
+		}
+		if values := rsp.Header.Values("Record-Headers-Base64"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Record-Headers-Base64", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RecordHeadersBase64 = &value
+		}
+		if values := rsp.Header.Values("Record-Key"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Record-Key", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RecordKey = &value
+		}
+		if values := rsp.Header.Values("Record-Key-Base64"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Record-Key-Base64", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RecordKeyBase64 = &value
+		}
+		if values := rsp.Header.Values("Record-Offset"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Record-Offset", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RecordOffset = value
+		}
+		if values := rsp.Header.Values("Record-Omitted"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Record-Omitted", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RecordOmitted = &value
+		}
+		if values := rsp.Header.Values("Record-Partition"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Record-Partition", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RecordPartition = value
+		}
+		if values := rsp.Header.Values("Record-Timestamp"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Record-Timestamp", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RecordTimestamp = value
+		}
+		response.Headers200 = &headers
+	case rsp.StatusCode == 304:
+		var headers GetValueResponse304Headers
+		if values := rsp.Header.Values("ETag"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.ETag = &value
+		}
+		response.Headers304 = &headers
+	}
+
+	return response, nil
+}
+
+// ParsePutValueResponse parses an HTTP response from a PutValueWithResponse call
+func ParsePutValueResponse(rsp *http.Response) (*PutValueResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &PutValueResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Receipt
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 201:
+		var dest Receipt
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON201 = &dest
+
+	case rsp.StatusCode == 307:
+		break // No content-type
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers PutValueResponse200Headers
+		if values := rsp.Header.Values("ETag"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.ETag = &value
+		}
+		if values := rsp.Header.Values("Idempotency-Replayed"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Idempotency-Replayed", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.IdempotencyReplayed = &value
+		}
+		if values := rsp.Header.Values("Record-Slot"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Record-Slot", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RecordSlot = &value
+		}
+		if values := rsp.Header.Values("Synod-Leader"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Leader", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.SynodLeader = &value
+		}
+		response.Headers200 = &headers
+	case rsp.StatusCode == 201:
+		var headers PutValueResponse201Headers
+		if values := rsp.Header.Values("ETag"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.ETag = &value
+		}
+		if values := rsp.Header.Values("Record-Slot"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Record-Slot", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RecordSlot = &value
+		}
+		if values := rsp.Header.Values("Synod-Leader"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Leader", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.SynodLeader = &value
+		}
+		response.Headers201 = &headers
+	case rsp.StatusCode == 307:
+		var headers PutValueResponse307Headers
+		if values := rsp.Header.Values("Location"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Location", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.Location = value
+		}
+		response.Headers307 = &headers
 	}
 
 	return response, nil

@@ -13,7 +13,7 @@ async def binary_keys(client: SynodClient) -> None:
         topic = f"_{partitioner}"
         await client.create_topic(topic, partitions=3, config={"partitioner": partitioner})
         await client.ingest(
-            topic, [NewRecord.tombstone(key=key, headers=HEADERS) for key in KEYS], key="load"
+            topic, [NewRecord.tombstone(key=key, headers=HEADERS) for key in KEYS], load_id="load"
         )
         chosen = {key: await client.produce_bytes(topic, key, key=key, headers=HEADERS) for key in KEYS}
         async with client.subscribe(topic) as records:

@@ -29,7 +29,7 @@ async def main(url: str, topic: str, action: str) -> None:
     ask = token if "TOKENS" in os.environ else None
     ca_file, cert_file, key_file = map(os.getenv, ("CA_FILE", "CERT_FILE", "KEY_FILE"))
     client = SynodClient(
-        url, key=os.getenv("KEY"), token=ask, ca_file=ca_file, cert_file=cert_file, key_file=key_file
+        url, api_key=os.getenv("KEY"), token=ask, ca_file=ca_file, cert_file=cert_file, key_file=key_file
     )
     async with client:
         print(client, vars(client), file=sys.stderr)
@@ -44,7 +44,7 @@ async def main(url: str, topic: str, action: str) -> None:
             say(f"created {created.token} {created.expires_at.isoformat()}")
         else:
             for _ in range(int(os.getenv("COUNT", "1"))):
-                await client.produce(topic, [NewRecord.text("a", key=key)], tries_max=3)
+                await client.produce(topic, [NewRecord.text("a", key=key)], max_tries=3)
 
 
 try:

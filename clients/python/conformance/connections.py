@@ -19,7 +19,7 @@ async def wrong_port(urls: list[str]) -> None:
     with expect.assertLogs("synod_client", "WARNING") as log:
         async with SynodClient(CLOSED_PORT) as client:
             with expect.assertRaisesRegex(NoResponse, "connection refused"):
-                await client.produce("t", [NewRecord.text("x")], tries_max=4)
+                await client.produce("t", [NewRecord.text("x")], max_tries=4)
         same(len(log.output), 1)
         async with SynodClient(CLOSED_PORT) as client, client.subscribe("t") as records:
             while len(log.output) == 1:

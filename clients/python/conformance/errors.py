@@ -36,7 +36,7 @@ async def unavailable(urls: list[str]) -> None:
         await client.create_topic(topic, partitions=1)
         await ask("stop-majority")
         problem = await _problem_of(
-            lonely.produce(topic, records, idempotency_key=key, tries_max=1, timeout=5)
+            lonely.produce(topic, records, idempotency_key=key, max_tries=1, timeout=5)
         )
         same((problem.status, problem.side_effects_possible, problem.retryable), (503, False, True))
         assert problem.code in ("no-quorum", "no-leader"), problem.code

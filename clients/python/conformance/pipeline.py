@@ -66,12 +66,12 @@ async def ingest(urls: list[str]) -> None:
     async with SynodClient(urls) as client:
         await client.create_topic("loaded", partitions=3)
         with TestCase().assertRaises(EOFError):
-            await client.ingest("loaded", _crashing(), key="load")
-        result = await client.ingest("loaded", _killing(), key="load")
+            await client.ingest("loaded", _crashing(), load_id="load")
+        result = await client.ingest("loaded", _killing(), load_id="load")
         assert result.stored and result.duplicates and result.stored + result.duplicates == LOAD_COUNT, result
-        same(await client.ingest("loaded", _load(), key="load"), IngestResult(0, LOAD_COUNT))
+        same(await client.ingest("loaded", _load(), load_id="load"), IngestResult(0, LOAD_COUNT))
         with TestCase().assertRaisesRegex(SynodProblem, "idempotency-key-reused"):
-            await client.ingest("loaded", _load(1), key="load")
+            await client.ingest("loaded", _load(1), load_id="load")
         receipts = await client.produce("loaded", list(_load(LOAD_COUNT, LOAD_COUNT + 10)))
         counts = [0] * 10
         async for record in client.stream("loaded", read_after=receipts):

@@ -48,7 +48,7 @@ class BrokersTest(IsolatedAsyncioTestCase):
 
         async with httpx.AsyncClient(transport=httpx.MockTransport(answer)) as http:
             brokers = Brokers(["http://down", "http://up"], http, try_timeout=1)
-            calls = [brokers.request("GET", "/", timeout=5, tries_max=2) for _ in range(2)]
+            calls = [brokers.request("GET", "/", timeout=5, max_tries=2) for _ in range(2)]
             async with asyncio.timeout(4):
                 answers = await asyncio.gather(*calls)
         self.assertEqual([answer.status_code for answer in answers], [200, 200])
@@ -61,7 +61,7 @@ class BrokersTest(IsolatedAsyncioTestCase):
         async with httpx.AsyncClient(transport=httpx.MockTransport(answer)) as http:
             brokers = Brokers("http://broker", http, try_timeout=0.01)
             for wait in ("20s", "9000ms", "7"):
-                await brokers.request("GET", f"/v1/topics/t/records?wait={wait}", timeout=10, tries_max=1)
+                await brokers.request("GET", f"/v1/topics/t/records?wait={wait}", timeout=10, max_tries=1)
 
     async def test_a_call_after_one_that_was_cancelled_begins_at_the_next_broker(self) -> None:
         async def answer(request: httpx.Request) -> httpx.Response:

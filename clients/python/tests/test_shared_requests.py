@@ -115,7 +115,7 @@ class SharedRequestsTest(IsolatedAsyncioTestCase):
         own: list[dict[str, Any]] = [{"idempotency_key": "k"}, {"expected_offset": 0}]
         for options in own:
             await expect_sizes([1, 1], self.start("a", **options), self.start("b", **options))
-        different: list[dict[str, Any]] = [{"topic": "u"}, {"acks": "all"}, {"timeout": 20}, {"tries_max": 3}]
+        different: list[dict[str, Any]] = [{"topic": "u"}, {"acks": "all"}, {"timeout": 20}, {"max_tries": 3}]
         for options in different:
             await expect_sizes(
                 [1, 2], self.start("a", **options), self.start("b"), self.start("c", **options)
@@ -158,7 +158,7 @@ class SharedRequestsTest(IsolatedAsyncioTestCase):
             self.assertEqual((error.was_sent, error.__cause__.code), (True, "invalid-request"))
 
     async def test_a_stored_call_is_never_sent_again_and_an_unstored_one_goes_on_alone(self) -> None:
-        healthy, failing = self.start("a", tries_max=2), self.start("b", tries_max=2)
+        healthy, failing = self.start("a", max_tries=2), self.start("b", max_tries=2)
         (await self.attempt()).fail(PARTIAL, results=[receipt(0), {"problem": NO_QUORUM}])
         self.assertEqual(await offsets(healthy), [[0]])
         (alone := await self.attempt()).fail(NO_QUORUM)
@@ -174,7 +174,7 @@ class SharedRequestsTest(IsolatedAsyncioTestCase):
     async def test_a_partly_stored_call_keeps_the_request_together_and_errors_have_only_their_own_results(
         self,
     ) -> None:
-        healthy, *failing = (self.start(texts, tries_max=2) for texts in ("a", "b", "cd"))
+        healthy, *failing = (self.start(texts, max_tries=2) for texts in ("a", "b", "cd"))
         failed = {"problem": NO_QUORUM}
         results = [receipt(0), failed, receipt(1), failed]
         (await self.attempt()).fail(PARTIAL, results=results)
@@ -191,7 +191,7 @@ class SharedRequestsTest(IsolatedAsyncioTestCase):
         )
 
     async def test_the_last_attempt_also_gives_a_stored_call_its_receipts(self) -> None:
-        failing, healthy = self.start("a", tries_max=1), self.start("b", tries_max=1)
+        failing, healthy = self.start("a", max_tries=1), self.start("b", max_tries=1)
         (await self.attempt()).fail(PARTIAL, results=[{"problem": NO_QUORUM}, receipt(7)])
         self.assertEqual(await offsets(healthy), [[7]])
         self.assertIsInstance(failing.exception(), SynodProblem)
@@ -205,7 +205,7 @@ class SharedRequestsTest(IsolatedAsyncioTestCase):
             (httpx.Response(503, json={**PARTIAL, "results": [receipt(0)] * 2}), SynodProblem),
             (httpx.Response(200, text="<html>"), ValueError),
         ):
-            calls = self.start("a", tries_max=1), self.start("bc", tries_max=1)
+            calls = self.start("a", max_tries=1), self.start("bc", max_tries=1)
             (await self.attempt()).response.set_result(response)
             first, second = await errors(*calls)
             self.assertIsInstance(first, expected)

@@ -15,7 +15,7 @@ from synod_client import SynodClient
 class TableTest(IsolatedAsyncioTestCase):
     async def test_loads_all_pages_and_loads_again_after_a_trim(self) -> None:
         async def greet(socket: ServerConnection, request: Request) -> Any:
-            if "/keys" not in request.path:
+            if "/values" not in request.path:
                 return None
             is_first = "pageToken" not in request.path and not has_trimmed.is_set()
             place = {"topic": "t", "partition": 0, "offset": 0, "timestamp": "2026-01-31T12:00:00Z"}

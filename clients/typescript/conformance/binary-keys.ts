@@ -15,7 +15,7 @@ export async function binaryKeys(urls: readonly string[]): Promise<void> {
     await client.ingest(
       topic,
       KEYS.map((key) => ({ ...fields, keyBase64: base64(key) })),
-      { key: 'load' },
+      { loadId: 'load' },
     )
     const chosen = new Map<string | undefined, number>()
     for (const key of KEYS) {

@@ -5,7 +5,14 @@ import { WebSocket } from 'ws'
 import { createSynodClient, SynodProblem } from '../src/client.ts'
 
 const [url = '', topic = '', action] = process.argv.slice(3)
-const { KEY: key, CA_FILE: caFile, CERT_FILE: certFile, KEY_FILE: keyFile, TOKENS, COUNT = '1' } = process.env
+const {
+  KEY: apiKey,
+  CA_FILE: caFile,
+  CERT_FILE: certFile,
+  KEY_FILE: keyFile,
+  TOKENS,
+  COUNT = '1',
+} = process.env
 const keyed = process.env['RECORD_KEY'] === undefined ? {} : { key: process.env['RECORD_KEY'] }
 const say = (line: string): void => void process.stdout.write(`${line}\n`)
 const lines = createInterface({ input: process.stdin })[Symbol.asyncIterator]()
@@ -21,7 +28,7 @@ try {
   // The subscription uses the standard WebSocket, which sends an `auth` frame. The worker sends a header.
   const socket = action === 'work' ? { WebSocket } : {}
   const client = createSynodClient(url, {
-    key,
+    apiKey,
     token: TOKENS === undefined ? undefined : token,
     caFile,
     certFile,
@@ -41,7 +48,7 @@ try {
     say(`created ${created.token} ${created.expiresAt}`)
   } else
     for (let left = Number(COUNT); left > 0; left--)
-      await client.produce(topic, [{ text: 'a', ...keyed }], { triesMax: 3 })
+      await client.produce(topic, [{ text: 'a', ...keyed }], { maxTries: 3 })
   say('end')
 } catch (error) {
   process.stderr.write(`${inspect(error, { depth: null })}\n`)

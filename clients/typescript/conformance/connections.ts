@@ -23,7 +23,7 @@ async function wrongPort(urls: readonly string[]): Promise<void> {
   for await (const _ of failover.subscribe('odd')) break
   assert.equal(warnings.length, 0)
   await assert.rejects(
-    createSynodClient(CLOSED_PORT, options).produce('t', [{}], { triesMax: 4 }),
+    createSynodClient(CLOSED_PORT, options).produce('t', [{}], { maxTries: 4 }),
     /connection refused/,
   )
   const abort = new AbortController()

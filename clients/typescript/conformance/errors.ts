@@ -54,7 +54,7 @@ async function unavailable(urls: readonly string[]): Promise<void> {
   const problem = await problemOf(
     createSynodClient(urls[0] ?? '').produce(topic, records, {
       idempotencyKey,
-      triesMax: 1,
+      maxTries: 1,
       timeoutMs: 5_000,
     }),
   )

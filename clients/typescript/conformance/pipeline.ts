@@ -74,7 +74,7 @@ async function* load(first: number, halfWay?: () => Promise<void>): AsyncGenerat
 
 async function ingest(client: SynodClient): Promise<void> {
   await client.createTopic('loaded', { partitions: 3 })
-  const run = (records: AsyncIterable<RecordInput>) => client.ingest('loaded', records, { key: 'load' })
+  const run = (records: AsyncIterable<RecordInput>) => client.ingest('loaded', records, { loadId: 'load' })
   assert.equal(await run(load(0, () => Promise.reject(new Error('crash')))).catch(String), 'Error: crash')
   const { stored, duplicates } = await run(load(0, () => ask({ event: 'kill-first' })))
   assert.ok(stored > 0 && duplicates > 0 && stored + duplicates === LOAD_COUNT)

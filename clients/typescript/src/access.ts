@@ -3,10 +3,10 @@ import { reasonOf } from './reachability.ts'
 
 export interface AccessOptions {
   /**
-   * A key, or a token that is not renewed. A function is called for each request, so that a key can be replaced. A browser
+   * An API key, or a token that is not renewed. A function is called for each request, so that a key can be replaced. A browser
    * should get tokens from its backend instead.
    */
-  readonly key?: string | (() => string | undefined) | undefined
+  readonly apiKey?: string | (() => string | undefined) | undefined
   /**
    * Returns a token. It is called before the first request, when an open connection is about to expire, and after
    * `token-expired`. If it throws, the client treats that like an unreachable broker.
@@ -38,17 +38,17 @@ export class Access {
   readonly trust: { readonly dispatcher?: unknown }
   readonly #tls: TlsOptions | undefined
   readonly #ask: AccessOptions['token']
-  readonly #key: (() => string | undefined) | undefined
+  readonly #apiKey: (() => string | undefined) | undefined
   #current: string | undefined
   #asking: Promise<string> | undefined
 
   constructor(options: AccessOptions) {
-    const { key, token } = options
+    const { apiKey: key, token } = options
     if (key !== undefined && token !== undefined)
-      throw new TypeError('Pass either `key` or `token`, not both.')
+      throw new TypeError('Pass either `apiKey` or `token`, not both.')
     if (token !== undefined && typeof token !== 'function')
-      throw new TypeError('The option `token` must be a function. Pass a fixed token as `key`.')
-    if (typeof key === 'function') this.#key = key
+      throw new TypeError('The option `token` must be a function. Pass a fixed token as `apiKey`.')
+    if (typeof key === 'function') this.#apiKey = key
     else if (key !== undefined) this.#current = checked(key)
     this.#ask = token
     this.#tls = options.tls === undefined ? tlsOf(options) : { ...tlsOf(options), ...options.tls }
@@ -68,9 +68,9 @@ export class Access {
     return this.#ask !== undefined
   }
 
-  /** The key or token to send. Rejects with NoResponse, or with the error of a `key` function. */
+  /** The key or token to send. Rejects with NoResponse, or with the error of an `apiKey` function. */
   async credential(): Promise<string | undefined> {
-    const key = this.#key?.()
+    const key = this.#apiKey?.()
     if (key !== undefined) return checked(key)
     const ask = this.#ask
     if (this.#current !== undefined || ask === undefined) return this.#current
@@ -98,10 +98,10 @@ async function askFor(ask: () => string | Promise<string>): Promise<string> {
   }
 }
 
-/** Trims and validates a key or token. Left to `fetch`, an invalid character would cause an error that quotes the secret. */
+/** Trims and validates an API key or token. Left to `fetch`, an invalid character would cause an error that quotes the secret. */
 function checked(credential: unknown): string {
   if (typeof credential === 'string' && /^[!-~]+$/.test(credential.trim())) return credential.trim()
-  throw new TypeError('A key or token must be one word of visible ASCII characters.')
+  throw new TypeError('An API key or token must be one word of visible ASCII characters.')
 }
 
 interface NodeProcess {

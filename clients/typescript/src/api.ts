@@ -29,7 +29,7 @@ type Fits<Given extends Wanted, Wanted> = Given
 
 /** The hand-written types do not depend on generated code. This fails to compile if they differ from it. */
 export type HandWritten = [
-  Fits<Schemas['Record'], SynodRecord>,
+  Fits<Schemas['StoredRecord'], SynodRecord>,
   Fits<Schemas['Receipt'], Receipt>,
   Fits<RecordInput, Schemas['RecordInput']>,
   Fits<Schemas['Schedule'], Schedule>,

@@ -92,7 +92,7 @@ export class Brokers {
         if (isBrokerAtFault(error)) this.moveOn(url)
         request.signal?.throwIfAborted()
         const pauseMs = Math.max(backoffMs(failures), retryAfterMsOf(error))
-        const isOver = failures === request.triesMax || Date.now() + pauseMs > giveUpAtMs
+        const isOver = failures === request.maxTries || Date.now() + pauseMs > giveUpAtMs
         const isRetried =
           !isOver && mayRepeat(error, request.isRepeatable) && request.shouldRetry?.(error, pauseMs) !== false
         if (!isRetried) throw mayHaveHappened ? asUnclear(error) : error

@@ -12,10 +12,10 @@ type Parameter = string | number | boolean | undefined
 export function call(
   brokers: Brokers,
   request: Pick<BrokerRequest, 'method' | 'path' | 'headers' | 'body'>,
-  { timeoutMs = CALL_MS + waitMsOf(request.path), triesMax, tryMs, shouldRetry, signal }: CallOptions,
+  { timeoutMs = CALL_MS + waitMsOf(request.path), maxTries, tryMs, shouldRetry, signal }: CallOptions,
   isRepeatable = true,
 ): Promise<Response> {
-  return brokers.request({ ...request, isRepeatable, timeoutMs, triesMax, tryMs, shouldRetry, signal })
+  return brokers.request({ ...request, isRepeatable, timeoutMs, maxTries, tryMs, shouldRetry, signal })
 }
 
 export async function callJson<Body>(...request: Parameters<typeof call>): Promise<Body> {

@@ -124,7 +124,7 @@ export interface SynodClient {
   transact(records: readonly TransactionRecord[], options?: TransactOptions): Promise<readonly Receipt[]>
   /**
    * Loads a finite input of any size into an existing topic, reading it once and surviving broker failures. Running it again
-   * with the same key and the same records in the same order stores only what is missing; do that after any error. Records
+   * with the same load id and the same records in the same order stores only what is missing; do that after any error. Records
    * with neither key nor partition all go to one partition. Rejects with `idempotency-key-reused` if it finds that the input
    * has changed; the first batch and the last five of each partition are compared.
    */
@@ -180,7 +180,7 @@ export interface SynodClient {
    * `signal` limits the whole call. The erasure goes on if the call ends early.
    */
   erase(topic: string, keys: readonly RecordKey[], options?: CallOptions): Promise<void>
-  /** Creates a short-lived token from the client's key, for a browser or an end user. */
+  /** Creates a short-lived token from the client's API key, for a browser or an end user. */
   createToken(spec?: TokenSpec, options?: CallOptions): Promise<Token>
   /** Sends any other read-only request. The default timeout is 30 s plus the `wait` in the path. */
   get(path: string, options?: CallOptions): Promise<unknown>
@@ -290,7 +290,7 @@ function writingCalls(
             postBatch(brokers, { ...batch, path: `${pathOf(topic)}/batches` }, headers, more),
         },
         records,
-        checked(more, OPTIONS.ingest).key,
+        checked(more, OPTIONS.ingest).loadId,
       ),
     async produceBytes(topic, value, more = {}) {
       checked(more, OPTIONS.produceBytes)
@@ -346,12 +346,12 @@ function readingCalls(
   }
 }
 
-/** `SynodClient.subscribe` without a client. Here, `key` is the credential, so selecting by key needs a client. */
+/** `SynodClient.subscribe` without a client. */
 export function subscribe(
-  options: Omit<SubscribeOptions, 'key'> & AccessOptions & Pick<ClientOptions, 'onWarning'>,
+  options: SubscribeOptions & AccessOptions & Pick<ClientOptions, 'onWarning'>,
 ): AsyncGenerator<SynodRecord, void, void> {
   return subscribeRecords(
-    { ...checked(options, OPTIONS.subscribeAlone), key: undefined, access: new Access(options) },
+    { ...checked(options, OPTIONS.subscribeAlone), access: new Access(options) },
     new Reachability(options.urls, options.onWarning),
   )
 }

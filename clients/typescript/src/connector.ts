@@ -90,7 +90,7 @@ export class Connector {
         path,
         isRepeatable: true,
         timeoutMs: TRY_MS,
-        triesMax: 1,
+        maxTries: 1,
         signal,
       })
       return undefined

@@ -42,17 +42,17 @@ const encoder = new TextEncoder()
 export async function ingest(
   target: IngestTarget,
   records: Iterable<RecordInput> | AsyncIterable<RecordInput>,
-  key: string,
+  loadId: string,
 ): Promise<IngestResult> {
-  if (typeof key !== 'string' || !/^[!-~]{1,60}$/.test(key))
-    throw new TypeError('An ingest key must be 1 to 60 visible ASCII characters.')
+  if (typeof loadId !== 'string' || !/^[!-~]{1,60}$/.test(loadId))
+    throw new TypeError('A load id must be 1 to 60 visible ASCII characters.')
   const { partitions, config } = await target.topic()
   const partitionCount = partitions.length
   const hash = HASHES[config.partitioner]
   if (hash === undefined)
     throw new Error(`This client does not support the partitioner '${config.partitioner}'.`)
   const batchBytes = Math.min(BATCH_BYTES, Math.floor(BUFFER_BYTES / partitionCount))
-  const [first, rest] = [`${key}#0`, `${key}#1`]
+  const [first, rest] = [`${loadId}#0`, `${loadId}#1`]
   const pending = new Map<number, Pending>()
   const result = { stored: 0, duplicates: 0 }
 
@@ -62,7 +62,7 @@ export async function ingest(
       .postBatch({ body: `{"records":[${batch.join(',')}]}`, recordCount: batch.length }, headers)
       .catch((error: unknown) => {
         throw error instanceof SynodProblem && Number(error.problem['expectedSeq']) > seq
-          ? keyReused(key, error)
+          ? keyReused(loadId, error)
           : error
       })
     for (const { duplicate } of receipts) result[duplicate ? 'duplicates' : 'stored']++
@@ -75,7 +75,7 @@ export async function ingest(
   }
 
   for await (const record of records) {
-    const partition = record.partition ?? hash(keyBytesOf(record) ?? encoder.encode(key)) % partitionCount
+    const partition = record.partition ?? hash(keyBytesOf(record) ?? encoder.encode(loadId)) % partitionCount
     const batch = pending.get(partition) ?? { producerId: first, seq: 0, records: [], bytes: 0 }
     pending.set(partition, batch)
     const json = JSON.stringify({ ...record, partition })
@@ -87,13 +87,13 @@ export async function ingest(
   return result
 }
 
-function keyReused(key: string, { problem }: SynodProblem): SynodProblem {
+function keyReused(loadId: string, { problem }: SynodProblem): SynodProblem {
   return new SynodProblem({
     code: 'idempotency-key-reused',
     status: 422,
-    title: 'The key was used for different records',
-    detail: `The ingest key '${key}' was already used for different records.`,
-    hint: 'Repeat a load with exactly the same input; load new records under a new key.',
+    title: 'The load id was used for different records',
+    detail: `The load id '${loadId}' was already used for different records.`,
+    hint: 'Repeat a load with exactly the same input; load new records under a new id.',
     retryable: false,
     sideEffects: 'possible',
     requestId: problem.requestId,

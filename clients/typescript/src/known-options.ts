@@ -1,6 +1,6 @@
 // The valid option names, checked at run time. In plain JavaScript, a misspelled condition or selection would go unnoticed.
 
-const CALL = ['timeoutMs', 'triesMax', 'tryMs', 'shouldRetry', 'signal'] as const
+const CALL = ['timeoutMs', 'maxTries', 'tryMs', 'shouldRetry', 'signal'] as const
 const READ = ['readAfter', ...CALL] as const
 const WRITE = ['idempotencyKey', 'acks', ...CALL] as const
 const PRODUCE = ['from', 'expectedOffset', ...WRITE] as const
@@ -23,12 +23,23 @@ export const OPTIONS = {
   produce: PRODUCE,
   produceBytes: ['key', 'partition', 'contentType', 'headers', ...PRODUCE],
   transact: ['done', 'idempotencyKey', ...CALL],
-  ingest: ['key', ...CALL],
+  ingest: ['loadId', ...CALL],
   readBytes: READ,
   readPage: [...SELECTION, 'order', 'from', 'cursor', 'limit', 'waitMs', ...READ],
   stream: [...SELECTION, 'from', 'partition', 'follow', 'onOpen', ...READ],
   subscribe: FEED,
-  subscribeAlone: ['urls', 'topic', 'token', 'caFile', 'certFile', 'keyFile', 'tls', 'onWarning', ...FEED],
+  subscribeAlone: [
+    'urls',
+    'topic',
+    'apiKey',
+    'token',
+    'caFile',
+    'certFile',
+    'keyFile',
+    'tls',
+    'onWarning',
+    ...FEED,
+  ],
   subscribeBatches: ['limit', 'waitMs', ...FEED],
   get: ['consistency', ...READ],
   put: ['ifMatch', 'ifAbsent', 'contentType', 'headers', ...WRITE],

@@ -24,7 +24,7 @@ export interface CallOptions {
   /** The timeout for all attempts together. Default: 30 s. Keep it below the lifetime of an idempotency key (10 minutes by default). */
   readonly timeoutMs?: number | undefined
   /** The maximum number of attempts. 1 disables retries. */
-  readonly triesMax?: number | undefined
+  readonly maxTries?: number | undefined
   /** The timeout per attempt. The wait of a long poll is added to it. Default: the client's `tryMs`. */
   readonly tryMs?: number | undefined
   /** Asked before each retry, which would follow after `pauseMs`. False ends the call. It cannot cause an unsafe retry. */
@@ -71,7 +71,7 @@ export interface IngestOptions extends CallOptions {
    * Identifies the input, so that loading it again stores no duplicates: 1 to 60 visible ASCII characters. It does not expire with time: a
    * partition remembers its 10,000 most recent producer ids, and a load uses up to two.
    */
-  readonly key: string
+  readonly loadId: string
 }
 
 export interface ProduceBytesOptions extends ProduceOptions {

@@ -81,16 +81,16 @@ export class SharedRequests {
       1,
       -1,
     )
-    const { timeoutMs, triesMax, tryMs } = options
+    const { timeoutMs, maxTries, tryMs } = options
     // A request carries the trace of its first call, which records without a trace would inherit.
     // A full topic accepts tombstones only in a batch without values.
-    const kind = `${path} ${timeoutMs} ${triesMax} ${tryMs} ${isTraced} ${records.every(isTombstone)}`
+    const kind = `${path} ${timeoutMs} ${maxTries} ${tryMs} ${isTraced} ${records.every(isTombstone)}`
     const open = this.#open.get(kind)
     const fits =
       open !== undefined &&
       open.recordCount + records.length <= RECORDS_MAX &&
       open.length + json.length <= LENGTH_MAX
-    const request = fits ? open : this.#begin(kind, path, { timeoutMs, triesMax, tryMs })
+    const request = fits ? open : this.#begin(kind, path, { timeoutMs, maxTries, tryMs })
     request.recordCount += records.length
     request.length += json.length
     return new Promise((resolve, reject) =>
@@ -128,8 +128,8 @@ export class SharedRequests {
       if (isSplit || isRefusal(error)) {
         // None of these calls has stored anything, so each can go on with a key of its own.
         const timeoutMs = Math.max(1, giveUpAtMs - Date.now())
-        const triesMax = options.triesMax && options.triesMax - retryCount
-        for (const [call] of rest) void this.#store(path, [call], { ...options, timeoutMs, triesMax })
+        const maxTries = options.maxTries && options.maxTries - retryCount
+        for (const [call] of rest) void this.#store(path, [call], { ...options, timeoutMs, maxTries })
       } else for (const [call, own] of rest) call.reject(errorOfCall(error, own, wasUnclear))
     }
   }

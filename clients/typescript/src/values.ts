@@ -63,7 +63,7 @@ export class Values {
 
   constructor(brokers: Brokers, topic: string) {
     this.#brokers = brokers
-    this.#path = `${pathOf(topic)}/keys`
+    this.#path = `${pathOf(topic)}/values`
   }
 
   /** Undefined if the key has no value. */
@@ -108,10 +108,10 @@ export class Values {
 
   /** Yields the latest record of each key as of the start, in pages. A page may be empty. */
   async *list(options: ListOptions = {}): AsyncGenerator<ValuePage, void, void> {
-    const { keyPrefix: prefix, consistency } = checked(options, OPTIONS.list)
+    const { keyPrefix, consistency } = checked(options, OPTIONS.list)
     let pageToken: string | undefined
     do {
-      const path = this.#path + queryOf({ prefix, pageToken, consistency, limit: 1_000 })
+      const path = this.#path + queryOf({ keyPrefix, pageToken, consistency, limit: 1_000 })
       const request = { method: 'GET', path, headers: readHeaders(options) }
       const { nextPageToken, ...page } = await callJson<ValuePage & { nextPageToken?: string }>(
         this.#brokers,

@@ -28,7 +28,7 @@ export async function readPage(
   return pageOf<Schemas['TopicPage']>(await get(`/v1/topics/${topic}${place}/records?${query}`))
 }
 
-export function pageOf<Body extends { records: Schemas['Record'][] }>(
+export function pageOf<Body extends { records: Schemas['StoredRecord'][] }>(
   text: string,
 ): Omit<Body, 'records'> & Pick<Page, 'records'> {
   const page = JSON.parse(text) as Body
@@ -37,7 +37,10 @@ export function pageOf<Body extends { records: Schemas['Record'][] }>(
 }
 
 /** Converts a record of an HTTP response. A JSON value is cut from the raw text in `source`, because parsing rounds long numbers. */
-export function received({ value, text, base64, ...head }: Schemas['Record'], source: string): Received {
+export function received(
+  { value, text, base64, ...head }: Schemas['StoredRecord'],
+  source: string,
+): Received {
   if (text !== undefined) return { ...head, form: 'text', value: encoder.encode(text) }
   if (base64 !== undefined) return { ...head, form: 'bytes', value: bytesOfBase64(base64) }
   if (value === undefined) return { ...head, value: new Uint8Array() }

@@ -9,7 +9,7 @@ const INSTEAD_OF_NULL: Partial<Record<SettingName, readonly [string, SettingValu
   retentionBytes: ['up to', 1e9],
   compactWithinMs: ['within', 86_400_000],
   minInSync: ['at least', 2],
-  attemptsMax: ['at most', 5],
+  maxAttempts: ['at most', 5],
   deadLetterTopic: ['copy them to', ''],
 }
 

@@ -45,7 +45,7 @@ export function createApp(endpoints: readonly Endpoint[], bodies: BodyReader): A
   for (const [path, methods] of methodsByPath) app.all(path, otherMethods(methods))
   app.notFound((c) => {
     const { path } = c.env
-    const isKey = /^\/v1\/topics\/[^/]+\/keys\/.*\//.test(path)
+    const isKey = /^\/v1\/topics\/[^/]+\/values\/.*\//.test(path)
     throw new SynodError(
       'not-found',
       `There is nothing at '${path.slice(0, 300)}'.`,

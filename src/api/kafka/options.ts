@@ -16,7 +16,7 @@ export const DEFAULT_KAFKA_OPTIONS = {
   replicationFactor: undefined as number | undefined,
   /** Kafka's topic settings for such a topic, as `name=value` with spaces in between. */
   topicDefaults: '',
-  transactionTimeoutMsMax: TRANSACTION_LIMITS.timeoutMs as number,
+  maxTransactionTimeoutMs: TRANSACTION_LIMITS.timeoutMs as number,
   transactionalIdExpiryMs: 7 * DAY_MS,
   /** The services apply these two. The gateway only reports them. */
   producerIdExpiryMs: DAY_MS,

@@ -11,7 +11,7 @@ export const DEFAULT_SERVICE_OPTIONS = {
   /** The log reports 'outcome-unknown' after this time. The service's own timeout is one second longer. */
   produceTimeoutMs: 5_000,
   /** The size limit for the key, value and headers of one record. A topic's own setting may be lower. */
-  recordBytesMax: MIB,
+  maxRecordBytes: MIB,
   /** The limit on all produce requests and frames that are waiting to be stored. Further ones get 'overloaded'. */
   storingBytesMax: 16 * MIB,
   /** The limit on the unacknowledged lines of one ingest. At the limit, the broker stops reading its body. */

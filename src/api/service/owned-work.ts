@@ -27,7 +27,7 @@ export interface OwnedWork {
   isIncomplete: boolean
 }
 
-/** Lists the background work of an owner. `group` names the owner, such as `key:ID` or `issuer:NAME`. */
+/** Lists the background work of an owner. `group` names the owner, such as `api-key:ID` or `issuer:NAME`. */
 export async function ownedWork(caller: Caller, group: string): Promise<OwnedWork> {
   const { work, counted } = startCounting(caller, group)
   await counted
@@ -90,7 +90,7 @@ function endedAmong({ ports: { access } }: Caller, group: string, work: OwnedWor
 }
 
 /**
- * Makes an API key the owner of all schedules, webhooks and dead-letter copying of the previous owner `group` (such as `key:ID`), and
+ * Makes an API key the owner of all schedules, webhooks and dead-letter copying of the previous owner `group` (such as `api-key:ID`), and
  * returns that work. It is safe to repeat. Errors include 'not-found', 'invalid-field' and 'no-quorum'.
  */
 export async function transferWork(caller: Caller, group: string, keyId: string): Promise<OwnedWork> {
@@ -100,7 +100,7 @@ export async function transferWork(caller: Caller, group: string, keyId: string)
   const rights = access.key(keyId) && access.rightsOf(owner)
   if (rights === undefined)
     throw new SynodError('not-found', `There is no key ${keyId}.`, {
-      hint: 'List the keys with GET /v1/keys.',
+      hint: 'List the keys with GET /v1/api-keys.',
     })
   if (typeof rights === 'string') throw invalidField(rights, 'Choose another key.')
   const work = await ownedWork(caller, group)

@@ -108,7 +108,8 @@ export const CONDITIONS = {
   },
   'pool-full': {
     level: 'warning',
-    advice: 'Limit or revoke that caller (`synod key show ID` names a key). If it is honest, raise `memory`.',
+    advice:
+      'Limit or revoke that caller (`synod api-key show ID` names a key). If it is honest, raise `memory`.',
     ended: 'No caller has exceeded its share of a pool for a minute.',
     logsEachMessage: true,
   },

@@ -11,7 +11,7 @@ export const DURATION_SYNTAX = {
   delay: /^(?:\d{1,12}(?:ms|s|m|h|d)){1,5}$/,
   /** A value on the command line: 20, 500ms or 7d. */
   argument: /^\d{1,9}(?:ms|[smhd])?$/,
-  /** The lifetime of a key or a token on the command line: 15m or 90d. */
+  /** The lifetime of an API key or a token on the command line: 15m or 90d. */
   lifetime: /^[1-9]\d{0,4}[smhd]$/,
 }
 

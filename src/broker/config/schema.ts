@@ -159,8 +159,8 @@ export const SCHEMA = z.strictObject({
         .describe(
           "Default settings of such a topic, in Kafka's names, such as 'retention.ms=604800000 min.insync.replicas=2'.",
         ),
-      transactionTimeoutMsMax: kafkaTimeMs
-        .default(DEFAULT_KAFKA_OPTIONS.transactionTimeoutMsMax)
+      maxTransactionTimeoutMs: kafkaTimeMs
+        .default(DEFAULT_KAFKA_OPTIONS.maxTransactionTimeoutMs)
         .describe('The longest transaction.timeout.ms that a producer may ask for.'),
       transactionalIdExpiryMs: kafkaTimeMs
         .default(DEFAULT_KAFKA_OPTIONS.transactionalIdExpiryMs)

@@ -14,7 +14,7 @@ const TEMPORARY_KEY_MS = 3_600_000
 
 export async function saveAccess({ api }: ClusterClient): Promise<SavedAccess> {
   try {
-    const load = (query: object) => dataOf(api.GET('/v1/copy/keys', { params: { query } }))
+    const load = (query: object) => dataOf(api.GET('/v1/copy/api-keys', { params: { query } }))
     const keys = await allItems(load)
     const { items } = await dataOf(api.GET('/v1/issuers'))
     for (const issuer of items) delete issuer.keyStatus
@@ -31,8 +31,8 @@ export async function saveAccess({ api }: ClusterClient): Promise<SavedAccess> {
 export async function restoreAccess(job: RestoringJob, { keys, issuers }: SavedAccess): Promise<SavedAccess> {
   const restore = async ({ api }: ClusterClient): Promise<SavedAccess> => {
     const [keptIds, addedIds] = [new Set<string>(), new Set<string>()]
-    const post = async (items: Schemas['KeyCopy'][]): Promise<void> => {
-      const { existing, restored } = await dataOf(api.POST('/v1/copy/keys', { body: { items } }))
+    const post = async (items: Schemas['ApiKeyCopy'][]): Promise<void> => {
+      const { existing, restored } = await dataOf(api.POST('/v1/copy/api-keys', { body: { items } }))
       for (const id of existing) keptIds.add(id)
       for (const id of restored) addedIds.add(id)
     }
@@ -65,14 +65,14 @@ export async function restoreAccess(job: RestoringJob, { keys, issuers }: SavedA
   const restored = await withTemporaryKey(job.cluster, restore)
   if (restored.issuers.length > 0 || restored.keys.some(({ hash }) => hash !== undefined))
     job.reporter.warn(
-      'The cluster was open to all callers. From now on, each needs a key or a token. ' +
-        'Restored webhooks, and schedules that belong to no key, wait until you put them again or run: synod key take-over KEY anonymous',
+      'The cluster was open to all callers. From now on, each needs an API key or a token. ' +
+        'Restored webhooks, and schedules that belong to no key, wait until you put them again or run: synod api-key take-over KEY anonymous',
     )
   return restored
 }
 
-function inRequests(keys: SavedAccess['keys']): Schemas['KeyCopy'][][] {
-  const requests: Schemas['KeyCopy'][][] = []
+function inRequests(keys: SavedAccess['keys']): Schemas['ApiKeyCopy'][][] {
+  const requests: Schemas['ApiKeyCopy'][][] = []
   let bytes = Infinity
   for (const key of keys) {
     const size = Buffer.byteLength(JSON.stringify(key))
@@ -93,14 +93,18 @@ async function withTemporaryKey<Result>(
 ): Promise<Result> {
   const expiresAt = new Date(Date.now() + TEMPORARY_KEY_MS).toISOString()
   const body = { name: 'backup-restore', grants: ['admin'], expiresAt }
-  const { id, key } = await dataOf(open.with({ isRepeatable: false }).api.POST('/v1/keys', { body }))
+  const { id, secret: key } = await dataOf(
+    open.with({ isRepeatable: false }).api.POST('/v1/api-keys', { body }),
+  )
   const cluster = open.at(open.urls, { ...open.credentials, key: () => key })
   try {
     return await work(cluster)
   } finally {
-    await cluster.api.DELETE('/v1/keys/{key}', { params: { path: { key: id } } }).catch((error: unknown) => {
-      // The key deletes itself, so if a response is lost, the retry fails as 'unauthenticated'. That counts as success.
-      if (!isProblemWith(error, 'unauthenticated')) throw error
-    })
+    await cluster.api
+      .DELETE('/v1/api-keys/{apiKey}', { params: { path: { apiKey: id } } })
+      .catch((error: unknown) => {
+        // The key deletes itself, so if a response is lost, the retry fails as 'unauthenticated'. That counts as success.
+        if (!isProblemWith(error, 'unauthenticated')) throw error
+      })
   }
 }

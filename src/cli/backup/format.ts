@@ -59,7 +59,7 @@ export interface SavedTopic extends Pick<Schemas['TopicSummary'], 'name' | 'id' 
 }
 
 export interface SavedAccess {
-  readonly keys: readonly Schemas['KeyCopy'][]
+  readonly keys: readonly Schemas['ApiKeyCopy'][]
   readonly issuers: readonly Omit<Schemas['Issuer'], 'keyStatus'>[]
 }
 

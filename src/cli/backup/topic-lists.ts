@@ -14,7 +14,7 @@ import type { PlannedTopic } from './restore-plan.ts'
 
 /** How many schedules are restored concurrently. Concurrent requests share the brokers' disk writes. */
 const SCHEDULE_REQUESTS_MAX = 16
-const KEY_OWNER = /^key:[0-9A-Za-z]{12}$/
+const KEY_OWNER = /^api-key:[0-9A-Za-z]{12}$/
 
 /** Restores and counts a topic's groups, schedules and webhooks. Call it after the records, while the topic is still read-only. */
 export async function restoreLists(job: RestoringJob, topic: PlannedTopic) {
@@ -146,7 +146,7 @@ async function restoreWebhooks(
       job.reporter.warn(
         [
           `The webhook ${name} of ${topic} is paused, because a backup lacks its secret${headers.length === 0 ? '' : ' and headers'}. It now has your rights, so check its URL. Then run:`,
-          sh`  SYNOD_WEBHOOK_SECRET=… synod webhook put ${topic} ${name} ${url} ${headers}`,
+          sh`  SYNOD_WEBHOOK_SECRET=… synod webhook set ${topic} ${name} ${url} ${headers}`,
           sh`  synod webhook test ${topic} ${name}`,
           sh`  synod webhook resume ${topic} ${name}`,
         ].join('\n'),

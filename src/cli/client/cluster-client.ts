@@ -84,7 +84,11 @@ export class ClusterClient {
   get #client(): SynodClient {
     const { key, tls } = this.credentials
     // Silence the library's warnings, because the command's retry logic (`RetryBudget`) already prints the failures.
-    return (this.#shared.client ??= createSynodClient(this.urls, { key, tls: tls(), onWarning: () => {} }))
+    return (this.#shared.client ??= createSynodClient(this.urls, {
+      apiKey: key,
+      tls: tls(),
+      onWarning: () => {},
+    }))
   }
 
   async #send(request: Request): Promise<Response> {

@@ -17,16 +17,18 @@ export const FROM_ENVIRONMENT: ClientCredentials = { key: keyFromEnvironment, tl
 /** Sends no key, for plain HTTP to local brokers. The credentials in the environment may belong to another cluster. */
 export const NO_CREDENTIALS: ClientCredentials = { key: () => undefined, tls: () => undefined }
 
-/** Reads SYNOD_KEY, or rereads SYNOD_KEY_FILE, which may change. There is no flag, as every local user can see a command line. */
+/** Reads SYNOD_API_KEY, or rereads SYNOD_API_KEY_FILE, which may change. There is no flag, as every local user can see a command line. */
 export function keyFromEnvironment(): string | undefined {
-  const [text, file] = [variable('SYNOD_KEY'), variable('SYNOD_KEY_FILE')]
+  const [text, file] = [variable('SYNOD_API_KEY'), variable('SYNOD_API_KEY_FILE')]
   if (text !== undefined && file !== undefined)
-    throw new CommandError(EXIT.usage, 'Both SYNOD_KEY and SYNOD_KEY_FILE are set.', { hint: 'Unset one.' })
-  const key = (file === undefined ? text : readNamedFile('SYNOD_KEY_FILE', file))?.trim()
+    throw new CommandError(EXIT.usage, 'Both SYNOD_API_KEY and SYNOD_API_KEY_FILE are set.', {
+      hint: 'Unset one.',
+    })
+  const key = (file === undefined ? text : readNamedFile('SYNOD_API_KEY_FILE', file))?.trim()
   // Accept only printable ASCII. `fetch` would reject other characters with an error that reveals the key.
   if (key === undefined || /^[!-~]+$/.test(key)) return key
-  throw new CommandError(EXIT.usage, `${file ?? 'SYNOD_KEY'} does not hold a key or a token.`, {
-    hint: 'It must hold only the secret that `synod key create` printed.',
+  throw new CommandError(EXIT.usage, `${file ?? 'SYNOD_API_KEY'} does not hold an API key or a token.`, {
+    hint: 'It must hold only the secret that `synod api-key create` printed.',
   })
 }
 

@@ -84,15 +84,15 @@ function hintOf({ code, status, scope, hint, cursor, retryAfterMs = 1_000 }: Pro
   if (code === 'history-lost' && typeof cursor === 'string')
     return `${hint}\nThat is: --from cursor:${cursor}`
   if (code === 'forbidden' && typeof scope === 'string' && scope !== '' && hint === ERRORS.forbidden.hint)
-    return sh`See your grants with \`synod whoami\`. An administrator can run: synod key alter KEY --add-grant ${scope}`
+    return sh`See your grants with \`synod whoami\`. An administrator can run: synod api-key set KEY --add-grant ${scope}`
   if (code === 'rate-limited')
     return `Try again in ${Math.ceil(retryAfterMs / 1_000)} s. \`synod whoami\` shows your limits.`
   if (code === 'unexpected-response' && status === 400)
     return `${hint} This command needs its HTTP port, not the one for Kafka clients.`
   if (code === 'key-required') return 'Give each record a key, as with `synod produce --key`.'
-  if (code === 'token-expired') return 'Put a new token into SYNOD_KEY or SYNOD_KEY_FILE.'
+  if (code === 'token-expired') return 'Put a new token into SYNOD_API_KEY or SYNOD_API_KEY_FILE.'
   if (code === 'unauthenticated' && hint.includes('Authorization'))
-    return 'Set SYNOD_KEY to a key, or SYNOD_KEY_FILE to a file that holds one. `synod key create` creates keys.'
+    return 'Set SYNOD_API_KEY to a key, or SYNOD_API_KEY_FILE to a file that holds one. `synod api-key create` creates keys.'
   return hint
 }
 

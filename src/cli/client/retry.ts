@@ -63,7 +63,7 @@ export async function withRetries<Result>(
     try {
       return await attempt(onProgress)
     } catch (error) {
-      // Retry at once if SYNOD_KEY_FILE now holds new credentials. A stream ends with this error when its old ones expire.
+      // Retry at once if SYNOD_API_KEY_FILE now holds new credentials. A stream ends with this error when its old ones expire.
       if (isAuthFailure(error) && keyFromEnvironment() !== key) continue
       const askedMs = isProblemWith(error, 'rate-limited') ? error.problem.retryAfterMs : undefined
       const pauseMs = Math.max(backoffMs(++failureCount), askedMs ?? 0)

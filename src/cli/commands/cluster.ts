@@ -112,7 +112,7 @@ function movesText(moves: Schemas['RebalancePlan']['moves']): string {
 }
 
 function upgradeText({ featureLevel, brokers }: ClusterOverview): string {
-  const rows = brokers.map(({ id, version, featureLevelMax }) => [id, version, String(featureLevelMax)])
+  const rows = brokers.map(({ id, version, maxFeatureLevel }) => [id, version, String(maxFeatureLevel)])
   return `feature level ${featureLevel}\n${table(['broker', 'version', 'highest level'], rows)}`
 }
 

@@ -85,7 +85,7 @@ export async function adminClusterOf(
   return asAdministrator(broker, isUrlChosen ? url : [broker.url])
 }
 
-/** Whether to use a cluster secret from the environment, as in a broker's container. SYNOD_KEY still takes precedence. */
+/** Whether to use a cluster secret from the environment, as in a broker's container. SYNOD_API_KEY still takes precedence. */
 function isInBrokerEnvironment(): boolean {
   const secret = variable('SYNOD_CLUSTER_SECRET') ?? variable('SYNOD_CLUSTER_SECRET_FILE')
   return secret !== undefined && keyFromEnvironment() === undefined

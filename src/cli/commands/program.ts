@@ -45,7 +45,10 @@ const COMMANDS: Readonly<
     summary: 'list, wait for and cancel long-running operations',
     load: async () => (await light()).addOperation,
   },
-  key: { summary: 'create, list, change and revoke keys', load: async () => (await light()).addKey },
+  'api-key': {
+    summary: 'create, list, change and revoke API keys',
+    load: async () => (await light()).addKey,
+  },
   token: { summary: 'create short-lived tokens', load: async () => (await light()).addToken },
   issuer: {
     summary: 'accept JWTs or client certificates',
@@ -73,7 +76,7 @@ const COMMANDS: Readonly<
     load: async () => (await light()).addProduce,
   },
   schedule: {
-    summary: 'put, list, show, run and cancel records for later',
+    summary: 'set, list, show, run and cancel records for later',
     load: async () => (await light()).addSchedule,
   },
   transaction: {
@@ -82,7 +85,7 @@ const COMMANDS: Readonly<
   },
   tail: { summary: 'print records as they arrive', load: async () => (await import('./tail.ts')).addTail },
   value: {
-    summary: 'get, put, delete and list the latest values of record keys',
+    summary: 'get, set, delete and list the latest values of record keys',
     load: async () => (await light()).addValue,
   },
   work: {
@@ -104,10 +107,10 @@ const COMMANDS: Readonly<
 }
 
 const VARIABLES_TEXT = `Variables:
-  SYNOD_URL       any brokers of the cluster, separated by commas
-  SYNOD_KEY       a key or a token
-  SYNOD_KEY_FILE  a file that holds one instead
-  SYNOD_CA_FILE   the certificate of a private CA (PEM)`
+  SYNOD_URL           any brokers of the cluster, separated by commas
+  SYNOD_API_KEY       an API key or a token
+  SYNOD_API_KEY_FILE  a file that holds one instead
+  SYNOD_CA_FILE       the certificate of a private CA (PEM)`
 
 /** The program for these arguments. Only the command that they name is loaded, except for `completion`, which needs all. */
 export async function buildProgram(args: readonly string[], output: Output): Promise<Command> {
@@ -155,8 +158,8 @@ function rejectCredentials(args: readonly string[]): void {
   const own = args.includes('--') && args[0] === 'work' ? args.slice(0, args.indexOf('--')) : args
   const isCredential = (word: string) =>
     /^(?:--[\w-]+=)?(?:synod_|eyJ)\S+$/.test(word) && redact(word) !== word
-  if (args[0] === 'key' || args[0] === 'token' || !own.some(isCredential)) return
-  throw new CommandError(EXIT.usage, 'An argument is a secret key or a token, so nothing was sent.', {
-    hint: 'Put credentials into the variable SYNOD_KEY. The option --key means the key of a record.',
+  if (args[0] === 'api-key' || args[0] === 'token' || !own.some(isCredential)) return
+  throw new CommandError(EXIT.usage, 'An argument is an API key or a token, so nothing was sent.', {
+    hint: 'Put credentials into the variable SYNOD_API_KEY. The option --key means the key of a record.',
   })
 }

@@ -37,7 +37,7 @@ export function addValue(program: Command, output: Output): void {
     (topic: string, key: string, options: ClientOptions) =>
       get(topic, key, options, output).catch(explain(topic)),
   )
-  writing('put', 'set the value of a key')
+  writing('set', 'set the value of a key')
     .argument('[value]', 'JSON or text (default: all of standard input)')
     .addOption(new Option('--if-absent', 'only if the key has no value').conflicts('ifMatch'))
     .option('--content-type <type>', 'default: JSON if the value is valid JSON, else text or bytes')
@@ -148,10 +148,10 @@ async function list(
   { cluster, json, keyPrefix }: ClientOptions & { keyPrefix?: string },
   output: Output,
 ): Promise<void> {
-  const filter = given({ prefix: keyPrefix, limit: 1_000, consistency: 'linearizable' as const })
+  const filter = given({ keyPrefix, limit: 1_000, consistency: 'linearizable' as const })
   const load = (page: object) => {
     const params = { path: { topic }, query: { ...filter, ...page } }
-    const call = cluster.api.GET('/v1/topics/{topic}/keys', { params, parseAs: 'text' })
+    const call = cluster.api.GET('/v1/topics/{topic}/values', { params, parseAs: 'text' })
     return pageWithLines<{ nextPageToken?: string }>(call)
   }
   for await (const { lines } of pages(load)) {

@@ -25,13 +25,13 @@ The command gets the record's value on standard input, and these variables:
   TRACEPARENT          the record's trace, if it has one; also TRACESTATE
   SYNOD_CONTENT_TYPE, SYNOD_TIMESTAMP, SYNOD_TOPIC, SYNOD_TOPIC_ID,
   SYNOD_PARTITION, SYNOD_OFFSET, SYNOD_ATTEMPT, SYNOD_SOURCE, SYNOD_FENCE,
-  SYNOD_TERM, SYNOD_RUN_ID, SYNOD_URL, and the worker's credentials (SYNOD_KEY)
+  SYNOD_TERM, SYNOD_RUN_ID, SYNOD_URL, and the worker's credentials (SYNOD_API_KEY)
 
 Its exit code decides what happens to the record:
   0      done
   65     parked at once, because another attempt cannot succeed
   75     released: it comes again in 1 s, and this attempt does not count
-  other  failed: it is tried again, or parked after the group's attemptsMax
+  other  failed: it is tried again, or parked after the group's maxAttempts
 The reason is the last message on its standard error.
 
 A line on file descriptor 3 overrides the exit code: done, fail REASON,
@@ -45,8 +45,8 @@ Such a line counts at once, even if the command later hangs or crashes.
 Exit code 65 parks only if one record is left, and is otherwise a failure.
 
 Limits belong to the group, and hold for all its workers:
-  synod group set TOPIC NAME timeoutMs=60000 attemptsMax=5
-  synod group set TOPIC NAME ratePerSecond=10 concurrencyMax=4   (in a queue)
+  synod group set TOPIC NAME timeoutMs=60000 maxAttempts=5
+  synod group set TOPIC NAME ratePerSecond=10 maxConcurrency=4   (in a queue)
 At the time limit, the command gets SIGTERM, and SIGKILL 2 s later.
 
 Ctrl-C, SIGTERM and SIGHUP let the running commands finish. A second signal
@@ -123,7 +123,7 @@ async function work(topic: string, words: string[], options: WorkOptions): Promi
   const report: Report = (results) => {
     const lines = results.map(([record, result]) => {
       // The broker parks a record whose last attempt has failed.
-      const isLast = result.outcome === 'failed' && record.attempt >= (output.limits.attemptsMax ?? Infinity)
+      const isLast = result.outcome === 'failed' && record.attempt >= (output.limits.maxAttempts ?? Infinity)
       const outcome = isLast ? 'parked' : result.outcome
       counts[outcome]++
       return resultLine(record, { ...result, outcome }, options.json === true)

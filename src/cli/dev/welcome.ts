@@ -56,7 +56,7 @@ export async function prepareAccess({
     return { access: isOpen ? 'open' : 'own-key' }
   }
   const api = apiWith(secretCredentials(clusterSecret).key)
-  const { key } = await dataOf(api.POST('/v1/keys', { body: { name: 'dev', grants: ['admin'] } }))
+  const { secret: key } = await dataOf(api.POST('/v1/api-keys', { body: { name: 'dev', grants: ['admin'] } }))
   // Remove any old file first, because overwriting it would keep its permissions.
   rmSync(path, { force: true })
   writeFileSync(path, `${key}\n`, { mode: 0o600 })
@@ -67,7 +67,7 @@ export async function prepareAccess({
 export function welcomeText(running: readonly RunningProcess[], folder: string, access: DevAccess): string {
   const [first, second] = [running[0], running[1] ?? running[0]]
   if (first === undefined || second === undefined) return 'No broker is running.'
-  const curl = access === 'open' ? '  curl' : '  curl -H "Authorization: Bearer $SYNOD_KEY"'
+  const curl = access === 'open' ? '  curl' : '  curl -H "Authorization: Bearer $SYNOD_API_KEY"'
   const topic = `${first.url}/v1/topics/greetings`
   const socket = `${second.url.replace(/^http/, 'ws')}/v1/topics/greetings/subscribe`
   const brokers = running.map(
@@ -111,7 +111,7 @@ export function welcomeText(running: readonly RunningProcess[], folder: string, 
 
 function kafkaLines({ kafka }: RunningProcess, access: DevAccess): string[] {
   const login =
-    ' -X security.protocol=sasl_plaintext -X sasl.mechanism=PLAIN -X sasl.username=key -X sasl.password=$SYNOD_KEY'
+    ' -X security.protocol=sasl_plaintext -X sasl.mechanism=PLAIN -X sasl.username=key -X sasl.password=$SYNOD_API_KEY'
   return [
     `Or with any Kafka client, at ${kafka}:`,
     outColors.cyan(sh`  kcat -b ${kafka!} -C -t greetings` + (access === 'open' ? '' : login)),
@@ -123,10 +123,10 @@ function keyLines(access: DevAccess, folder: string): string[] {
   if (access === 'admin-key')
     return [
       'This cluster asks for a key. Load the administrator’s:',
-      outColors.cyan(sh`  export SYNOD_KEY=$(cat ${adminKeyPath(folder)})`),
+      outColors.cyan(sh`  export SYNOD_API_KEY=$(cat ${adminKeyPath(folder)})`),
     ]
   return [
-    'This cluster has keys, so it asks for one. Set SYNOD_KEY to yours, or create another:',
-    outColors.cyan(sh`  export SYNOD_KEY=$(npx synod key create dev --grant admin --data ${folder})`),
+    'This cluster has keys, so it asks for one. Set SYNOD_API_KEY to yours, or create another:',
+    outColors.cyan(sh`  export SYNOD_API_KEY=$(npx synod api-key create dev --grant admin --data ${folder})`),
   ]
 }

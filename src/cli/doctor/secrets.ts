@@ -135,7 +135,7 @@ export function checkCaller({ principal, name, grants, isOpen }: Schemas['Caller
     return problem(
       'access',
       'The cluster asks for a key, so it cannot be checked.',
-      `Set SYNOD_KEY to a key with the grant observe, ${WITH_SECRET}`,
+      `Set SYNOD_API_KEY to a key with the grant observe, ${WITH_SECRET}`,
     )
   const who = principal === CLUSTER_SECRET ? 'the cluster secret' : `'${name}'`
   if (may(grants, 'observe')) return ok('access', `The cluster asks for credentials, and accepts ${who}.`)
@@ -154,7 +154,7 @@ export function checkStrayKeys(sources: Readonly<Record<string, string | undefin
     return warning(
       'settings',
       `${origin} contains the secret of the key ${id}, although a broker needs no key.`,
-      sh`Remove it. If others could read it, run: synod key revoke ${id}`,
+      sh`Remove it. If others could read it, run: synod api-key revoke ${id}`,
     )
   })
 }

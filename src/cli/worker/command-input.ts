@@ -14,7 +14,7 @@ export function recordId({ partition, offset }: GroupRecord): string {
   return `${partition}@${offset}`
 }
 
-/** The worker's environment without SYNOD_HEADER_ variables. SYNOD_KEY and SYNOD_CA_FILE stay, so the command can call the cluster. */
+/** The worker's environment without SYNOD_HEADER_ variables. SYNOD_API_KEY and SYNOD_CA_FILE stay, so the command can call the cluster. */
 export function inheritedVariables(): NodeJS.ProcessEnv {
   return Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('SYNOD_HEADER_')))
 }

@@ -129,7 +129,7 @@ export async function runWorker(
   }
 }
 
-/** A client for WebSocket sessions. It gets the key as a token callback, so a new key in SYNOD_KEY_FILE renews the open session. */
+/** A client for WebSocket sessions. It gets the key as a token callback, so a new key in SYNOD_API_KEY_FILE renews the open session. */
 export function sessionClient(
   urls: readonly string[],
   { key, tls }: ClientCredentials,

@@ -38,7 +38,7 @@ export class WorkerOutput {
   readonly out: OutputStream
   readonly err: OutputStream
   /** The group's limits as last seen. Stalled output stops the worker at half of `timeoutMs`, before records begin to time out. */
-  limits: Pick<GroupConfig, 'timeoutMs' | 'attemptsMax'> = { timeoutMs: null, attemptsMax: null }
+  limits: Pick<GroupConfig, 'timeoutMs' | 'maxAttempts'> = { timeoutMs: null, maxAttempts: null }
 
   constructor(stop: WorkerStop) {
     const onBroken = (trouble: CommandError): void => stop.request(trouble)

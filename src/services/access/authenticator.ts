@@ -68,7 +68,7 @@ const BEARER = /^bearer +/i
 /** Recognizes a JWT by its start: the `{` of its JSON header, in base64url. */
 const JWT_START = /^e[w-z]/
 const FIRST_KEY =
-  'Create the first key on a broker’s machine: synod key create ops --grant admin --config broker.yaml'
+  'Create the first key on a broker’s machine: synod api-key create ops --grant admin --config broker.yaml'
 const WHY_CLOSED = {
   none: `The cluster is closed, because other machines can reach it. ${FIRST_KEY}`,
   local: `The cluster is open only to its own machine, but a proxy forwarded this request. ${FIRST_KEY}`,
@@ -302,12 +302,19 @@ export class Authenticator {
         'unauthenticated',
         `The key ${id} expired at ${new Date(expiresAtMs).toISOString()}.`,
         {
-          hint: sh`An administrator can extend it: synod key alter ${id} --expires 90d`,
+          hint: sh`An administrator can extend it: synod api-key set ${id} --expires 90d`,
         },
       )
     let principal = this.#keyPrincipals.get(key)
     if (principal === undefined) {
-      principal = { id: `key:${id}`, name, identity: { kind: 'key', keyId: id }, grants, limits, expiresAtMs }
+      principal = {
+        id: `api-key:${id}`,
+        name,
+        identity: { kind: 'key', keyId: id },
+        grants,
+        limits,
+        expiresAtMs,
+      }
       this.#keyPrincipals.set(key, principal)
     }
     return principal

@@ -24,7 +24,7 @@ export function tokenClaims(principal: Principal, spec: TokenSpec, nowMs: number
   }
   if (!('isLogin' in identity) || identity.isLogin !== true)
     throw new SynodError('forbidden', 'Only a key or a login can create tokens.', {
-      hint: 'Send a key in the Authorization header. `synod key create` creates one.',
+      hint: 'Send a key in the Authorization header. `synod api-key create` creates one.',
     })
   if (subject !== undefined && subject !== identity.subject)
     throw new SynodError('forbidden', 'A login cannot create a token for another subject.', {

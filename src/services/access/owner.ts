@@ -16,7 +16,7 @@ const OWNER_LENGTH_MAX = 4_096
 export interface Owner {
   /** The id of the principal. */
   readonly id: string
-  /** Its key or issuer: `key:ID`, `issuer:NAME`, `anonymous` or `cluster-secret`. */
+  /** Its key or issuer: `api-key:ID`, `issuer:NAME`, `anonymous` or `cluster-secret`. */
   readonly group: string
   /** The subject of a token, a JWT or a certificate. */
   readonly subject?: string | undefined
@@ -27,7 +27,7 @@ export interface Owner {
 }
 
 export function keyOwner(keyId: string): Owner {
-  return { id: `key:${keyId}`, group: `key:${keyId}` }
+  return { id: `api-key:${keyId}`, group: `api-key:${keyId}` }
 }
 
 export type OwnerRights = Pick<Principal, 'grants' | 'limits'>

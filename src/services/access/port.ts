@@ -55,20 +55,20 @@ export interface Access extends Owners {
   /** The latest use of the key or its tokens, at all brokers that respond, since they started. Never rejects. */
   lastUsedAtMs(id: string): Promise<number | undefined>
   /** `text` is the secret, which cannot be retrieved later. Errors: 'invalid-config'. */
-  createKey(spec: KeySpec, by: Author): Promise<Propagated<Key> & { readonly text: string }>
+  createApiKey(spec: KeySpec, by: Author): Promise<Propagated<Key> & { readonly text: string }>
   /** Errors: 'not-found', 'etag-mismatch', 'invalid-config'. */
-  alterKey(
+  alterApiKey(
     id: string,
     change: KeyChange,
     ifRevision: number | undefined,
     by: Author,
   ): Promise<Propagated<Key>>
   /** Errors: 'not-found', 'etag-mismatch', 'invalid-config'. */
-  revokeKey(id: string, ifRevision: number | undefined, by: Author): Promise<Propagated<Key>>
+  revokeApiKey(id: string, ifRevision: number | undefined, by: Author): Promise<Propagated<Key>>
   /** Like `keys`, for a backup: it includes every change that was confirmed before the call. */
   currentKeys(): Promise<readonly Key[]>
   /** Adds the keys whose ids are unknown, all at once, and resolves with these ids. Errors: 'invalid-config'. */
-  restoreKeys(keys: readonly Omit<Key, 'revision'>[], by: Author): Promise<Propagated<readonly string[]>>
+  restoreApiKeys(keys: readonly Omit<Key, 'revision'>[], by: Author): Promise<Propagated<readonly string[]>>
 
   /** Sorted by name. */
   issuers(): readonly Issuer[]

@@ -51,7 +51,7 @@ export type Identity =
 
 /** The caller of a request, with its rights at one moment. Long requests renew it with `Authenticator.resolve`. */
 export interface Principal {
-  /** `key:ID`, `jwt:ISSUER/SUBJECT`, `certificate:SUBJECT`, `anonymous` or `cluster-secret`. A token has the id of its key. */
+  /** `api-key:ID`, `jwt:ISSUER/SUBJECT`, `certificate:SUBJECT`, `anonymous` or `cluster-secret`. A token has the id of its key. */
   readonly id: string
   /** A display name: the name of the key, followed by the subject of a token. For other principals, the end of the id. */
   readonly name: string

@@ -45,7 +45,7 @@ export function describeGroupMetrics(metrics: Metrics, coordinators: () => reado
     'Age of the oldest record that counts as lag, or 0.',
     ({ lagMs }) => lagMs && lagMs / 1000,
   )
-  perGroup('open_records', 'Records that count towards openMax.', ({ group }) => group.open)
+  perGroup('open_records', 'Records that count towards maxOpen.', ({ group }) => group.open)
   perGroup('parked_records', 'Records that have used up their attempts.', ({ group }) => group.parked)
   perGroup('members', 'Members of an ordered group.', ({ coordinator, group }) =>
     coordinator.leadership.machine.memberCount(group),

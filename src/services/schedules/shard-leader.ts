@@ -81,7 +81,7 @@ export class ShardLeader {
       if (problem === undefined)
         return { ...decision, hastenedBytes: decision.write && schedule.record.length }
       throw new SynodError('forbidden', `Schedule '${schedule.name}' is stopped. ${problem}`, {
-        hint: sh`Put the schedule again to become its owner. An administrator can also run: synod key take-over KEY ${schedule.group}`,
+        hint: sh`Put the schedule again to become its owner. An administrator can also run: synod api-key take-over KEY ${schedule.group}`,
       })
     })
   }

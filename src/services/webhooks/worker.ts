@@ -16,7 +16,7 @@ import type { WebhookEvent } from './message.ts'
 import { WEBHOOK_GROUP_CONFIG, type WebhookOutcome } from './port/webhooks.ts'
 import { REQUEST_BYTES, type RequestQuota, type QuotaUser } from './quota.ts'
 
-/** These bound the group's `concurrencyMax` and `timeoutMs`, which anyone who manages the group can raise. */
+/** These bound the group's `maxConcurrency` and `timeoutMs`, which anyone who manages the group can raise. */
 const REQUESTS_MAX = 64
 const TIMEOUT_MS_MAX = 120_000
 const FETCH_WAIT_MS = 30_000
@@ -122,7 +122,7 @@ export class WebhookWorker {
     const problem = whyWebhookStopped(this.#host.owners, this.webhook)
     if (problem !== undefined)
       throw new SynodError('forbidden', problem, {
-        hint: 'Put the webhook again, delete it, or use: synod key take-over',
+        hint: 'Put the webhook again, delete it, or use: synod api-key take-over',
       })
     const probeInMs = this.isProbing ? this.#probeAtMs - this.#host.clock.nowMs() : 0
     const waitMs = Math.max(probeInMs, this.#meter().waitMs('readBytesPerSecond'))

@@ -74,22 +74,22 @@ test('the fast path serves TLS, keys and Idempotency-Key, and notices a revocati
   t.after(() => agent.destroy())
   const url = `https://127.0.0.1:${port}/v1`
   const bearer = (key: string) => ({ authorization: `Bearer ${key}` })
-  const createKey = async (grants: string[], headers = {}) => {
+  const createApiKey = async (grants: string[], headers = {}) => {
     const body = JSON.stringify({ name: 'k', grants })
-    return JSON.parse((await tlsCall(`${url}/keys`, { ca, method: 'POST', headers, body })).text) as {
+    return JSON.parse((await tlsCall(`${url}/api-keys`, { ca, method: 'POST', headers, body })).text) as {
       id: string
-      key: string
+      secret: string
     }
   }
-  const admin = bearer((await createKey(['admin'])).key)
-  const { id, key } = await createKey(['produce:t'], admin)
+  const admin = bearer((await createApiKey(['admin'])).secret)
+  const { id, secret: key } = await createApiKey(['produce:t'], admin)
   const send = async (idempotencyKey: string) => {
     const headers = { ...bearer(key), 'idempotency-key': idempotencyKey }
     return (await tlsCall(`${url}/topics/t/records`, { ca, agent, method: 'POST', headers, body: 'a' }))
       .status
   }
   assert.deepEqual([await send('a'), await send('b'), await send('a')], [201, 201, 200])
-  await tlsCall(`${url}/keys/${id}`, { ca, method: 'DELETE', headers: admin })
+  await tlsCall(`${url}/api-keys/${id}`, { ca, method: 'DELETE', headers: admin })
   assert.equal(await send('a'), 401)
   assert.deepEqual(parsedByNode, ['POST', 'POST', 'DELETE'])
 })

@@ -95,7 +95,7 @@ test('a body declared too large is refused before it is read @long', async (t) =
 })
 
 test('a body is rejected as soon as it grows too large, and the client gets the response', async (t) => {
-  const { port, gateway } = await openWithTopic(t, { ...QUICK, recordBytesMax: 50_000 })
+  const { port, gateway } = await openWithTopic(t, { ...QUICK, maxRecordBytes: 50_000 })
   const { socket, received, closed } = await rawConnection(t, port)
   socket.write(`${POST}Transfer-Encoding: chunked\r\n\r\n`)
   for (let index = 0; index < 20; index++) socket.write(`2710\r\n${'x'.repeat(10_000)}\r\n`)

@@ -231,7 +231,7 @@ test('once the cluster has a key, an anonymous client is disconnected, and then 
   const { connect, lines } = await open(t, {}, own)
   const before = await connect()
   await before.call('Metadata', { topics: null })
-  await own.access.createKey({ name: 'ops', grants: ['admin'], limits: {} }, BY_OPERATOR)
+  await own.access.createApiKey({ name: 'ops', grants: ['admin'], limits: {} }, BY_OPERATOR)
   await before.closed
 
   const stranger = await connect()
@@ -244,7 +244,7 @@ test('once the cluster has a key, an anonymous client is disconnected, and then 
   await stranger.closed
   assert.match(lines.join(), /the limit is 65536/)
 
-  await own.access.alterKey(
+  await own.access.alterApiKey(
     'anonymous',
     { grants: ['read:secret'], limits: { requestsPerSecond: 5 } },
     undefined,

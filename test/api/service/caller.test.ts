@@ -25,7 +25,7 @@ test('every operation works without a protocol, and authorizes by itself @long',
   const topic = await ports.topics.add('t')
   const callerWith = async (name: string, grant: 'admin' | 'observe'): Promise<Caller> => {
     const spec = { name, grants: [grant], limits: {}, expiresAtMs: undefined }
-    const { value } = await ports.access.createKey(spec, BY_OPERATOR)
+    const { value } = await ports.access.createApiKey(spec, BY_OPERATOR)
     return callerOf(gateway, ports.access.resolve({ kind: 'key', keyId: value.id }))
   }
   const [admin, observer] = [await callerWith('admin', 'admin'), await callerWith('observer', 'observe')]

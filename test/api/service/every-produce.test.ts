@@ -150,7 +150,7 @@ for (const [wayName, way] of Object.entries(PRODUCE_WAYS))
         const options = /unknown outcome/.test(name) ? impatient : {}
         const scene = await newScene(t, 'produce', {
           partitions: 6,
-          config: { recordBytesMax: 100 },
+          config: { maxRecordBytes: 100 },
           options,
         })
         await run((record, more) => way(scene, { record, ...more }), scene)

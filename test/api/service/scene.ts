@@ -19,17 +19,17 @@ interface Setup {
 /** Starts a broker. Each scene on it has a gateway, a topic, and a key with one right to the names that begin like that topic's. */
 export async function openScenes(suite: TestContext) {
   const shared = await openPorts(suite)
-  const createKey = (name: string, grant: 'admin' | `${'read' | 'produce'}:${string}`) =>
-    shared.access.createKey({ name, grants: [grant], limits: {}, expiresAtMs: undefined }, BY_OPERATOR)
-  await createKey('admin', 'admin')
+  const createApiKey = (name: string, grant: 'admin' | `${'read' | 'produce'}:${string}`) =>
+    shared.access.createApiKey({ name, grants: [grant], limits: {}, expiresAtMs: undefined }, BY_OPERATOR)
+  await createApiKey('admin', 'admin')
   let count = 0
   return async (t: TestContext, right: 'read' | 'produce', { partitions, config, options }: Setup = {}) => {
     const log = new WatchedLog(shared)
     const { gateway, ports, url, logged } = await openGateway(t, options, { ...shared, log })
     cleanUpAfter(t, () => assert.deepEqual(logged, []))
     const topic = await ports.topics.add(`scene-${++count}-topic`, partitions, config)
-    const key = await createKey(topic.name, `${right}:${topic.name}*`)
-    const revoke = () => ports.access.revokeKey(key.value.id, undefined, BY_OPERATOR)
+    const key = await createApiKey(topic.name, `${right}:${topic.name}*`)
+    const revoke = () => ports.access.revokeApiKey(key.value.id, undefined, BY_OPERATOR)
     const headers = { Authorization: `Bearer ${key.text}` }
     return { t, service: gateway.service, ports, log, url, logged, topic, headers, revoke }
   }

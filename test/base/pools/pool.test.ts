@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import { Pool, type Claim, type PoolOptions } from '../../../src/base/pools/pool.ts'
 import { anonymousHolder, type Holder } from '../../../src/base/pools/holder.ts'
 
-const key = (name: string, caller = ''): Holder => ({ group: `key:${name}`, caller, isAdmin: false })
+const key = (name: string, caller = ''): Holder => ({ group: `api-key:${name}`, caller, isAdmin: false })
 const ADMIN: Holder = { group: 'key:ops', caller: '', isAdmin: true }
 
 function openPool(loser: PoolOptions['loser'] = 'newest') {

@@ -6,7 +6,7 @@ import { test } from '../../support/runner/tiers.ts'
 
 for (const mode of GROUP_MODES) {
   test(`${mode}: after an unsafe recovery, a group gets the records that reuse lost offsets @long`, async (t) => {
-    const scene = await groupScene(t, { mode, group: { attemptsMax: 1 } })
+    const scene = await groupScene(t, { mode, group: { maxAttempts: 1 } })
     const { cluster, topic, ref, produce, fetch, settle } = scene
     const survivor = cluster.others(cluster.leaderOf(topic), scene.gateway)[0]!
     await produce('ab')

@@ -14,15 +14,16 @@ const ISSUER = {
 }
 
 function synod({ url }: Site, key: string, words: string) {
-  return runHere([...words.split(' '), '--url', url], { SYNOD_KEY: key })
+  return runHere([...words.split(' '), '--url', url], { SYNOD_API_KEY: key })
 }
 
 test('keys and issuers return only by choice, and revoked ones are marked @long', async (t) => {
   const { source, fresh, folder } = await startBackupScene(t)
   await source.topic('orders', 1)
-  const ops = (await synod(source, '', 'key create ops --grant admin')).out.trim()
-  const createKey = async (words: string) => (await synod(source, ops, `key create ${words}`)).out.trim()
-  const intern = await createKey('intern --grant read:* --grant manage:*')
+  const ops = (await synod(source, '', 'api-key create ops --grant admin')).out.trim()
+  const createApiKey = async (words: string) =>
+    (await synod(source, ops, `api-key create ${words}`)).out.trim()
+  const intern = await createApiKey('intern --grant read:* --grant manage:*')
   const headers = { authorization: `Bearer ${ops}`, 'content-type': 'application/json' }
   const put = await fetch(`${source.url}/v1/issuers/login`, {
     method: 'PUT',
@@ -39,7 +40,7 @@ test('keys and issuers return only by choice, and revoked ones are marked @long'
   const { id } = JSON.parse((await synod(source, ops, `backup create ${folder} --json`)).out) as {
     id: string
   }
-  await synod(source, ops, 'key revoke intern')
+  await synod(source, ops, 'api-key revoke intern')
   await synod(source, ops, `backup create ${folder}`)
   const restore = (site: Site, key: string, words = '') =>
     synod(site, key, `backup restore ${folder} --backup ${id} ${words}`.trim())
@@ -56,7 +57,7 @@ test('keys and issuers return only by choice, and revoked ones are marked @long'
   assert.match(chosen.out, /\nops .*\nlogin .*Restored 1 topic, 1 record, 1 key, 1 issuer/s)
   assert.match(chosen.err, /The cluster was open/)
   assert.deepEqual([await isKnown(fresh, ops), await isKnown(fresh, intern)], [true, false])
-  assert.doesNotMatch((await synod(fresh, ops, 'key list')).out, /backup-restore/)
+  assert.doesNotMatch((await synod(fresh, ops, 'api-key list')).out, /backup-restore/)
 
   const rest = await restore(fresh, ops, '--only-keys --keys all --json')
   const { keys, issuers } = JSON.parse(rest.out) as { keys: { name: string }[]; issuers: string[] }
@@ -75,9 +76,9 @@ test('keys and issuers return only by choice, and revoked ones are marked @long'
 test('a schedule returns to its key, so one whose key was revoked stays stopped @long', async (t) => {
   const { source, fresh, folder } = await startBackupScene(t)
   await source.topic('mails', 0)
-  const ops = (await synod(source, '', 'key create ops --grant admin')).out.trim()
-  const app = (await synod(source, ops, 'key create app --grant produce:mails')).out.trim()
-  await synod(source, app, 'schedule put mails later hello --delay 1h')
+  const ops = (await synod(source, '', 'api-key create ops --grant admin')).out.trim()
+  const app = (await synod(source, ops, 'api-key create app --grant produce:mails')).out.trim()
+  await synod(source, app, 'schedule set mails later hello --delay 1h')
   const schedule = async ({ url }: Site, topic: string) => {
     const headers = { authorization: `Bearer ${ops}` }
     const response = await fetch(`${url}/v1/topics/${topic}/schedules/later`, { headers })
@@ -87,9 +88,9 @@ test('a schedule returns to its key, so one whose key was revoked stays stopped 
   await synod(source, ops, `backup create ${folder}`)
   await synod(fresh, '', `backup restore ${folder} --keys all`)
   assert.deepEqual(await schedule(fresh, 'mails'), before)
-  assert.match((await synod(fresh, ops, 'key take-over ops anonymous')).out, /owns no schedule/)
+  assert.match((await synod(fresh, ops, 'api-key take-over ops anonymous')).out, /owns no schedule/)
 
-  await synod(source, ops, 'key revoke app')
+  await synod(source, ops, 'api-key revoke app')
   await synod(source, ops, `backup restore ${folder} --topics mails --rename mails=again`)
   const { owner, problem } = await schedule(source, 'again')
   assert.equal(owner, before.owner)
@@ -99,28 +100,28 @@ test('a schedule returns to its key, so one whose key was revoked stays stopped 
 test('a restore leaves out a stopped webhook, and names the owners whose schedules it takes over @long', async (t) => {
   const { source, fresh, folder } = await startBackupScene(t, { flags: { 'webhooks.allow': '127.0.0.1' } })
   await source.topic('mails', 0)
-  const ops = (await synod(source, '', 'key create ops --grant admin')).out.trim()
-  const app = (await synod(source, ops, 'key create app --grant read:* --grant manage:*')).out.trim()
-  await synod(source, app, 'webhook put mails out http://127.0.0.1:9/')
-  await synod(source, ops, 'schedule put mails later hello --delay 1h')
-  await synod(source, ops, 'key revoke app')
+  const ops = (await synod(source, '', 'api-key create ops --grant admin')).out.trim()
+  const app = (await synod(source, ops, 'api-key create app --grant read:* --grant manage:*')).out.trim()
+  await synod(source, app, 'webhook set mails out http://127.0.0.1:9/')
+  await synod(source, ops, 'schedule set mails later hello --delay 1h')
+  await synod(source, ops, 'api-key revoke app')
   await synod(source, ops, `backup create ${folder}`)
   const { out, err } = await synod(fresh, '', `backup restore ${folder} --keys none`)
   assert.match(out, /NOT restored: 1 webhook/)
   assert.match(err, /webhook out of mails is NOT restored.*was revoked/)
-  assert.match(err, /schedules that key:\w+ had in mails now belong to you/)
+  assert.match(err, /schedules that api-key:\w+ had in mails now belong to you/)
 })
 
 test('the copying of dead letters stays stopped after a restore @long', async (t) => {
   const { source, fresh, folder } = await startBackupScene(t)
   for (const name of ['jobs', 'dead']) await source.topic(name, 0)
-  const ops = (await synod(source, '', 'key create ops --grant admin')).out.trim()
-  const app = (await synod(source, ops, 'key create app --grant admin')).out.trim()
+  const ops = (await synod(source, '', 'api-key create ops --grant admin')).out.trim()
+  const app = (await synod(source, ops, 'api-key create app --grant admin')).out.trim()
   for (const [group, key] of Object.entries({ running: ops, stopped: app })) {
     await synod(source, key, `group create jobs ${group}`)
     await synod(source, key, `group set jobs ${group} deadLetterTopic=dead`)
   }
-  await synod(source, ops, 'key revoke app')
+  await synod(source, ops, 'api-key revoke app')
   await synod(source, ops, `backup create ${folder}`)
   const { err } = await synod(fresh, '', `backup restore ${folder} --keys none`)
   assert.match(err, /group stopped of jobs copies no dead letters/)
@@ -134,8 +135,10 @@ test('the copying of dead letters stays stopped after a restore @long', async (t
 test('a tenant restores its own topic, but opens no other term', async (t) => {
   const { source, folder } = await startBackupScene(t)
   await source.topic('own', 1)
-  const ops = (await synod(source, '', 'key create ops --grant admin')).out.trim()
-  const app = (await synod(source, ops, 'key create app --grant read:own* --grant manage:own*')).out.trim()
+  const ops = (await synod(source, '', 'api-key create ops --grant admin')).out.trim()
+  const app = (
+    await synod(source, ops, 'api-key create app --grant read:own* --grant manage:own*')
+  ).out.trim()
   await synod(source, app, `backup create ${folder} --topics own`)
   assert.equal((await synod(source, app, `backup restore ${folder} --rename own=own-copy`)).code, 0)
   const headers = { authorization: `Bearer ${app}` }

@@ -25,8 +25,8 @@ test('whatever the live cluster has allowed is restored, although it would now b
   for (const name of ['jobs', 'compacted', 'deleted']) await source.topic(name, 0)
   for (const name of ['compacted', 'deleted'])
     await source.direct(`group create jobs ${name} --mode queue --config deadLetterTopic=${name}`)
-  await source.direct(`schedule put compacted long ${'x'.repeat(999)} --delay 1h`)
-  const body = { config: { cleanup: 'compact', recordBytesMax: 500 } } as const
+  await source.direct(`schedule set compacted long ${'x'.repeat(999)} --delay 1h`)
+  const body = { config: { cleanup: 'compact', maxRecordBytes: 500 } } as const
   await source.api.PATCH('/v1/topics/{topic}', { params: { path: { topic: 'compacted' } }, body })
   await source.direct('topic delete deleted --yes')
   await backUp()
@@ -96,7 +96,7 @@ test('a group that the cluster refuses is named and left out, and so is its webh
   const { source, fresh, folder, backUp, restore, manifest } = await startBackupScene(t, { flags })
   await source.topic('jobs', 1)
   await source.direct('group create jobs mailer')
-  await source.direct('webhook put jobs shop http://127.0.0.1:9/')
+  await source.direct('webhook set jobs shop http://127.0.0.1:9/')
   const saved = await manifest((await backUp()).id)
   const [store, topic] = [new FolderStore(folder), saved.topics[0]!]
   const [hook, mailer] = JSON.parse(String(await readBlock(store, topic.lists.groups[0]!))) as object[]

@@ -116,7 +116,7 @@ test('a backup has the outputs in topics, partitions and schedules that appear w
     })
     await source.put('grown', { partition: 1, text: 'output' })
     for (const topic of ['grown', 'new'])
-      await source.direct(`schedule put ${topic} reminder text --delay 1h`)
+      await source.direct(`schedule set ${topic} reminder text --delay 1h`)
     await finishJob(source, ['new'])
   })
   await backUp()

@@ -30,7 +30,7 @@ test('a restore brings back records, settings and groups, and workers continue w
   await source.direct('topic set table closed=true')
   await source.topic('emptied', 3)
   await source.direct('topic trim emptied --partition 0 --before 3 --yes')
-  await createQueue(source, 'jobs', { attemptsMax: 3 })
+  await createQueue(source, 'jobs', { maxAttempts: 3 })
   const { delivery } = await fetchJobs(source, 'jobs', 2)
   await source.api.POST(`${GROUP}/settle`, {
     params: { path: { topic: 'jobs', group: 'mailer' } },

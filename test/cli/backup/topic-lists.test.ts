@@ -85,13 +85,13 @@ test('a webhook returns paused at its position, and one that the cluster refuses
     response.end()
   })
   await source.topic('orders', 0)
-  await source.direct(`webhook put orders shop ${url} --header Token:hidden --filter total>0`)
+  await source.direct(`webhook set orders shop ${url} --header Token:hidden --filter total>0`)
   await source.put('orders', { value: { total: 1 } })
   const group = { topic: 'orders', name: '_synod.webhook.shop' }
   await within(60_000, async () =>
     assert.equal((await getGroup(source.cluster, group)).partitions[0]!.nextOffset, 1),
   )
-  await source.direct(`webhook put orders odd ${url} --header x'\`id\`':a --filter total>9`)
+  await source.direct(`webhook set orders odd ${url} --header x'\`id\`':a --filter total>9`)
   await backUp()
   offsets.clear()
 
@@ -100,7 +100,7 @@ test('a webhook returns paused at its position, and one that the cluster refuses
   assert.ok(text.includes("--header 'x'\\''`id`'\\'': …'"), text)
   assert.ok((await getGroup(fresh.cluster, group)).paused)
   await fresh.put('orders', { value: { total: 0 } }, { value: { total: 2 } })
-  await fresh.direct(`webhook put orders shop ${url} --header Token:hidden`)
+  await fresh.direct(`webhook set orders shop ${url} --header Token:hidden`)
   await fresh.direct('webhook resume orders shop')
   await within(60_000, () => assert.deepEqual([...offsets], ['2']))
 

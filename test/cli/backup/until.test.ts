@@ -10,7 +10,7 @@ test('jobs and schedules whose outputs are cut off wait again, and a group witho
   await source.topic('jobs', 3)
   await source.topic('results', 0)
   await createQueue(source, 'jobs')
-  await source.direct('schedule put results reminder scheduled --delay 1h')
+  await source.direct('schedule set results reminder scheduled --delay 1h')
   const beforeAll = await timeBetween()
   await finishJob(source, ['results'])
   const { id } = await backUp()

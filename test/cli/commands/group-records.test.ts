@@ -153,7 +153,7 @@ test('synod group, on single records @long', async (t) => {
       await failAll()
       await produce({ key: 'ada', text: 'newest' })
       await run(`redrive ${name} g --outdated copy`)
-      await api.get(`${topic}/keys/ada`).expect(200, 'new')
+      await api.get(`${topic}/values/ada`).expect(200, 'new')
     },
   )
 

@@ -19,8 +19,8 @@ test('synod group @long', async (t) => {
     assert.match(await run(`create ${name} g`), /already exists/)
     await assert.rejects(run(`create ${name} g --config retryMs=8`), { hint: /synod group set/ })
     assert.match(
-      await run(`set ${name} g leaseMs=9000 attemptsMax=null`),
-      /leaseMs=9000 .*attemptsMax=null +retryMs=7/,
+      await run(`set ${name} g leaseMs=9000 maxAttempts=null`),
+      /leaseMs=9000 .*maxAttempts=null +retryMs=7/,
     )
     assert.match(await run(`pause ${name} g`), /\n.*delivers no records until it is resumed/)
     assert.match(await run(`list ${name}`), /g +queue +paused +- +2 /)

@@ -36,14 +36,14 @@ test('the commands for record keys @long', async (t) => {
     await assert.rejects(run('value list carts'), { hint: /synod topic create carts --config keyIndex=true/ })
     await run('topic create carts --config keyIndex=true')
     assert.equal(
-      await run(`value put carts eu/ada ${LONG} --if-absent`),
+      await run(`value set carts eu/ada ${LONG} --if-absent`),
       "Stored the value of 'eu/ada' in carts (0@0).",
     )
-    await assert.rejects(run('value put carts eu/ada 1 --if-absent'), {
+    await assert.rejects(run('value set carts eu/ada 1 --if-absent'), {
       exitCode: 1,
       hint: /synod value get/,
     })
-    await run('value put carts us/bob hello')
+    await run('value set carts us/bob hello')
     assert.equal(await run('value get carts eu/ada'), LONG)
     assert.equal(await run('value list carts'), `0@0 eu/ada ${LONG}\n0@1 us/bob hello`)
     assert.equal(await run('value list carts --key-prefix us/'), '0@1 us/bob hello')
@@ -88,10 +88,10 @@ test('the commands for record keys @long', async (t) => {
   })
 
   await t.test('tail follows a key, with exact numbers, until its topic is deleted', async () => {
-    await run('value put carts us/bob', LONG)
+    await run('value set carts us/bob', LONG)
     const tail = await startCommand('tail', 'carts', '--key', 'us/bob', '--from', '-1', '--url', url)
     await eventually(() => assert.equal(tail.lines.length, 1))
-    for (const key of ['eu/ada', 'us/bob']) await run(`value put carts ${key} next`)
+    for (const key of ['eu/ada', 'us/bob']) await run(`value set carts ${key} next`)
     await eventually(() => assert.deepEqual(tail.lines, [`0@3 us/bob ${LONG}`, '0@5 us/bob next']))
     await run('topic delete carts --yes')
     await assert.rejects(tail.ended, { exitCode: 1 })
@@ -136,7 +136,9 @@ test('the commands for record keys @long', async (t) => {
   // The first key closes the cluster, so this comes last.
   await t.test('tail follows the last records that a token may read, even if it sees the topic', async () => {
     const { api } = clusterAt(url)
-    const { key } = await dataOf(api.POST('/v1/keys', { body: { name: 'shop', grants: ['admin'] } }))
+    const { secret: key } = await dataOf(
+      api.POST('/v1/api-keys', { body: { name: 'shop', grants: ['admin'] } }),
+    )
     const clusterOf = (secret: string) => new ClusterClient([url], { ...NO_CREDENTIALS, key: () => secret })
     const admin = clusterOf(key).api
     const body = { grants: ['read:orders-eu/a.2', 'produce:orders-eu'] }

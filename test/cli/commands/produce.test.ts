@@ -96,11 +96,11 @@ test('synod produce @long', async (t) => {
     for (const args of [
       ['produce', name, '--key', text],
       ['produce', name, `--key=${text}`],
-      ['value', 'put', name, text, 'x'],
+      ['value', 'set', name, text, 'x'],
     ]) {
       const { code, err } = await runSynod([...args, '--url', proxy.url])
       assert.equal(code, EXIT.usage)
-      assert.match(err, /SYNOD_KEY/)
+      assert.match(err, /SYNOD_API_KEY/)
       assert.ok(!err.includes(text))
     }
     assert.equal(proxy.requests.length, 0)

@@ -15,12 +15,12 @@ test('synod schedule @long', async (t) => {
     const schedule = (verb: string, rest = '') => direct(`schedule ${verb} ${name} ${rest}`.trim())
     assert.equal(await schedule('list'), `Topic ${name} has no schedules.`)
     assert.match(
-      await schedule('put', 'a {"id":12345678901234567890} --delay 3h --key k'),
+      await schedule('set', 'a {"id":12345678901234567890} --delay 3h --key k'),
       /^Created schedule a .* \(in 3 h\)\.$/,
     )
-    await schedule('put', 'b old --delay 1h')
+    await schedule('set', 'b old --delay 1h')
     assert.match(
-      await schedule('put', 'b \u001b[2J --cron @yearly --delay 4h --time-zone Asia/Tokyo'),
+      await schedule('set', 'b \u001b[2J --cron @yearly --delay 4h --time-zone Asia/Tokyo'),
       /^Replaced schedule b/,
     )
     const [, first, second] = (await schedule('list')).split('\n')
@@ -36,7 +36,7 @@ test('synod schedule @long', async (t) => {
     await eventually(async () => assert.deepEqual(await stored(), ['0@0 k {"id":12345678901234567890}']))
     await assert.rejects(schedule('cancel', 'a'), { exitCode: EXIT.refused, message: /too late/ })
     await assert.rejects(schedule('show', 'c'), { hint: `To see the schedules: synod schedule list ${name}` })
-    await assert.rejects(schedule('put', 'c hello'), { exitCode: EXIT.usage, message: /no time/ })
+    await assert.rejects(schedule('set', 'c hello'), { exitCode: EXIT.usage, message: /no time/ })
   })
 
   await t.test('produce --at schedules each line, in order', async (t) => {

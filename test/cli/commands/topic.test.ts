@@ -109,7 +109,7 @@ test('synod topic @long', async (t) => {
   await t.test('deletes a topic, and escapes its name', async (t) => {
     const { name, run, direct } = await scene(t)
     await direct(`group create ${name} g`)
-    await direct(`schedule put ${name} daily x --delay 1h`)
+    await direct(`schedule set ${name} daily x --delay 1h`)
     await assert.rejects(direct(`topic delete ${name}`), {
       exitCode: 64,
       message: /no records\.\n.*also deletes 1 consumer group and 1 schedule\./,

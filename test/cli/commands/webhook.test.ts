@@ -15,7 +15,7 @@ test('synod webhook takes a webhook through its life @long', async (t) => {
   assert.match(await synod('webhook list'), /^No webhooks found/)
 
   const created = await synod(
-    `webhook put t1 shop ${receiver.url}/in --from earliest --config attemptsMax=1 --header`,
+    `webhook set t1 shop ${receiver.url}/in --from earliest --config maxAttempts=1 --header`,
     'X-Key: a b',
   )
   const [secret] = /whsec_\S+/.exec(created)!
@@ -38,7 +38,7 @@ test('synod webhook takes a webhook through its life @long', async (t) => {
   await synod('webhook resume t1 shop')
   await shows(/Up to date/)
 
-  assert.match(await synod(`webhook put t1 shop ${receiver.url}`), /^Replaced .* no headers of its own/)
+  assert.match(await synod(`webhook set t1 shop ${receiver.url}`), /^Replaced .* no headers of its own/)
   assert.match(await synod('webhook rotate t1 shop --grace 0'), /whsec_.*no longer sign/s)
   await assert.rejects(synod('webhook delete t1 shop'), /permanently delete.*no unfinished records/s)
   await synod('webhook delete t1 shop --yes')

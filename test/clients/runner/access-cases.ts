@@ -14,7 +14,7 @@ const ACTIONS = ['produce', ...READERS] as const
 const HOUR_MS = 3_600_000
 /** The broker warns after half of this. The rest must suffice for a renewal on a busy machine. */
 const TOKEN_MS = 6_000
-/** Matches the secret part of a key or a token, and a private key. */
+/** Matches the secret part of an API key or a token, and a private key. */
 const SECRET = /synod_key_\w{12}_\w{8}|synod_token_\w{8}|PRIVATE KEY/
 
 /** The first three wait for tokens and limits, while the others run one after the other. */
@@ -85,14 +85,14 @@ async function each<Item>(items: readonly Item[], run: (item: Item) => Promise<v
 
 async function key(scene: AccessScene): Promise<void> {
   // A key that was read from a file ends with a line feed.
-  const options = { key: `${(await scene.createKey()).key}\n`, count: 3 }
+  const options = { key: `${(await scene.createApiKey()).key}\n`, count: 3 }
   await scene.start('produce', options).ends()
   await each(READERS, (action) => scene.start(action, options).receives(3))
 }
 
 async function createToken(scene: AccessScene): Promise<void> {
   await scene.store()
-  const creator = scene.start('token', { key: (await scene.createKey()).key })
+  const creator = scene.start('token', { key: (await scene.createApiKey()).key })
   await creator.ends()
   const [token = '', expiresAt = ''] = creator.created
   assert.ok(
@@ -114,7 +114,7 @@ async function clientCertificate(scene: AccessScene): Promise<void> {
 }
 
 async function wrongKey(scene: AccessScene): Promise<void> {
-  const { key: valid } = await scene.createKey()
+  const { key: valid } = await scene.createApiKey()
   await each(ACTIONS, (action) => scene.start(action, { key: generateKey().text }).ends('unauthenticated'))
   await each(ACTIONS, (action) => scene.start(action, {}).ends('unauthenticated'))
   await scene.start('produce', { key: `${valid}\nmore` }).ends('error')
@@ -129,7 +129,7 @@ async function missingGrant(scene: AccessScene): Promise<void> {
   await each(ACTIONS, async (action) => {
     const caller = scene.start(
       action,
-      await scene.createKey(scene.grants.filter((grant) => !grant.startsWith(needs[action]))),
+      await scene.createApiKey(scene.grants.filter((grant) => !grant.startsWith(needs[action]))),
     )
     await caller.ends('forbidden')
     await caller.logs(new RegExp(needs[action]))
@@ -137,7 +137,7 @@ async function missingGrant(scene: AccessScene): Promise<void> {
 }
 
 async function recordKeyGrant(scene: AccessScene): Promise<void> {
-  const owner = await scene.createKey([`produce:${scene.topic}/ada`, `read:${scene.topic}/ada`])
+  const owner = await scene.createApiKey([`produce:${scene.topic}/ada`, `read:${scene.topic}/ada`])
   const token = () => scene.token(owner, HOUR_MS)
   await scene.start('produce', { token, recordKey: 'ada', count: 2 }).ends()
   await Promise.all([
@@ -147,7 +147,7 @@ async function recordKeyGrant(scene: AccessScene): Promise<void> {
 }
 
 async function unknownCa(scene: AccessScene): Promise<void> {
-  const options = { ...(await scene.createKey()), caFile: undefined }
+  const options = { ...(await scene.createApiKey()), caFile: undefined }
   await scene.store()
   const callers = [scene.start('produce', options), scene.start('subscribe', options)]
   await callers[0]!.ends('error')
@@ -168,7 +168,7 @@ async function storeUntil(scene: AccessScene, readers: readonly Caller[], tokenC
 }
 
 async function renewal(scene: AccessScene): Promise<void> {
-  const owner = await scene.createKey()
+  const owner = await scene.createApiKey()
   const proxy = await scene.countingProxy()
   const token = () => scene.token(owner, TOKEN_MS)
   // The fourth token is requested after the first one has expired.
@@ -181,7 +181,7 @@ async function renewal(scene: AccessScene): Promise<void> {
 }
 
 async function expired(scene: AccessScene): Promise<void> {
-  const owner = await scene.createKey()
+  const owner = await scene.createApiKey()
   await each(ACTIONS, async (action) => {
     const caller = scene.start(action, { token: () => scene.token(owner, -1) })
     await caller.ends('token-expired')
@@ -208,14 +208,14 @@ async function expired(scene: AccessScene): Promise<void> {
 }
 
 async function revoked(scene: AccessScene): Promise<void> {
-  const owner = await scene.createKey()
+  const owner = await scene.createApiKey()
   await scene.store()
   const readers = [
     scene.start('subscribe', { token: () => scene.token(owner, HOUR_MS) }),
     scene.start('work', owner),
   ]
   await each(readers, (reader) => reader.receives(1))
-  await scene.admin(`DELETE /v1/keys/${owner.id}`)
+  await scene.admin(`DELETE /v1/api-keys/${owner.id}`)
   await scene.store()
   await each(readers, (reader) => reader.ends('unauthenticated'))
   assert.deepEqual([...readers.map(({ offsets }) => offsets), readers[0]!.tokenCalls], [[0], [0], 1])
@@ -223,14 +223,14 @@ async function revoked(scene: AccessScene): Promise<void> {
 
 /** The bucket holds five requests. Three attempts with the usual backoff would end before it admits another. */
 async function rateLimit(scene: AccessScene): Promise<void> {
-  const options = { ...(await scene.createKey(scene.grants, { requestsPerSecond: 1 })), count: 10 }
+  const options = { ...(await scene.createApiKey(scene.grants, { requestsPerSecond: 1 })), count: 10 }
   const startMs = performance.now()
   await scene.start('produce', options).ends()
   assert.ok(
     performance.now() - startMs > 3_000,
     'The broker did not limit the caller, so the case shows nothing.',
   )
-  await scene.start('subscribe', await scene.createKey()).receives(10)
+  await scene.start('subscribe', await scene.createApiKey()).receives(10)
 }
 
 async function redirect(scene: AccessScene): Promise<void> {
@@ -248,7 +248,7 @@ async function redirect(scene: AccessScene): Promise<void> {
         .end()
     }),
   )
-  const options = { ...(await scene.createKey()), url: `http://127.0.0.1:${port}` }
+  const options = { ...(await scene.createApiKey()), url: `http://127.0.0.1:${port}` }
   await each(ACTIONS, (action) => scene.start(action, options).ends('unexpected-response'))
   assert.equal(leakCount, 0, 'The client followed a redirect.')
 }

@@ -59,8 +59,10 @@ export class AccessScene {
     return JSON.parse(text)
   }
 
-  async createKey(grants = this.grants, limits = {}): Promise<TestKey> {
-    return (await this.admin('POST /v1/keys', { name: 'app', grants, limits })) as TestKey
+  async createApiKey(grants = this.grants, limits = {}): Promise<TestKey> {
+    const created = await this.admin('POST /v1/api-keys', { name: 'app', grants, limits })
+    const { id, secret } = created as { id: string; secret: string }
+    return { id, key: secret }
   }
 
   /** Signed here, so that its lifetime may be negative. */

@@ -92,7 +92,7 @@ export async function busy(scene: GroupScene): Promise<void> {
 }
 
 export async function crash(scene: GroupScene): Promise<void> {
-  await scene.create(1, 2, { leaseMs: SHORT_LEASE_MS, attemptsMax: 2 })
+  await scene.create(1, 2, { leaseMs: SHORT_LEASE_MS, maxAttempts: 2 })
   for (const attempt of [1, 2]) {
     const worker = scene.start('work', { member: 'named', concurrency: 1 })
     worker.finishAll((id) => (id === '0@0' ? undefined : 'return'))

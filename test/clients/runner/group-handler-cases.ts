@@ -48,7 +48,7 @@ export async function collect(scene: GroupScene): Promise<void> {
 }
 
 export async function poison(scene: GroupScene): Promise<void> {
-  await scene.create(1, 4, { attemptsMax: 3 })
+  await scene.create(1, 4, { maxAttempts: 3 })
   const worker = scene.start('work')
   worker.finishAll((id) => (id === '0@1' ? 'throw' : 'return'))
   await scene.until(({ lag, parked }) => lag === 0 && parked === 1)
@@ -86,14 +86,14 @@ export async function reasons(scene: GroupScene): Promise<void> {
     'report several',
   ] as const
   const patterns = [...Object.values(expected), expected.cause, expected.several]
-  await scene.create(1, endings.length, { attemptsMax: 1 })
+  await scene.create(1, endings.length, { maxAttempts: 1 })
   scene.start('work').finishAll((id) => endings[Number(id.slice(2))])
   await scene.until(({ parked }) => parked === endings.length)
   for (const { offset, reason } of await scene.parked()) assert.match(reason, patterns[offset]!)
 }
 
 export async function postpone(scene: GroupScene): Promise<void> {
-  await scene.create(3, 1, { attemptsMax: 2 })
+  await scene.create(3, 1, { maxAttempts: 2 })
   const worker = scene.start('work')
   await worker.holds(3)
   worker.finish('0@0', `release ${HOUR_MS}`)
@@ -108,7 +108,7 @@ export async function postpone(scene: GroupScene): Promise<void> {
 }
 
 export async function timeLimit(scene: GroupScene): Promise<void> {
-  await scene.create(1, 2, { timeoutMs: 2_000, attemptsMax: 1 })
+  await scene.create(1, 2, { timeoutMs: 2_000, maxAttempts: 1 })
   const worker = scene.start('work', { concurrency: 1 })
   // The first handler never ends, and the second one needs its place.
   worker.finishAll((id) => (id === '0@0' ? undefined : 'return'))
@@ -170,13 +170,13 @@ export async function batchLoop(scene: GroupScene): Promise<void> {
 }
 
 export async function limits(scene: GroupScene): Promise<void> {
-  const ids = await scene.create(1, 12, { concurrencyMax: 3 })
+  const ids = await scene.create(1, 12, { maxConcurrency: 3 })
   const workers = [scene.start('work'), scene.start('work')]
   const runningCount = (): number => workers.flatMap(({ running }) => [...running]).length
   await scene.until(() => runningCount() >= 3)
   await delay(1_000)
   assert.equal(runningCount(), 3)
-  await scene.call('PATCH', '', { config: { concurrencyMax: null, ratePerSecond: 3 } })
+  await scene.call('PATCH', '', { config: { maxConcurrency: null, ratePerSecond: 3 } })
   for (const worker of workers) worker.finishAll()
   await scene.handledOnce(ids)
 }

@@ -81,7 +81,7 @@ export async function handover(scene: GroupScene): Promise<void> {
 }
 
 export async function deadline(scene: GroupScene): Promise<void> {
-  await scene.create(2, 1, { attemptsMax: 1 })
+  await scene.create(2, 1, { maxAttempts: 1 })
   const first = scene.start('work', { stopMs: 2_000 })
   await first.holds(2)
   first.stop()
@@ -139,7 +139,7 @@ export async function operator(scene: GroupScene): Promise<void> {
 
 export async function pause(scene: GroupScene): Promise<void> {
   // A member's broker reports what the member holds with each heartbeat, and a short lease makes those frequent.
-  await scene.create(1, 1, { attemptsMax: 1, leaseMs: scene.isQueue ? 120_000 : 2 * SHORT_LEASE_MS })
+  await scene.create(1, 1, { maxAttempts: 1, leaseMs: scene.isQueue ? 120_000 : 2 * SHORT_LEASE_MS })
   const worker = scene.start('work-batch', { concurrency: 1 })
   assert.equal(await worker.nextBatch(), '0@0:1')
   // The credit that the partial batch left over brings these to the worker while its handler is busy.

@@ -44,7 +44,7 @@ export async function lostInput(scene: GroupScene): Promise<void> {
 /** Whatever the handler does after a transaction that the brokers never saw, its input comes again, and costs no attempt. */
 export async function unsentInput(scene: GroupScene): Promise<void> {
   await scene.createOutput()
-  const ids = await scene.create(1, 3, { attemptsMax: 1, ...(scene.isQueue && { concurrencyMax: 1 }) })
+  const ids = await scene.create(1, 3, { maxAttempts: 1, ...(scene.isQueue && { maxConcurrency: 1 }) })
   const line = await scene.line()
   const worker = scene.start('work', { urls: [line.url] })
   for (const ending of ['return', 'done', 'throw'] as const) {
@@ -83,7 +83,7 @@ export async function unconfirmedInput(scene: GroupScene): Promise<void> {
 
 /** The topic of the outputs takes no transactions, so each attempt would fail in the same way. */
 export async function rejectedInput(scene: GroupScene): Promise<void> {
-  await scene.create(1, 5, { attemptsMax: 1 })
+  await scene.create(1, 5, { maxAttempts: 1 })
   await scene.createOutput({ transactions: false })
   const worker = scene.start('work-batch', { concurrency: 1 })
   await worker.nextBatch()

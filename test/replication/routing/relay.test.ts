@@ -70,7 +70,7 @@ test('a broker without a link to the controller changes topics and keys @long', 
   for (const { partition } of topic.partitions)
     await cluster.finish(cluster.append(entry, topic, 'a', { partition }))
   const key = { name: 'first', grants: ['admin'], limits: {} }
-  const { brokersBehind } = await cluster.finish(access.createKey(key, { principal: ANONYMOUS }))
+  const { brokersBehind } = await cluster.finish(access.createApiKey(key, { principal: ANONYMOUS }))
   assert.deepEqual(brokersBehind, [])
 })
 

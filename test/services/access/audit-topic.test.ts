@@ -24,7 +24,7 @@ async function scene(t: TestContext) {
   const topic = (id: number) => cluster.broker(id).node.metadata.topic(AUDIT_TOPIC)
   record(1, 'while the cluster is open')
   assert.equal(audit(1).bufferedCount, 0)
-  const { value: key } = await cluster.finish(cluster.services(1).access.createKey(KEY, BY))
+  const { value: key } = await cluster.finish(cluster.services(1).access.createApiKey(KEY, BY))
   record(1, 'first')
   await drained(1)
   async function stored(id: number): Promise<AuditEvent[]> {
@@ -48,8 +48,8 @@ test('with full disks, keys can still be changed; events wait, and the excess is
   for (const broker of cluster.brokers) broker.space = { freeBytes: 10, full: true }
   await cluster.pass(6_000)
   for (let count = 0; count < BUFFER_MAX.events + 7; count++) record(1, String(count))
-  await cluster.finish(cluster.services(1).access.createKey(KEY, BY))
-  await cluster.finish(cluster.services(1).access.revokeKey(key.id, undefined, BY))
+  await cluster.finish(cluster.services(1).access.createApiKey(KEY, BY))
+  await cluster.finish(cluster.services(1).access.revokeApiKey(key.id, undefined, BY))
   await cluster.pass(3_000)
   assert.deepEqual([audit(1).bufferedCount, audit(1).lostCount], [BUFFER_MAX.events, 7])
   assert.equal(cluster.broker(1).warnings.filter((warning) => warning.includes('buffer is full')).length, 1)

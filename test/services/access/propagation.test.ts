@@ -34,9 +34,9 @@ async function start(t: TestContext, options?: ClusterOptions) {
     controller,
     follower: cluster.others(controller)[0]!,
     identify,
-    createKey: () => cluster.finish(access.createKey(ADMIN, BY_OPERATOR)),
+    createApiKey: () => cluster.finish(access.createApiKey(ADMIN, BY_OPERATOR)),
     revoke: async (id: string) =>
-      (await cluster.finish(access.revokeKey(id, undefined, BY_OPERATOR))).brokersBehind,
+      (await cluster.finish(access.revokeApiKey(id, undefined, BY_OPERATOR))).brokersBehind,
     /** Stops all brokers, and starts only this one. */
     async restartAlone(broker: number) {
       for (const id of cluster.ids) await cluster.kill(id)
@@ -51,13 +51,13 @@ describe('a cluster without keys', () => {
     const { identify } = await start(t)
     const { grants, whyClosed } = await identify(1)
     assert.deepEqual(grants, [])
-    assert.match(whyClosed ?? '', /synod key create ops --grant admin/)
+    assert.match(whyClosed ?? '', /synod api-key create ops --grant admin/)
   })
 
   test('is open with insecure, until its first key and after its last @long', async (t) => {
-    const { cluster, identify, createKey, revoke } = await start(t, { config: { insecure: true } })
+    const { cluster, identify, createApiKey, revoke } = await start(t, { config: { insecure: true } })
     assert.equal((await identify(2)).isOpen, true)
-    const { value } = await createKey()
+    const { value } = await createApiKey()
     assert.deepEqual((await identify(2)).grants, [])
     // A broker that has not learned of the key would send this.
     const create = () => cluster.services(2).directory.create('orders', TOPIC, { principal: ANONYMOUS })
@@ -78,19 +78,19 @@ describe('a cluster without keys', () => {
 
 describe('a revocation', () => {
   test('names a broker that is cut off, which then cannot change anything with the key @long', async (t) => {
-    const { cluster, controller, follower, identify, createKey, revoke } = await start(t)
-    const { value, text } = await createKey()
-    await createKey()
+    const { cluster, controller, follower, identify, createApiKey, revoke } = await start(t)
+    const { value, text } = await createApiKey()
+    await createApiKey()
     cluster.isolate(follower)
     assert.deepEqual(await revoke(value.id), [follower])
     const by = { principal: (await identify(follower, text)).id, keyId: value.id }
-    await cluster.refused(cluster.services(controller).access.createKey(ADMIN, by), 'forbidden')
+    await cluster.refused(cluster.services(controller).access.createApiKey(ADMIN, by), 'forbidden')
     await cluster.refused(cluster.services(controller).directory.create('orders', TOPIC, by), 'forbidden')
   })
 
   test('names a broker that has not synced it, because a crash would bring the key back @long', async (t) => {
-    const { cluster, follower, createKey, revoke } = await start(t)
-    const { value } = await createKey()
+    const { cluster, follower, createApiKey, revoke } = await start(t)
+    const { value } = await createApiKey()
     cluster.disk(follower).journal.pause()
     assert.deepEqual(await revoke(value.id), [follower])
     assert.equal(cluster.services(follower).access.key(value.id), undefined, 'It has applied the revocation.')
@@ -98,8 +98,8 @@ describe('a revocation', () => {
   })
 
   test('holds at a broker that restarts alone before it has recorded the revocation as chosen @long', async (t) => {
-    const { cluster, follower, identify, createKey, revoke, restartAlone } = await start(t)
-    const { value, text } = await createKey()
+    const { cluster, follower, identify, createApiKey, revoke, restartAlone } = await start(t)
+    const { value, text } = await createApiKey()
     await cluster.pass(5_000)
     cluster.disk(follower).index.pause()
     assert.deepEqual(await revoke(value.id), [])
@@ -109,35 +109,35 @@ describe('a revocation', () => {
 
   test('reaches a broker through a checkpoint @long', async (t) => {
     const options = { config: { overrides: { checkpointEntries: 2 } } }
-    const { cluster, controller, follower, identify, createKey, revoke } = await start(t, options)
-    const revoked = await createKey()
+    const { cluster, controller, follower, identify, createApiKey, revoke } = await start(t, options)
+    const revoked = await createApiKey()
     const away = cluster.broker(follower).node.metadata.appliedSlot
     await cluster.kill(follower)
     await revoke(revoked.value.id)
-    let kept = await createKey()
+    let kept = await createApiKey()
     while (cluster.broker(controller).control.group.replica.paxos.logStart.slot < away + 5)
-      kept = await createKey()
+      kept = await createApiKey()
     await cluster.open(follower)
     await cluster.allReady()
     await cluster.refused(identify(follower, revoked.text), 'unauthenticated')
-    assert.equal((await identify(follower, kept.text)).id, `key:${kept.value.id}`)
+    assert.equal((await identify(follower, kept.text)).id, `api-key:${kept.value.id}`)
   })
 })
 
 test('a broker that restarts without a majority still accepts the keys that it knows @long', async (t) => {
-  const { cluster, follower, identify, createKey, restartAlone } = await start(t)
-  const { value, text } = await createKey()
+  const { cluster, follower, identify, createApiKey, restartAlone } = await start(t)
+  const { value, text } = await createApiKey()
   await cluster.pass(5_000)
   await restartAlone(follower)
-  assert.equal((await cluster.finish(identify(follower, text))).id, `key:${value.id}`)
+  assert.equal((await cluster.finish(identify(follower, text))).id, `api-key:${value.id}`)
 })
 
 test('a broker that restarts without a majority does not call a new key revoked @long', async (t) => {
-  const { cluster, follower, identify, createKey, restartAlone } = await start(t)
-  await createKey()
+  const { cluster, follower, identify, createApiKey, restartAlone } = await start(t)
+  await createApiKey()
   await cluster.pass(5_000)
   cluster.isolate(follower)
-  const { text } = await createKey()
+  const { text } = await createApiKey()
   await restartAlone(follower)
   const error = await cluster.refused(identify(follower, text), 'no-leader')
   await cluster.refused(identify(follower, text.slice(0, -1)), 'unauthenticated')
@@ -149,8 +149,8 @@ test('a broker that restarts without a majority does not call a new key revoked 
 })
 
 test('a broker confirms a revocation only after it has ended the key’s open connections', async (t) => {
-  const { cluster, follower, createKey, revoke } = await start(t)
-  const { value } = await createKey()
+  const { cluster, follower, createApiKey, revoke } = await start(t)
+  const { value } = await createApiKey()
   let hasEnded = false
   cluster.services(follower).access.onChange(async () => {
     await sleep(cluster.clock, 500)

@@ -11,7 +11,7 @@ function setUp() {
   const clock = { nowMs: 0 }
   const store = new TicketStore(brokerId(7), () => clock.nowMs)
   const create = (name: string, identity: Principal['identity'] = { kind: 'key', keyId: 'k' }) =>
-    store.create({ ...UNKNOWN_CALLER, id: `key:${name}`, identity }, undefined)
+    store.create({ ...UNKNOWN_CALLER, id: `api-key:${name}`, identity }, undefined)
   return { clock, create, works: (ticket: string) => store.take(locateTicket(ticket).digest) !== undefined }
 }
 

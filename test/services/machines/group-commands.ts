@@ -191,7 +191,7 @@ export class GroupCommands {
   #config(mode: ConsumerGroup['mode']): Partial<GroupConfig> {
     const draw = this.#draw
     const isAllowed = (name: string) =>
-      mode === 'queue' || !['concurrencyMax', 'ratePerSecond'].includes(name)
+      mode === 'queue' || !['maxConcurrency', 'ratePerSecond'].includes(name)
     const chosen = draw
       .some(Object.entries(GROUP_SETTINGS), 0.25)
       .flatMap(([name, setting]) =>

@@ -15,14 +15,15 @@ async function scene(t: TestContext) {
   return {
     cluster,
     async key(spec: Partial<KeySpec> = {}) {
-      const creating = access.createKey(
+      const creating = access.createApiKey(
         { name: 'a', grants: ['produce:*'], limits: {}, ...spec },
         BY_OPERATOR,
       )
       const { id } = (await cluster.finish(creating)).value
       const owner = keyOwner(id)
       return {
-        alter: (grants: string[]) => cluster.finish(access.alterKey(id, { grants }, undefined, BY_OPERATOR)),
+        alter: (grants: string[]) =>
+          cluster.finish(access.alterApiKey(id, { grants }, undefined, BY_OPERATOR)),
         put(name: string, { key = name, bytes = 0 } = {}) {
           const draft = {
             ...textRecord(name.padEnd(bytes)),

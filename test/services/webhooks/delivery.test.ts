@@ -131,7 +131,7 @@ test('when requests fail @long', async (t) => {
     'a record holds up only its key, is parked after its attempts, and can be replayed',
     async () => {
       const { produce, receiver, shows, group } = await hooked(
-        { config: { attemptsMax: 3, retryMs: 10 } },
+        { config: { maxAttempts: 3, retryMs: 10 } },
         ({ body }, response) =>
           body.toString() === 'bad' ? void response.writeHead(500).end('no such order') : 200,
       )
@@ -194,7 +194,7 @@ test('when requests fail @long', async (t) => {
     'a webhook is failing until a request succeeds, even if it has given up on all records',
     async () => {
       const { produce, receiver, shows, path } = await hooked(
-        { config: { retryMs: 0, attemptsMax: 10 } },
+        { config: { retryMs: 0, maxAttempts: 10 } },
         () => 500,
       )
       const state = async () => (await api.get(path).expect(200)).body.verdict.state
@@ -210,7 +210,7 @@ test('when requests fail @long', async (t) => {
 
   await t.test('a request ends at timeoutMs', async () => {
     const { produce, receiver, shows } = await hooked(
-      { config: { timeoutMs: 500, attemptsMax: 1 } },
+      { config: { timeoutMs: 500, maxAttempts: 1 } },
       () => {},
     )
     await produce({ text: 'a' })
@@ -275,10 +275,10 @@ test('the hanging webhooks of one caller hold at most half of the room, and catc
     `Bearer ${
       (
         await api
-          .post('/v1/keys')
+          .post('/v1/api-keys')
           .send({ name, grants: ['admin'] })
           .expect(201)
-      ).body.key
+      ).body.secret
     }`
   api.set('authorization', await keyWith('greedy'))
   const held: (() => void)[] = []
@@ -286,7 +286,7 @@ test('the hanging webhooks of one caller hold at most half of the room, and catc
     await startReceiver(t, (_, response) => void held.push(() => response.end())),
     await startReceiver(t),
   ]
-  const spec = { from: 'earliest', config: { timeoutMs: 120_000, concurrencyMax: 40 } }
+  const spec = { from: 'earliest', config: { timeoutMs: 120_000, maxConcurrency: 40 } }
   for (let index = 0; index < 12; index++)
     await api
       .put(`${topic}/webhooks/w${index}`)
@@ -316,11 +316,11 @@ test('a webhook is slowed to the present limit on read bytes of its owner @long'
   const newKey = async (name: string) =>
     (
       await api
-        .post('/v1/keys')
+        .post('/v1/api-keys')
         .send({ name, grants: ['admin'] })
         .expect(201)
     ).body
-  api.set('authorization', `Bearer ${(await newKey('free')).key}`)
+  api.set('authorization', `Bearer ${(await newKey('free')).secret}`)
   const free = await hooked()
   const { topic, produce } = await scene([0])
   const receiver = await startReceiver(t)
@@ -331,7 +331,7 @@ test('a webhook is slowed to the present limit on read bytes of its owner @long'
     .send({ url: receiver.url })
     .expect(201)
   await api
-    .patch(`/v1/keys/${id}`)
+    .patch(`/v1/api-keys/${id}`)
     .send({ limits: { readBytesPerSecond: 1_024 } })
     .expect(200)
   const records = Array.from({ length: 3 }, () => ({ key: 'a', text: 'x'.repeat(500_000) }))

@@ -17,7 +17,7 @@ export interface GroupsSwarm
     BrokersSwarm,
     Pick<
       GroupConfig,
-      'attemptsMax' | 'retryMs' | 'openMax' | 'timeoutMs' | 'concurrencyMax' | 'ratePerSecond'
+      'maxAttempts' | 'retryMs' | 'maxOpen' | 'timeoutMs' | 'maxConcurrency' | 'ratePerSecond'
     > {
   /** One group for each. */
   readonly styles: readonly Style[]
@@ -75,9 +75,9 @@ export function drawGroupsSwarm(random: Random): GroupsSwarm {
     styles: Array.from({ length: 2 }, () => random.pick(STYLES)),
     consumedTopic: random.pick(PERMANENT_NAMES),
     clientsPerGroup: 2 + random.integer(2),
-    attemptsMax: random.pick([2, 3, 5, null]),
+    maxAttempts: random.pick([2, 3, 5, null]),
     retryMs: random.pick([0, 100]),
-    openMax: random.pick([6, 10_000]),
+    maxOpen: random.pick([6, 10_000]),
     hasDeadLetters: random.chance(0.3),
     hasOutputs: random.chance(0.25),
     hasChurn: random.chance(0.25),
@@ -91,7 +91,7 @@ export function drawGroupsSwarm(random: Random): GroupsSwarm {
     coordinatorCutEveryMs: every(0.3),
     clusterPauseEveryMs: every(0.1),
     timeoutMs: random.pick([null, null, 1.5 * LEASE_MS]),
-    concurrencyMax: random.pick([null, null, 4]),
+    maxConcurrency: random.pick([null, null, 4]),
     ratePerSecond: random.pick([null, null, 100]),
     isCompacted: random.chance(0.25),
     selection: random.chance(0.2) ? random.pick(['prefix', 'filter'] as const) : undefined,

@@ -37,7 +37,7 @@ export class TestedGroup {
   readonly #stage: Stage
 
   constructor(name: string, style: Style, topic: Topic, sparse: SparseTopic | undefined, stage: Stage) {
-    const { attemptsMax, retryMs, openMax, timeoutMs, concurrencyMax, ratePerSecond, hasDeadLetters } =
+    const { maxAttempts, retryMs, maxOpen, timeoutMs, maxConcurrency, ratePerSecond, hasDeadLetters } =
       stage.context.swarm
     this.name = name
     this.style = style
@@ -49,14 +49,14 @@ export class TestedGroup {
     this.config = {
       leaseMs: LEASE_MS,
       timeoutMs,
-      retryMaxMs: 1_000,
-      concurrencyMax: this.mode === 'queue' ? concurrencyMax : null,
+      maxRetryMs: 1_000,
+      maxConcurrency: this.mode === 'queue' ? maxConcurrency : null,
       ratePerSecond: this.mode === 'queue' ? ratePerSecond : null,
-      attemptsMax,
+      maxAttempts,
       retryMs,
       order: style === 'keyed' ? 'key' : 'none',
-      // An ordered group without room to park a record exceeds `attemptsMax` on purpose.
-      openMax: this.mode === 'queue' ? openMax : 10_000,
+      // An ordered group without room to park a record exceeds `maxAttempts` on purpose.
+      maxOpen: this.mode === 'queue' ? maxOpen : 10_000,
       deadLetterTopic: hasDeadLetters ? OUTPUT_TOPIC : null,
     }
   }
@@ -69,10 +69,10 @@ export class TestedGroup {
     return this.sparse?.knownEnd(partition) ?? this.#stage.clients.histories.knownEnd(this.topic, partition)
   }
 
-  /** Without `attemptsMax`, the records work after the fault phase, because the group could never finish otherwise. */
+  /** Without `maxAttempts`, the records work after the fault phase, because the group could never finish otherwise. */
   isPoison({ partition, offset }: RecordId): boolean {
     const { isHealed, swarm } = this.#stage.context
-    if (isHealed && swarm.attemptsMax === null) return false
+    if (isHealed && swarm.maxAttempts === null) return false
     return crc32(`${this.name} ${partition} ${offset} ${swarm.faultPhaseMs}`) / 2 ** 32 < swarm.poisonRate
   }
 }

@@ -160,7 +160,7 @@ export class GroupsWorkload implements Workload {
     this.#caller.spawn(`administer ${name}`, this.#administer(team))
   }
 
-  /** After the faults, the administrator dismisses parked records, because they can fill `openMax`. */
+  /** After the faults, the administrator dismisses parked records, because they can fill `maxOpen`. */
   async #administer(team: Team): Promise<void> {
     const caller = new Caller(`${team.group.name}-admin`, this.#stage, this.#random)
     const administrator = new GroupAdministrator(caller, team.group)

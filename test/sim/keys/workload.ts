@@ -65,7 +65,7 @@ export class KeysWorkload implements Workload {
 
   async #operate(): Promise<void> {
     const anyBroker = () => this.#clients.anyBroker(this.#random)
-    const created = await attempt(anyBroker(), ({ access }) => access.createKey(ADMIN, BY_OPERATOR))
+    const created = await attempt(anyBroker(), ({ access }) => access.createApiKey(ADMIN, BY_OPERATOR))
     if (created === undefined) return
     const key: TestedKey = { id: created.value.id, text: created.text }
     this.#keys.push(key)
@@ -74,8 +74,8 @@ export class KeysWorkload implements Workload {
     const isRestricted = this.#random.chance(0.3)
     const revoked = await attempt(anyBroker(), ({ access }) =>
       isRestricted
-        ? access.alterKey(key.id, { grants: ['observe'] }, undefined, BY_OPERATOR)
-        : access.revokeKey(key.id, undefined, BY_OPERATOR),
+        ? access.alterApiKey(key.id, { grants: ['observe'] }, undefined, BY_OPERATOR)
+        : access.revokeApiKey(key.id, undefined, BY_OPERATOR),
     )
     if (revoked === undefined) return
     key.behind = revoked.brokersBehind
@@ -93,7 +93,7 @@ export class KeysWorkload implements Workload {
     // The body of the request may arrive slowly.
     await sleep(this.#clients.context, this.#random.exponential(STEP_MS))
     const wasRevoked = key.behind !== undefined
-    const created = await attempt(broker, ({ access }) => access.createKey(ADMIN, authorOf(principal)))
+    const created = await attempt(broker, ({ access }) => access.createApiKey(ADMIN, authorOf(principal)))
     if (!wasRevoked) return
     this.#clients.context.judge.demand(
       created === undefined,

@@ -133,7 +133,7 @@ async function targetOf(clients: Clients, random: Random) {
   for (; ; await sleep(context, 100)) {
     const created = await clients
       .anyBroker(random)
-      .ask(async ({ access }) => access.createKey(spec, BY_OPERATOR))
+      .ask(async ({ access }) => access.createApiKey(spec, BY_OPERATOR))
       .catch((error: unknown) => void rejectionOf(error))
     if (created === undefined) continue
     return {

@@ -31,7 +31,7 @@ export async function closeCluster(urls: readonly string[]): Promise<void> {
   if (isTls) process.env['NODE_TLS_REJECT_UNAUTHORIZED'] = '0'
   const { status, body } = await call(
     urls[0]!,
-    '/v1/keys',
+    '/v1/api-keys',
     json('POST', { name: 'chaos', grants: ['admin'] }),
   )
   assert.equal(status, 201, JSON.stringify(body))

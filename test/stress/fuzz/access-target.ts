@@ -78,7 +78,7 @@ export const accessTarget: FuzzTarget = {
     const { url } = cluster.broker('1')
     await as(admin.key, 'POST /v1/topics/open/records', { body: 'for all' })
     await as(admin.key, 'POST /v1/topics/hidden/records', { body: CANARY })
-    const { key } = await cluster.createKey(['read:open*', 'read:_*'])
+    const { key } = await cluster.createApiKey(['read:open*', 'read:_*'])
     const credentials = [admin.key, String((await as(admin.key, 'POST /v1/tokens')).body['token'])]
     let servedCount = 0
 

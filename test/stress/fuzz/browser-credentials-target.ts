@@ -77,7 +77,7 @@ export const browserCredentialsTarget: FuzzTarget = {
     })
     await scene([1])
     const key = String(
-      (await call(url, '/v1/keys', json('POST', { name: 'a', grants: ['admin'] }))).body['key'],
+      (await call(url, '/v1/api-keys', json('POST', { name: 'a', grants: ['admin'] }))).body['secret'],
     )
     const asKey = { method: 'POST', headers: bearer(key) }
     const token = String((await call(url, '/v1/tokens', asKey)).body['token'])

@@ -134,7 +134,7 @@ export const groupTarget: FuzzTarget = {
         const target = { topic: scene.topic, name: 'fuzzed', mode: GROUP_MODES[draw % 2]! }
         await scene.call('PUT', '/groups/fuzzed', {
           mode: target.mode,
-          config: { retryMs: 0, attemptsMax: 2 },
+          config: { retryMs: 0, maxAttempts: 2 },
         })
         const sessions = [draw, draw + 1].map((own) => speak(url, new ByteSource(own), target, tokens))
         for (const type of (await Promise.all(sessions)).flat()) seen.add(type)

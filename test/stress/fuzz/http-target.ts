@@ -34,7 +34,7 @@ class FuzzedGateway {
   }
 
   static async start(scope: Scope): Promise<FuzzedGateway> {
-    const bounds = { recordBytesMax: RECORD_BYTES_MAX, requestBytesMax: REQUEST_BYTES_MAX }
+    const bounds = { maxRecordBytes: RECORD_BYTES_MAX, requestBytesMax: REQUEST_BYTES_MAX }
     const open = await openGateway(asTestContext(scope), bounds)
     return new FuzzedGateway(open, [await open.ports.topics.add('t', 3), await open.ports.topics.add('one')])
   }

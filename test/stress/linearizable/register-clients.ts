@@ -80,6 +80,6 @@ export class RegisterClients {
 
   #urlOf(key: string): string {
     const { random, urls, topic } = this.#options
-    return `${random.pick(urls)}/v1/topics/${topic}/keys/${key}`
+    return `${random.pick(urls)}/v1/topics/${topic}/values/${key}`
   }
 }

@@ -197,7 +197,7 @@ check(
     }
 
     const notes = readFileSync('packaging/helm/synod/templates/NOTES.txt', 'utf8')
-    const firstKey = /-- (synod key create .*) >/.exec(notes)![1]!.split(' ')
+    const firstKey = /-- (synod api-key create .*) >/.exec(notes)![1]!.split(' ')
     const client = (command: readonly string[]) =>
       run('1', command, { NODE_EXTRA_CA_CERTS: '/etc/synod/ca.crt' })
     await assertClosedAndWorking(client, ['https://log.shop.svc:8080', `https://${nameOf('3')}:8080`], () =>

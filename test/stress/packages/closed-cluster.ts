@@ -16,12 +16,12 @@ export function fetchCommand(url: string, init: RequestInit = {}): string[] {
 export async function assertClosedAndWorking(
   run: RunClient,
   [writeUrl, readUrl]: readonly [string, string],
-  createKey: () => Started | Promise<Started>,
+  createApiKey: () => Started | Promise<Started>,
 ): Promise<void> {
   const send = (url: string, path: string, init: RequestInit): Promise<string> =>
     outputOf(run(fetchCommand(`${url}/v1/topics/orders${path}`, init)))
   assert.match(await send(writeUrl, '', { method: 'PUT' }), /^401 /)
-  const output = await outputOf(await createKey())
+  const output = await outputOf(await createApiKey())
   assert.match(output, /^synod_key_\w+\n$/)
   const headers = { Authorization: `Bearer ${output.trim()}`, 'Content-Type': 'application/json' }
   const topic = await within(PATIENCE_MS, async () => {

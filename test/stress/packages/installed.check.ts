@@ -34,9 +34,11 @@ check(
       assert.equal(await property('ActiveState'), 'inactive')
       await shell('systemctl enable --now synod')
       await soon('curl --fail localhost:8080/readyz')
-      const key = (await shell('synod key create ops --grant admin --config /etc/synod/broker.yaml')).trim()
+      const key = (
+        await shell('synod api-key create ops --grant admin --config /etc/synod/broker.yaml')
+      ).trim()
       const curl = `curl --fail -H 'Authorization: Bearer ${key}' localhost:8080/v1/topics/orders`
-      await shell(`SYNOD_KEY=${key} synod topic create orders && ${curl}/records -d hello`)
+      await shell(`SYNOD_API_KEY=${key} synod topic create orders && ${curl}/records -d hello`)
       assert.equal(await shell(`curl -o /dev/null -w '%{http_code}' localhost:8080/v1/topics`), '401')
 
       const pid = await property('MainPID')

@@ -43,7 +43,7 @@ check(
 
     await kubelet.during(async () => {
       await outputOf(helm('install', 'zoneFromNode=false'))
-      const token = (await synod('key', 'create', 'ops', '--grant', 'admin')).trim()
+      const token = (await synod('api-key', 'create', 'ops', '--grant', 'admin')).trim()
       const send = (method: string, id: string, path: string, body?: object) =>
         plane.send(method, `https://${containers.addressOf(id)}:8080/v1/${path}`, { token, body })
       assert.match(await synod('broker', 'list'), /copied-1[^]*copied-2[^]*copied-3/)

@@ -97,7 +97,7 @@ function commandsOf(page: string): string[] {
   return snippetsOf(readFileSync(page, 'utf8'), ['sh']).map(({ code }) => code)
 }
 
-const AS_ADMIN = 'export SYNOD_URL=https://10.0.0.2:8080 SYNOD_CA_FILE=tls/ca.pem SYNOD_KEY_FILE=ops.key'
+const AS_ADMIN = 'export SYNOD_URL=https://10.0.0.2:8080 SYNOD_CA_FILE=tls/ca.pem SYNOD_API_KEY_FILE=ops.key'
 
 check('docs/production.md leads to a cluster that a browser can use', (t) =>
   withMachines(t, async (laptop) => {

@@ -25,7 +25,7 @@ test('lines that are expensive to unpack', async (t) => {
   const before = cluster.brokers()
   const { url } = cluster.broker('1')
   await cluster.as(cluster.admin.key, 'PUT /v1/topics/logs')
-  const keyWith = async (limits = {}) => (await cluster.createKey(['produce:logs'], { limits })).key
+  const keyWith = async (limits = {}) => (await cluster.createApiKey(['produce:logs'], { limits })).key
   const ship = async (key: string, body: Buffer) => {
     const headers = { ...bearer(key), 'content-encoding': 'gzip', 'content-type': 'application/json' }
     return (await call(url, '/v1/topics/logs/lines?key=/host', { method: 'POST', headers, body })).status
@@ -69,7 +69,7 @@ test('lines that are expensive to unpack', async (t) => {
   })
 
   await t.test('a grant for keys stores all lines or none', async () => {
-    const { key } = await cluster.createKey(['produce:logs/web-1'])
+    const { key } = await cluster.createApiKey(['produce:logs/web-1'])
     const end = async () =>
       (await cluster.as(cluster.admin.key, 'GET /v1/topics/logs/partitions/0/records?from=latest')).body[
         'highWatermark'

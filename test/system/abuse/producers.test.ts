@@ -123,17 +123,17 @@ async function assertIfMatch(first: string, second: string): Promise<void> {
   const { headers } = await call(first, TOPIC)
   const etag = headers.get('etag') ?? ''
   assert.notEqual(etag, '')
-  const changed = await patch(second, etag, { config: { recordBytesMax: 9_000 } })
+  const changed = await patch(second, etag, { config: { maxRecordBytes: 9_000 } })
   assert.equal(changed.status, 200)
   for (const url of [first, second]) {
-    assertProblem(await patch(url, etag, { config: { recordBytesMax: 1 } }), 412, 'etag-mismatch')
+    assertProblem(await patch(url, etag, { config: { maxRecordBytes: 1 } }), 412, 'etag-mismatch')
     const remove = await call(url, TOPIC, { method: 'DELETE', headers: { 'if-match': etag } })
     assertProblem(remove, 412, 'etag-mismatch')
   }
   assert.ok((await patch(first, '"nonsense', { config: {} })).status >= 400)
   assertProblem(await call(first, TOPIC, json('PATCH', { partitions: 1 })), 422, 'invalid-config')
   const topic = await call(first, TOPIC)
-  assert.equal((topic.body['config'] as { recordBytesMax: number }).recordBytesMax, 9_000)
+  assert.equal((topic.body['config'] as { maxRecordBytes: number }).maxRecordBytes, 9_000)
 }
 
 async function assertClosed([first, second, third]: Urls): Promise<void> {

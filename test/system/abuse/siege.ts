@@ -63,7 +63,9 @@ export class Siege {
     for (const grants of [['admin'], ['produce:orders', 'read:orders'], ...hostile]) {
       const headers = keys[0] === undefined ? {} : bearer(keys[0])
       keys.push(
-        String((await call(url, '/v1/keys', json('POST', { name: 'k', grants }, headers))).body['key']),
+        String(
+          (await call(url, '/v1/api-keys', json('POST', { name: 'k', grants }, headers))).body['secret'],
+        ),
       )
     }
     return new Siege(url, readClusterFile(cluster.folder)!.brokers[0]!, keys)
@@ -129,7 +131,7 @@ export class Siege {
       kafka: () => this.#useKafka(modest),
       probe: () => expect(200, undefined, '/readyz'),
       administrator: () =>
-        expect(200, admin, '/v1/keys/anonymous', { ...post('{"grants":[]}'), method: 'PATCH' }),
+        expect(200, admin, '/v1/api-keys/anonymous', { ...post('{"grants":[]}'), method: 'PATCH' }),
     }
   }
 

@@ -27,7 +27,7 @@ test('tickets and logins', async (t) => {
   const [own = '', sister = ''] = urls
   await as(admin.key, 'PUT /v1/topics/news', { body: { partitions: 1 } })
   await as(admin.key, 'POST /v1/topics/news/records', { body: { headline: 1 } })
-  const reader = await cluster.createKey(['read:news'])
+  const reader = await cluster.createApiKey(['read:news'])
   const ticketOf = async (options = {}, credential = reader.key) =>
     String((await as(credential, 'POST /v1/tickets', options)).body['ticket'])
   const statusOf = async (url: string, headers = {}) => (await headOf(url, headers)).statusCode
@@ -53,7 +53,7 @@ test('tickets and logins', async (t) => {
   })
 
   await t.test('a ticket opens events, subscriptions and sessions, which end with its key', async (each) => {
-    const { id, key } = await cluster.createKey(['read:news'])
+    const { id, key } = await cluster.createApiKey(['read:news'])
     const [a, b, c, late] = await Promise.all(upTo(4).map(() => ticketOf({}, key)))
     const open = [
       openHttp(each, `GET ${sister}${EVENTS}&ticket=${a}`, {}),
@@ -61,7 +61,7 @@ test('tickets and logins', async (t) => {
       await openSocket(each, `${sister}/v1/ws?ticket=${c}`, {}),
     ]
     await Promise.all(open.map((connection, n) => receives(connection, n < 2 ? 'headline' : 'welcome')))
-    await as(admin.key, `DELETE /v1/keys/${id}`)
+    await as(admin.key, `DELETE /v1/api-keys/${id}`)
     await Promise.all(open.map((connection) => receives(connection, 'was revoked')))
     assert.equal(await statusOf(`${own}${EVENTS}&ticket=${late}`), 401)
   })
@@ -123,7 +123,7 @@ test('tickets and logins', async (t) => {
   })
 
   await t.test('a login creates short tokens that have no more rights, and end with it', async () => {
-    const { id, key } = await cluster.createKey(['read:*', 'produce:*'])
+    const { id, key } = await cluster.createApiKey(['read:*', 'produce:*'])
     const create = async (credential: string | undefined, body: object, headers = {}) => {
       const { status, body: made } = await as(credential, 'POST /v1/tokens', { body, headers })
       return { status, token: String(made['token']), expiresAtMs: Date.parse(String(made['expiresAt'])) }
@@ -139,7 +139,7 @@ test('tickets and logins', async (t) => {
     for (const body of [{ grants: ['produce:news'] }, { subject: 'bob' }])
       assert.equal((await create(undefined, body, headers)).status, 403)
     assert.equal((await create(short.token, {})).status, 403)
-    await as(admin.key, `DELETE /v1/keys/${id}`)
+    await as(admin.key, `DELETE /v1/api-keys/${id}`)
     assert.equal((await as(undefined, 'GET /v1/whoami', { headers })).status, 401)
   })
 

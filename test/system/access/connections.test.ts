@@ -20,14 +20,14 @@ test('long requests on a cluster with keys', { concurrency: true }, async (t) =>
 
 const CASES: Record<string, (t: TestContext, cluster: SecuredCluster) => Promise<void>> = {
   async 'a revocation ends every kind of connection before it is answered'(t, cluster) {
-    const { id, key } = await cluster.createKey(GRANTS)
+    const { id, key } = await cluster.createApiKey(GRANTS)
     const open = await openEveryKind(t, cluster, 'revoked', key)
-    assert.deepEqual((await asAdmin(cluster, `DELETE /v1/keys/${id}`)).brokersBehind, [])
+    assert.deepEqual((await asAdmin(cluster, `DELETE /v1/api-keys/${id}`)).brokersBehind, [])
     await open.assertEnded({ code: 'unauthenticated', status: 401, closeCode: 4501 })
   },
 
   async 'a revocation frees a body that never ends'(t, cluster) {
-    const { id, key } = await cluster.createKey(GRANTS)
+    const { id, key } = await cluster.createApiKey(GRANTS)
     const { url } = cluster.broker('3')
     const headers = { ...bearer(key), 'content-length': '900000' }
     const upload = openHttp(t, `POST ${url}/v1/topics/unfinished/records`, headers)
@@ -35,27 +35,29 @@ const CASES: Record<string, (t: TestContext, cluster: SecuredCluster) => Promise
       const metrics = await fetch(`${url}/metrics`, { headers: bearer(cluster.admin.key) })
       assert.match(await metrics.text(), /^synod_pool_used\{pool="bodies"\} 9\d{5}$/m)
     })
-    await asAdmin(cluster, `DELETE /v1/keys/${id}`)
+    await asAdmin(cluster, `DELETE /v1/api-keys/${id}`)
     assert.equal(await upload.ended, 401)
   },
 
   async 'a narrowed key ends the connections of its tokens'(t, cluster) {
-    const { id, key } = await cluster.createKey(GRANTS)
+    const { id, key } = await cluster.createApiKey(GRANTS)
     const open = await openEveryKind(t, cluster, 'narrowed', await tokenOf(cluster, key))
-    await asAdmin(cluster, `PATCH /v1/keys/${id}`, { grants: ['read:other'] })
+    await asAdmin(cluster, `PATCH /v1/api-keys/${id}`, { grants: ['read:other'] })
     await open.assertEnded({ code: 'forbidden', status: 403, closeCode: 4503 })
   },
 
   async 'an expired key ends every kind of connection'(t, cluster) {
-    const { id, key } = await cluster.createKey(GRANTS)
+    const { id, key } = await cluster.createApiKey(GRANTS)
     const open = await openEveryKind(t, cluster, 'expired', key)
-    await asAdmin(cluster, `PATCH /v1/keys/${id}`, { expiresAt: new Date(Date.now() + 3_000).toISOString() })
+    await asAdmin(cluster, `PATCH /v1/api-keys/${id}`, {
+      expiresAt: new Date(Date.now() + 3_000).toISOString(),
+    })
     await open.allEnded()
     await open.assertEnded({ code: 'unauthenticated', status: 401, closeCode: 4501 })
   },
 
   async 'a narrowed key ends only the subscriptions that lost their grant, and their frames'(t, cluster) {
-    const { id, key } = await cluster.createKey(GRANTS)
+    const { id, key } = await cluster.createApiKey(GRANTS)
     for (const topic of ['kept', 'lost']) await asAdmin(cluster, `PUT /v1/topics/${topic}`)
     const { url } = cluster.broker('2')
     const stream = openHttp(t, `GET ${url}/v1/topics/kept/stream?from=earliest`, bearer(key))
@@ -65,7 +67,7 @@ const CASES: Record<string, (t: TestContext, cluster: SecuredCluster) => Promise
     session.send(subscribeFrame('group', 'kept', { group: { name: 'g' } }))
     for (const sid of ['kept', 'lost', 'group'])
       await session.next('subscribed', (frame) => frame.sid === sid)
-    await asAdmin(cluster, `PATCH /v1/keys/${id}`, { grants: ['read:kept'] })
+    await asAdmin(cluster, `PATCH /v1/api-keys/${id}`, { grants: ['read:kept'] })
     session.send({ type: 'seek', id: 'seek', sid: 'lost', from: 'earliest' })
     session.send({ type: 'ack', id: 'ack', sid: 'group', positions: [{ partition: 0, nextOffset: 0 }] })
     session.send(subscribeFrame('again', 'lost'))
@@ -87,7 +89,7 @@ const CASES: Record<string, (t: TestContext, cluster: SecuredCluster) => Promise
 
   async 'a session begins with auth, and the frames behind it count'(t, cluster) {
     await asAdmin(cluster, 'PUT /v1/topics/first')
-    const { id, key } = await cluster.createKey(GRANTS)
+    const { id, key } = await cluster.createApiKey(GRANTS)
     for (const protocol of ['synod.v1.json', 'synod.v1.bin']) {
       const session = await openSession(t, cluster.broker('3').url, { protocol })
       session.send({ type: 'auth', id: 'a', token: key })
@@ -100,7 +102,7 @@ const CASES: Record<string, (t: TestContext, cluster: SecuredCluster) => Promise
       })
       await session.next('produced')
       assert.equal(session.frames[0]?.type, 'welcome')
-      assert.deepEqual(session.frames[1], { type: 'authenticated', id: 'a', principal: `key:${id}` })
+      assert.deepEqual(session.frames[1], { type: 'authenticated', id: 'a', principal: `api-key:${id}` })
     }
   },
 
@@ -125,7 +127,7 @@ const CASES: Record<string, (t: TestContext, cluster: SecuredCluster) => Promise
 
   async 'a session renews its token without a gap, but only for the same subject'(t, cluster) {
     await asAdmin(cluster, 'PUT /v1/topics/renewed')
-    const [{ key }, other] = [await cluster.createKey(GRANTS), await cluster.createKey(GRANTS)]
+    const [{ key }, other] = [await cluster.createApiKey(GRANTS), await cluster.createApiKey(GRANTS)]
     const { url } = cluster.broker('1')
     const [ada, bob, stranger] = await Promise.all([
       tokenOf(cluster, key, { subject: 'ada', grants: ['read:renewed'] }),

@@ -14,8 +14,10 @@ test('over HTTPS, the cookie is bound to the host, and a plain HTTP page is not 
     const [method, path] = line.split(' ')
     return tlsCall(url + path, { method, headers, body, ca: certificates.ca })
   }
-  const { key } = JSON.parse((await ask('POST /v1/keys', {}, '{"name":"ops","grants":["admin"]}')).text) as {
-    key: string
+  const { secret: key } = JSON.parse(
+    (await ask('POST /v1/api-keys', {}, '{"name":"ops","grants":["admin"]}')).text,
+  ) as {
+    secret: string
   }
   const [header = ''] = (await ask('POST /v1/login', { ...bearer(key), origin: url })).headers['set-cookie']!
   assert.match(
@@ -23,7 +25,7 @@ test('over HTTPS, the cookie is bound to the host, and a plain HTTP page is not 
     /^__Host-synod-\w{8}=[\w.-]+; Max-Age=\d+; Path=\/; HttpOnly; SameSite=Strict; Secure$/,
   )
   const cookie = header.split(';')[0]!
-  const statusOf = async (headers: Record<string, string>) => (await ask('GET /v1/keys', headers)).status
+  const statusOf = async (headers: Record<string, string>) => (await ask('GET /v1/api-keys', headers)).status
   assert.equal(await statusOf({ cookie, origin: url }), 200)
   assert.equal(await statusOf({ cookie, 'sec-fetch-site': 'same-origin' }), 200)
   assert.equal(await statusOf({ cookie, origin: url.replace('https', 'http') }), 403)

@@ -25,10 +25,10 @@ test('limits in a cluster of three brokers', async (t) => {
     const name = `t${++topicCount}`
     const topic = `/v1/topics/${name}`
     await as(admin, `PUT ${topic}`)
-    const { id, key } = await cluster.createKey(['read:*', 'produce:*', 'manage:*', 'join:*'], { limits })
+    const { id, key } = await cluster.createApiKey(['read:*', 'produce:*', 'manage:*', 'join:*'], { limits })
     const produce = (mark: string, credential = admin) =>
       as(credential, `POST ${topic}/records`, { body: text(mark) })
-    const alter = (changed: object) => as(admin, `PATCH /v1/keys/${id}`, { body: { limits: changed } })
+    const alter = (changed: object) => as(admin, `PATCH /v1/api-keys/${id}`, { body: { limits: changed } })
     const remaining = async () =>
       (await as(key, 'GET /v1/whoami')).body['remaining'] as Record<string, number>
     const stored = async () =>
@@ -145,7 +145,9 @@ test('limits in a cluster of three brokers', async (t) => {
         ),
       )
       const list = (credential: string) => as(credential, `GET ${topic}/groups/g/records?state=leased`)
-      const seen = JSON.stringify((await list((await cluster.createKey(['observe', 'manage:*'])).key)).body)
+      const seen = JSON.stringify(
+        (await list((await cluster.createApiKey(['observe', 'manage:*'])).key)).body,
+      )
       assert.match(seen, /"offset":0,"hidden":true,"attempts":1/)
       assert.doesNotMatch(seen, /secret/)
       assert.match(JSON.stringify((await list(key)).body), /secret/)
@@ -156,7 +158,7 @@ test('limits in a cluster of three brokers', async (t) => {
 
   await t.test('requests: one that lacks a grant counts too', async () => {
     const { key } = await scene({ requestsPerSecond: 1 })
-    const burst = await Promise.all(Array.from({ length: 30 }, () => as(key, 'GET /v1/keys')))
+    const burst = await Promise.all(Array.from({ length: 30 }, () => as(key, 'GET /v1/api-keys')))
     assert.deepEqual(new Set(burst.map(({ status }) => status)), new Set([403, 429]))
   })
 

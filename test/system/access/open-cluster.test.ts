@@ -30,7 +30,7 @@ test('a local cluster without keys', async (t) => {
     for (const headers of relayed) {
       const { body } = await list(headers)
       assert.equal(body['code'], 'unauthenticated', JSON.stringify(headers))
-      assert.match(String(body['hint']), /a proxy forwarded this request.*synod key create/)
+      assert.match(String(body['hint']), /a proxy forwarded this request.*synod api-key create/)
     }
   })
 

@@ -15,7 +15,7 @@ async function scene(t: TestContext) {
   const keyWith = async (grants: string[], limits = {}) => {
     const key = await newKey(cluster, grants, { limits })
     const api = request.agent(cluster.url).set('authorization', `Bearer ${key.text}`)
-    const synod = (...args: string[]) => runHere([...args, '--url', cluster.url], { SYNOD_KEY: key.text })
+    const synod = (...args: string[]) => runHere([...args, '--url', cluster.url], { SYNOD_API_KEY: key.text })
     return { ...key, api, synod, connect: () => connectWith(cluster, key.text) }
   }
   return { cluster, keyWith }
@@ -47,9 +47,9 @@ test('work that outlives its request has an owner', async (t) => {
       assert.equal(await producer.send(topic, 'undecided'), 0)
       await admin.api.post('/v1/topics/mails/records').type('text').send('plain').expect(201)
       const owned = '1 schedule (of mails) and 1 webhook (mails/out)'
-      assert.ok((await admin.synod('key', 'show', old.id)).out.includes(`1 open transaction, ${owned}`))
+      assert.ok((await admin.synod('api-key', 'show', old.id)).out.includes(`1 open transaction, ${owned}`))
 
-      const { err } = await admin.synod('key', 'revoke', old.id)
+      const { err } = await admin.synod('api-key', 'revoke', old.id)
       assert.ok(err.includes('aborted 1 open transaction') && err.includes(`stopped ${owned}`), err)
       await within(10_000, async () => assert.deepEqual(await textsOf(admin.api, 'mails'), ['plain']))
       const stopped = (await admin.api.get(hook).expect(200)).body
@@ -59,9 +59,14 @@ test('work that outlives its request has an owner', async (t) => {
       await WireProducer.start(await successor.connect(), 'mailer', 2)
       assert.deepEqual(receiver.bodies(), [])
 
-      assert.match((await admin.synod('key', 'take-over', weak.id, `key:${old.id}`)).err, /lacks read:mails/)
-      assert.ok((await admin.synod('key', 'take-over', successor.id, `key:${old.id}`)).out.includes(owned))
-      assert.equal((await admin.api.get(schedule).expect(200)).body.owner, `key:${successor.id}`)
+      assert.match(
+        (await admin.synod('api-key', 'take-over', weak.id, `api-key:${old.id}`)).err,
+        /lacks read:mails/,
+      )
+      assert.ok(
+        (await admin.synod('api-key', 'take-over', successor.id, `api-key:${old.id}`)).out.includes(owned),
+      )
+      assert.equal((await admin.api.get(schedule).expect(200)).body.owner, `api-key:${successor.id}`)
       await admin.api.post(`${schedule}/run`).expect(202)
       await receiver.request(2)
       assert.deepEqual(receiver.bodies().sort(), ['plain', 'scheduled'])
@@ -74,7 +79,7 @@ test('work that outlives its request has an owner', async (t) => {
     const producer = await WireProducer.start(await key.connect(), 'ledger', 2)
     assert.equal(await producer.send(topic, 'undecided'), 0)
     const alter = async (...grants: string[]) =>
-      (await admin.api.patch(`/v1/keys/${key.id}`).send({ grants }).expect(200)).body.ended
+      (await admin.api.patch(`/v1/api-keys/${key.id}`).send({ grants }).expect(200)).body.ended
     assert.equal(await alter('produce:ledger', 'join:*'), undefined)
     assert.deepEqual(await alter('produce:other', 'join:*'), {
       transactions: 1,
@@ -113,7 +118,7 @@ test('work that outlives its request has an owner', async (t) => {
       await manager.api.post(`${group}/seek`).send({ to: 'earliest' }).expect(403)
       await manager.api
         .patch(group)
-        .send({ config: { attemptsMax: 1 } })
+        .send({ config: { maxAttempts: 1 } })
         .expect(403)
       await manager.api.post(`${group}/records`).send({ action: 'park', state: 'leased' }).expect(403)
       const topics = [{ topicName: 'orders', partitions: [{ partitionIndex: 0, startOffset: 0 }] }]
@@ -138,7 +143,7 @@ test('work that outlives its request has an owner', async (t) => {
       const verdictOf = async (path: string) => (await admin.api.get(path).expect(200)).body.verdict.message
       const keepOnly = (id: string, kept: string) =>
         admin.api
-          .patch(`/v1/keys/${id}`)
+          .patch(`/v1/api-keys/${id}`)
           .send({ grants: [kept] })
           .expect(200)
       const park = async (text: string) => {
@@ -149,7 +154,7 @@ test('work that outlives its request has an owner', async (t) => {
 
       await creator.api
         .put(group)
-        .send({ mode: 'queue', config: { ...config, attemptsMax: 1 } })
+        .send({ mode: 'queue', config: { ...config, maxAttempts: 1 } })
         .expect(201)
       await keepOnly(creator.id, 'read:jobs')
       await admin.api
@@ -168,8 +173,8 @@ test('work that outlives its request has an owner', async (t) => {
       await keepOnly(changer.id, 'produce:dead')
       assert.match(await verdictOf(group), /no longer has read:jobs/)
       const copying = /the copying of dead letters \(of jobs\/mailer\)/
-      assert.match((await admin.synod('key', 'show', changer.id)).out, copying)
-      assert.match((await admin.synod('key', 'revoke', changer.id)).err, copying)
+      assert.match((await admin.synod('api-key', 'show', changer.id)).out, copying)
+      assert.match((await admin.synod('api-key', 'revoke', changer.id)).err, copying)
       await park('second')
       assert.match(await verdictOf(group), /stay parked.*was revoked/)
 
@@ -179,7 +184,7 @@ test('work that outlives its request has an owner', async (t) => {
       assert.match(await verdictOf('/v1/topics/jobs/groups/_synod.webhook.out'), /no longer has produce:dead/)
       assert.deepEqual(await textsOf(admin.api, 'dead'), ['first'])
 
-      const takeOver = (id: string) => admin.synod('key', 'take-over', id, `key:${changer.id}`)
+      const takeOver = (id: string) => admin.synod('api-key', 'take-over', id, `api-key:${changer.id}`)
       assert.match((await takeOver(hooker.id)).err, /lacks produce:dead/)
       assert.match((await takeOver((await keyWith(grants)).id)).out, copying)
       await within(20_000, async () =>
@@ -221,13 +226,15 @@ test('the first key stops the work of anonymous callers, and says so', async (t)
   await cluster.topic('mails')
   const path = '/v1/topics/mails/schedules/later'
   await request(cluster.url).put(path).send({ delay: '1h', text: 'a' }).expect(201)
-  const { out, err } = await runHere(['key', 'create', 'ops', '--grant', 'admin', '--url', cluster.url])
-  assert.match(err, /stopped 1 schedule \(of mails\)\.\n.*synod key take-over KEY anonymous/)
+  const { out, err } = await runHere(['api-key', 'create', 'ops', '--grant', 'admin', '--url', cluster.url])
+  assert.match(err, /stopped 1 schedule \(of mails\)\.\n.*synod api-key take-over KEY anonymous/)
   const problem = async () =>
     (await request(cluster.url).get(path).set('authorization', `Bearer ${out.trim()}`).expect(200)).body
       .problem
   assert.match(await problem(), /anonymous no longer has produce:mails/)
-  await runHere(['key', 'take-over', 'ops', 'anonymous', '--url', cluster.url], { SYNOD_KEY: out.trim() })
+  await runHere(['api-key', 'take-over', 'ops', 'anonymous', '--url', cluster.url], {
+    SYNOD_API_KEY: out.trim(),
+  })
   assert.equal(await problem(), undefined)
 })
 
@@ -240,14 +247,14 @@ test('whatever waits for an open transaction names it, until an operator aborts 
   const group = async () => (await api.get('/v1/topics/orders/groups/billing').expect(200)).body
   const producer = await WireProducer.start(await writer.connect(), 'checkout', 2, 600_000)
   assert.equal(await producer.send(topic, 'undecided'), 0)
-  await api.put('/v1/topics/orders/keys/ada').type('text').send('hidden').expect(201)
+  await api.put('/v1/topics/orders/values/ada').type('text').send('hidden').expect(201)
 
   const listedFor = async (caller: typeof admin) =>
     (await caller.api.get('/v1/transactions').expect(200)).body.items
   const [{ name, transactionalId, owner, partitions }] = await listedFor(admin)
   assert.deepEqual(
     [transactionalId, owner, partitions],
-    ['checkout', `key:${writer.id}`, [{ topic: 'orders', partition: 0 }]],
+    ['checkout', `api-key:${writer.id}`, [{ topic: 'orders', partition: 0 }]],
   )
   const [reader, observer] = [await keyWith(['read:*', 'join:*']), await keyWith(['observe'])]
   const manager = await keyWith(['manage:orders'])
@@ -264,10 +271,10 @@ test('whatever waits for an open transaction names it, until an operator aborts 
       .send({ keys: ['ada'] })
       .expect(202)
   ).body.id
-  await api.get('/v1/topics/orders/keys/eve?consistency=linearizable').expect(404)
+  await api.get('/v1/topics/orders/values/eve?consistency=linearizable').expect(404)
   const refused = await Promise.all([
-    api.get('/v1/topics/orders/keys/ada?consistency=linearizable').expect(503),
-    api.put('/v1/topics/orders/keys/eve').set('if-none-match', '*').type('text').send('a').expect(503),
+    api.get('/v1/topics/orders/values/ada?consistency=linearizable').expect(503),
+    api.put('/v1/topics/orders/values/eve').set('if-none-match', '*').type('text').send('a').expect(503),
     api.post('/v1/topics/orders/partitions/0/trim').send({ beforeOffset: 2 }),
   ])
   for (const { body } of refused) assert.ok(body.detail.includes(name), body.detail)
@@ -329,7 +336,7 @@ test('a transaction that has only sent offsets is named, listed and aborted like
   ] as const) {
     const sent = await sendOffsets(id, 2)
     const grants = [kept, `transact:${id}`]
-    const { body } = await admin.api.patch(`/v1/keys/${sent.key.id}`).send({ grants }).expect(200)
+    const { body } = await admin.api.patch(`/v1/api-keys/${sent.key.id}`).send({ grants }).expect(200)
     assert.equal(body.ended.transactions, 1)
     assert.equal(await sent.producer.end(true), KAFKA_ERROR.PRODUCER_FENCED)
   }

@@ -25,7 +25,7 @@ export interface SecuredCluster extends DevCluster {
   readonly admin: TestKey
   /** Sends `GET /v1/topics`, or similar, to broker 1 by default, and checks the response against the API document. */
   as(credential: string | undefined, request: string, options?: RequestOptions): Promise<Answer>
-  createKey(grants: readonly string[], more?: object): Promise<TestKey>
+  createApiKey(grants: readonly string[], more?: object): Promise<TestKey>
 }
 
 export function bearer(credential: string | undefined): Record<string, string> {
@@ -57,16 +57,16 @@ export async function startSecured(t: TestContext, options: DevOptions = {}): Pr
     return answer
   }
   const create = async (credential: string | undefined, spec: object) => {
-    const { status, body } = await as(credential, 'POST /v1/keys', { body: spec })
+    const { status, body } = await as(credential, 'POST /v1/api-keys', { body: spec })
     assert.equal(status, 201, JSON.stringify(body))
-    return body as unknown as TestKey
+    return { id: String(body['id']), key: String(body['secret']) }
   }
   const admin = await create(undefined, { name: 'ops', grants: ['admin'] })
   return {
     ...cluster,
     admin,
     as,
-    createKey: (grants, more) => create(admin.key, { name: 'app', grants, ...more }),
+    createApiKey: (grants, more) => create(admin.key, { name: 'app', grants, ...more }),
   }
 }
 

@@ -86,12 +86,12 @@ test('the first key ends anonymous connections, and public topics allow new ones
   ]
   await Promise.all(others.map((each) => receives(each, 'job 0')))
   const key = String(
-    (await call(url, '/v1/keys', json('POST', { name: 'ops', grants: ['admin'] }))).body['key'],
+    (await call(url, '/v1/api-keys', json('POST', { name: 'ops', grants: ['admin'] }))).body['secret'],
   )
   assert.equal(await session.closed, 4501)
   await Promise.all(others.map((each) => receives(each, '"code":"unauthenticated"')))
 
-  await fetch(`${url}/v1/keys/anonymous`, {
+  await fetch(`${url}/v1/api-keys/anonymous`, {
     method: 'PATCH',
     headers: { ...bearer(key), 'content-type': 'application/json' },
     body: '{"grants":["read:t1"]}',

@@ -128,7 +128,7 @@ test('from an open cluster to a key for a service', WITH_BROWSER, async (t) => {
 
   await t.test('a search of a long log says that it has not seen all of it, and reads on', async () => {
     const fail = () =>
-      fetch(`${url}/v1/keys/AAAAAAAAAAAA`, { method: 'PATCH', headers: bearer(admin) }).then((answer) =>
+      fetch(`${url}/v1/api-keys/AAAAAAAAAAAA`, { method: 'PATCH', headers: bearer(admin) }).then((answer) =>
         answer.text(),
       )
     for (let round = 0; round < 40; round++) await Promise.all(Array.from({ length: 25 }, fail))

@@ -84,7 +84,7 @@ test('the documentation in a browser', WITH_BROWSER, async (t) => {
   })
 
   await t.test('a destructive call asks first, and uses the login', async () => {
-    const created = await fetch(`${url}/v1/keys`, {
+    const created = await fetch(`${url}/v1/api-keys`, {
       method: 'POST',
       headers: { 'content-type': 'application/json' },
       body: JSON.stringify({ name: 'ada', grants: ['admin'] }),

@@ -44,10 +44,10 @@ test('consumer groups, brokers and operations', WITH_BROWSER, async (t) => {
     execSync(await page.locator('pre').innerText(), { stdio: 'ignore' })
     await follow('mailer')
     await see(/No workers\. 3 records behind in orders/)
-    await press('Change attemptsMax')
+    await press('Change maxAttempts')
     await dialog.getByRole('spinbutton').fill('1')
     await confirm('Change')
-    assert.equal((await status('mailer')).config.attemptsMax, 1)
+    assert.equal((await status('mailer')).config.maxAttempts, 1)
   })
 
   await t.test('parked records show their reason, and can be replayed', async () => {

@@ -114,7 +114,7 @@ test('why is this job stuck?', WITH_BROWSER, async (t) => {
     async () => {
       const group = '/v1/topics/emails/groups/sender'
       await ask(url, 'PUT /v1/topics/dead', {})
-      await ask(url, `PUT ${group}`, { mode: 'queue', config: { attemptsMax: 1, deadLetterTopic: 'dead' } })
+      await ask(url, `PUT ${group}`, { mode: 'queue', config: { maxAttempts: 1, deadLetterTopic: 'dead' } })
       const leased = (await ask(url, `POST ${group}/fetch?limit=2`)) as { delivery: string }
       await ask(url, `POST ${group}/settle`, { delivery: leased.delivery, rest: 'failed' })
       await page.goto(`${url}/console/groups/emails/sender#tab=parked`)

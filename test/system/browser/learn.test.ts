@@ -2,7 +2,14 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Page } from 'playwright-core'
 import { startDev } from '../../support/dev-cluster.ts'
-import { accessibilityFindings, openPage, PHONE, startBrowser, untilTrue, WITH_BROWSER } from './support/browser.ts'
+import {
+  accessibilityFindings,
+  openPage,
+  PHONE,
+  startBrowser,
+  untilTrue,
+  WITH_BROWSER,
+} from './support/browser.ts'
 
 const press = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).click()
 const caption = (page: Page, text: string) => page.locator('.caption', { hasText: text }).waitFor()

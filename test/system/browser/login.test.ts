@@ -12,7 +12,7 @@ test('a cluster with keys', WITH_BROWSER, async (t) => {
   const asAdmin = bearer(cluster.admin.key)
   await Promise.all(['flights', 'salaries'].map((name) => ask(url, `PUT /v1/topics/${name}`, {}, asAdmin)))
   await produceFlights(url, flights().slice(0, 5), asAdmin)
-  const reader = await cluster.createKey(['read:flights'], { name: 'ada' })
+  const reader = await cluster.createApiKey(['read:flights'], { name: 'ada' })
   const page = await openPage(t, browser, `${cluster.broker('1').url}/console/topics/flights`)
   const logIn = async (key: string) => {
     await page.getByLabel('Key or a token').fill(key)
@@ -63,7 +63,7 @@ test('a cluster with keys', WITH_BROWSER, async (t) => {
   })
 
   await t.test('revoking the key leads back to the login, and so does logging out', async () => {
-    await cluster.as(cluster.admin.key, `DELETE /v1/keys/${reader.id}`)
+    await cluster.as(cluster.admin.key, `DELETE /v1/api-keys/${reader.id}`)
     await logIn(cluster.admin.key)
     await page.getByRole('button', { name: 'ops' }).waitFor()
     const [otherTab] = await Promise.all([

@@ -6,7 +6,14 @@ import { promisify } from 'node:util'
 import type { Locator, Page } from 'playwright-core'
 import { startDev } from '../../support/dev-cluster.ts'
 import { within } from '../../support/eventually.ts'
-import { accessibilityFindings, DESKTOP, openPage, startBrowser, untilTrue, WITH_BROWSER } from './support/browser.ts'
+import {
+  accessibilityFindings,
+  DESKTOP,
+  openPage,
+  startBrowser,
+  untilTrue,
+  WITH_BROWSER,
+} from './support/browser.ts'
 import { ask, flights, produceFlights } from './support/sample-data.ts'
 
 const WAIT_MS = 20_000

@@ -74,7 +74,11 @@ test('records for later', WITH_BROWSER, async (t) => {
   await t.test('an observer sees neither the records, nor buttons, nor the tab of webhooks', async () => {
     await ask(url, `PUT ${TOPIC}/schedules/private`, { delay: '1d', text: 'salary' })
     const create = async (grant: string, as?: string) =>
-      ((await ask(url, 'POST /v1/keys', { name: grant, grants: [grant] }, bearer(as))) as { key: string }).key
+      (
+        (await ask(url, 'POST /v1/api-keys', { name: grant, grants: [grant] }, bearer(as))) as {
+          secret: string
+        }
+      ).secret
     const key = await create('observe', await create('admin'))
     await page.goto(`${url}/console/topics/mails#tab=schedules`)
     await page.getByLabel('Key or a token').fill(key)

@@ -110,7 +110,8 @@ test('the topic list, and the partitions and settings of a topic', WITH_BROWSER,
 
   await t.test('an erased key leaves the latest values, and counts become upper bounds', async () => {
     await ask(url, 'PUT /v1/topics/people', { config: { keyIndex: true } })
-    for (const key of ['ada.1', 'bob', 'ada.2']) await ask(url, `PUT /v1/topics/people/keys/${key}`, { n: 1 })
+    for (const key of ['ada.1', 'bob', 'ada.2'])
+      await ask(url, `PUT /v1/topics/people/values/${key}`, { n: 1 })
     await ask(url, 'PUT /v1/topics/people/groups/g', { selection: { keyPrefixes: ['ada'], filter: 'n>0' } })
     await page.goto(`${url}/console/groups/people/g`)
     await page.getByText('only records whose key begins with ada, if they match n>0.').waitFor()

@@ -28,7 +28,7 @@ test('workers copy a topic to two others exactly once, although they fail and ea
   let [calls, committed] = [0, 0]
   const workers: Promise<void>[] = []
   for (const mode of GROUP_MODES) {
-    const config = { leaseMs: 5_000, retryMs: 0, attemptsMax: null }
+    const config = { leaseMs: 5_000, retryMs: 0, maxAttempts: null }
     await call(urls[0]!, `/v1/topics/input/groups/${mode}`, json('PUT', { mode, config }))
     const copy = async (done: GroupBatch) => {
       const records = outputsOf(mode).flatMap((topic) =>

@@ -79,12 +79,12 @@ test('the feed of a real cluster', async (t) => {
   })
 
   await t.test('hides other topics, follows a change of grants, and ends with its key', async (each) => {
-    const reader = await cluster.createKey(['read:orders'])
+    const reader = await cluster.createApiKey(['read:orders'])
     const { client, events } = await openWatch(each, urls[1]!, reader.key)
     const stream = await openStream(each, address(2), reader.key)
     assert.equal(ofType(events(), 'snapshot')[0]?.partitionCount, 3)
     assert.doesNotMatch(JSON.stringify(events()), /secret|brief|_synod/)
-    await cluster.as(key, `PATCH /v1/keys/${reader.id}`, { body: { grants: ['read:secret'] } })
+    await cluster.as(key, `PATCH /v1/api-keys/${reader.id}`, { body: { grants: ['read:secret'] } })
     await within(10_000, () =>
       assert.deepEqual(pluck(ofType(events(), 'snapshot').at(-1)!.topics!, 'name'), ['secret']),
     )
@@ -92,7 +92,7 @@ test('the feed of a real cluster', async (t) => {
     assert.equal((await client.next('error')).problem.code, 'invalid-field')
     client.send({ type: 'unsubscribe', id: 'u', sid: 'c' })
     await client.next('end')
-    await cluster.as(key, `DELETE /v1/keys/${reader.id}`)
+    await cluster.as(key, `DELETE /v1/api-keys/${reader.id}`)
     await stream.ended
     assert.deepEqual(stream.fields('event'), ['problem'])
   })

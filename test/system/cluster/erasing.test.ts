@@ -52,8 +52,8 @@ describe('erasing', { concurrency: true }, () => {
         await within(20_000, () => assert.notDeepEqual(filesWith(folderOf(id), text), []))
 
     const [owner, stranger] = [
-      await cluster.createKey(['manage:orders']),
-      await cluster.createKey(['manage:other']),
+      await cluster.createApiKey(['manage:orders']),
+      await cluster.createApiKey(['manage:other']),
     ]
     const controller = String((await cluster.as(admin.key, 'GET /v1/cluster')).body['controller'])
     const others = cluster.brokers().filter(({ id }) => id !== controller)

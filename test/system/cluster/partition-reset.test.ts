@@ -104,8 +104,10 @@ test('schedules fire again after a reset of their shard', async (t) => {
 
 test('the audit log begins again after a reset', async (t) => {
   const { call, stopped, headers, repair } = await poisoned(t, RecordMachine.prototype)
-  const { key } = JSON.parse((await call('POST /v1/keys', { name: 'root', grants: ['admin'] })).text) as {
-    key: string
+  const { secret: key } = JSON.parse(
+    (await call('POST /v1/api-keys', { name: 'root', grants: ['admin'] })).text,
+  ) as {
+    secret: string
   }
   headers['authorization'] = `Bearer ${key}`
   await call('PUT /v1/topics/poison', {})

@@ -51,8 +51,8 @@ const REQUESTS: Readonly<Record<string, (scene: Scene) => Request>> = {
   moveSchedule: () => ['PATCH', 'schedules/s', { delay: '2h' }],
   cancelSchedule: () => ['DELETE', 'schedules/s'],
   runSchedule: () => ['POST', 'schedules/s/run'],
-  putValue: () => ['PUT', 'keys/ada', 'new'],
-  deleteValue: () => ['DELETE', 'keys/ada'],
+  putValue: () => ['PUT', 'values/ada', 'new'],
+  deleteValue: () => ['DELETE', 'values/ada'],
   trimPartition: () => ['POST', 'partitions/0/trim', { beforeOffset: 2 }],
   eraseRecords: () => ['POST', 'erase', { keys: ['ada'] }],
   appendCopy: ({ copy }) => ['POST', '-partitions/0/copy', copy],
@@ -61,21 +61,21 @@ const REQUESTS: Readonly<Record<string, (scene: Scene) => Request>> = {
   fetchRecords: ({ delivery }) => ['POST', `groups/g/fetch?wait=0&done=${delivery}`],
   settleDelivery: ({ delivery }) => ['POST', 'groups/g/settle', { delivery, rest: 'done' }],
   createGroup: () => ['PUT', 'groups/new', {}],
-  alterGroup: () => ['PATCH', 'groups/g', { config: { attemptsMax: 9 } }],
+  alterGroup: () => ['PATCH', 'groups/g', { config: { maxAttempts: 9 } }],
   deleteGroup: () => ['DELETE', 'groups/g'],
   seekGroup: () => ['POST', 'groups/idle/seek', { to: 'latest' }],
   changeGroupRecords: () => ['POST', 'groups/g/records', { action: 'dismiss', state: 'parked' }],
   putWebhook: () => ['PUT', 'webhooks/new', WEBHOOK],
-  'putWebhook again': () => ['PUT', 'webhooks/w', { ...WEBHOOK, config: { attemptsMax: 9 } }],
+  'putWebhook again': () => ['PUT', 'webhooks/w', { ...WEBHOOK, config: { maxAttempts: 9 } }],
   rotateWebhookSecret: () => ['POST', 'webhooks/w/rotate', {}],
   deleteWebhook: () => ['DELETE', 'webhooks/w'],
   alterCluster: ({ topic }) => ['PATCH', '/v1/cluster', { name: topic }],
-  createKey: ({ topic }) => ['POST', '/v1/keys', { name: `${topic}.new`, grants: ['read:a'] }],
-  alterKey: ({ keyId }) => ['PATCH', `/v1/keys/${keyId}`, { grants: ['read:b'] }],
-  revokeKey: ({ keyId }) => ['DELETE', `/v1/keys/${keyId}`],
-  restoreKeys: ({ topic }) => [
+  createApiKey: ({ topic }) => ['POST', '/v1/api-keys', { name: `${topic}.new`, grants: ['read:a'] }],
+  alterApiKey: ({ keyId }) => ['PATCH', `/v1/api-keys/${keyId}`, { grants: ['read:b'] }],
+  revokeApiKey: ({ keyId }) => ['DELETE', `/v1/api-keys/${keyId}`],
+  restoreApiKeys: ({ topic }) => [
     'POST',
-    '/v1/copy/keys',
+    '/v1/copy/api-keys',
     {
       items: [
         { id: topic.padEnd(12, 'x'), name: topic, grants: [], limits: {}, hash: topic.padEnd(43, 'x') },
@@ -83,7 +83,11 @@ const REQUESTS: Readonly<Record<string, (scene: Scene) => Request>> = {
     },
   ],
   putIssuer: ({ topic }) => ['PUT', '/v1/issuers/corp', issuerOf(topic)],
-  transferOwnedWork: ({ ownerId, keyId }) => ['POST', `/v1/owners/key:${ownerId}/transfer`, { key: keyId }],
+  transferOwnedWork: ({ ownerId, keyId }) => [
+    'POST',
+    `/v1/owners/api-key:${ownerId}/transfer`,
+    { apiKeyId: keyId },
+  ],
   deleteIssuer: () => ['DELETE', '/v1/issuers/corp'],
 }
 
@@ -201,8 +205,8 @@ async function openBroker(t: TestContext) {
       assert.ok(response.status < 300, response.bytes.toString())
       return response
     })
-  const { json } = await must('POST', '/v1/keys', { name: 'ops', grants: ['admin'] })
-  adminSecret = String(json['key'])
+  const { json } = await must('POST', '/v1/api-keys', { name: 'ops', grants: ['admin'] })
+  adminSecret = String(json['secret'])
   return { send, must }
 }
 
@@ -223,13 +227,13 @@ async function setScene(must: Broker['must'], topic: string): Promise<Scene> {
   const lease = async () => String((await at('POST', 'groups/g/fetch?limit=1')).json['delivery'])
   await at('POST', 'groups/g/settle', { delivery: await lease(), failed: [{ record: '0@0', park: true }] })
   const grants = ['manage', 'read', 'produce'].map((right) => `${right}:${topic}`)
-  const { json: owner } = await at('POST', '/v1/keys', { name: `${topic}.owner`, grants })
+  const { json: owner } = await at('POST', '/v1/api-keys', { name: `${topic}.owner`, grants })
   const asOwner = (path: string, body: object) =>
-    must('PUT', urlOf({ topic }, path), body, String(owner['key']))
+    must('PUT', urlOf({ topic }, path), body, String(owner['secret']))
   await asOwner('schedules/s', { delay: '1h', key: 'ada', text: 'old' })
   await asOwner('webhooks/w', WEBHOOK)
   await at('PUT', '/v1/issuers/corp', issuerOf('old'))
-  const { json: key } = await at('POST', '/v1/keys', { name: topic, grants })
+  const { json: key } = await at('POST', '/v1/api-keys', { name: topic, grants })
   const { bytes: copy } = await at('GET', 'partitions/0/copy')
   return { topic, delivery: await lease(), keyId: String(key['id']), ownerId: String(owner['id']), copy }
 }
@@ -250,7 +254,7 @@ const SHOWN = [
 
 /** All that a client can see of the scene. Offsets that an aborted transaction has used do not count. */
 async function stateOf(send: Broker['send'], scene: Scene): Promise<unknown> {
-  const paths = [...SHOWN, `/v1/topics/${scene.topic}.new`, `/v1/keys/${scene.keyId}`]
+  const paths = [...SHOWN, `/v1/topics/${scene.topic}.new`, `/v1/api-keys/${scene.keyId}`]
   const shown = await Promise.all(paths.map((path) => send('GET', urlOf(scene, path))))
   const fields = [
     'config',
@@ -275,7 +279,7 @@ async function stateOf(send: Broker['send'], scene: Scene): Promise<unknown> {
     'grants',
     'version',
     'end',
-    'attemptsMax',
+    'maxAttempts',
     'maxLagMs',
   ]
   return shown.map(

@@ -21,7 +21,7 @@ const textsOf = (records: readonly { text: string }[]) => pluck(records, 'text')
 
 function topicAt(url: string, name = 'accounts') {
   const api = supertest(`${url}/v1/topics/${name}`)
-  const set = (value: string, key = 'ada') => api.put(`/keys/${key}`).type('text').send(value)
+  const set = (value: string, key = 'ada') => api.put(`/values/${key}`).type('text').send(value)
   const texts = async (cursor: string) =>
     textsOf((await api.get('/records').query({ cursor }).expect(200)).body.records)
   return {
@@ -62,8 +62,8 @@ async function checkNames(topic: Accounts, kept: Mark, lost: Mark): Promise<void
   await topic.set('later', 'bob').expect(201)
   assert.equal(fresh.offset, lost.offset)
   assert.notEqual(fresh.etag, lost.etag)
-  await api.get(`/keys/${kept.key}`).expect('ETag', kept.etag)
-  await api.get('/keys/ada').set('If-None-Match', lost.etag).expect(200, 'fresh')
+  await api.get(`/values/${kept.key}`).expect('ETag', kept.etag)
+  await api.get('/values/ada').set('If-None-Match', lost.etag).expect(200, 'fresh')
   await api.get('/partitions/0/records/0').set('If-None-Match', kept.cached).expect(304)
   await api.get('/partitions/0/records/1').set('If-None-Match', lost.cached).expect(200, 'fresh')
 
@@ -73,7 +73,7 @@ async function checkNames(topic: Accounts, kept: Mark, lost: Mark): Promise<void
   assert.equal(problem.code, 'history-lost')
   assert.deepEqual(await topic.texts(problem.cursor), ['fresh', 'later'])
   await api
-    .get('/keys')
+    .get('/values')
     .query({ pageToken: `0.1.${lost.cursor}` })
     .expect(410)
   await api

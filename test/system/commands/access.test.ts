@@ -57,11 +57,11 @@ test('the commands work at a broker with TLS, from the first key to a revocation
   const anonymous = { SYNOD_URL: url, SYNOD_CA_FILE: caFile }
 
   const first = await succeeds(
-    `key create app --grant produce:t --grant read:t,join:g --expires 90d --config ${config}`,
+    `api-key create app --grant produce:t --grant read:t,join:g --expires 90d --config ${config}`,
   )
   assert.match(first.out, new RegExp(`^${KEY_TEXT.source}\n$`))
   assert.match(first.err, /in 90 days[^]*This is the first key[^]*No key has the grant admin/)
-  const app = { ...anonymous, SYNOD_KEY: first.out }
+  const app = { ...anonymous, SYNOD_API_KEY: first.out }
 
   const container = {
     SYNOD_CLUSTER_SECRET_FILE: secretFile,
@@ -69,14 +69,14 @@ test('the commands work at a broker with TLS, from the first key to a revocation
     SYNOD_PUBLIC_TLS_CERT_FILE: certFile,
   }
   const keyFile = join(folder, 'ops.key')
-  writeFileSync(keyFile, (await succeeds('key create ops --grant admin', container)).out)
-  const ops = { ...anonymous, SYNOD_KEY_FILE: keyFile }
+  writeFileSync(keyFile, (await succeeds('api-key create ops --grant admin', container)).out)
+  const ops = { ...anonymous, SYNOD_API_KEY_FILE: keyFile }
 
   await t.test('each refusal is explained, and is not retried', async () => {
-    await fails('tail t', anonymous, 1, /needs credentials.*\nSet SYNOD_KEY/)
+    await fails('tail t', anonymous, 1, /needs credentials.*\nSet SYNOD_API_KEY/)
     await fails('topic create t', app, 1, /--add-grant manage:t/)
     await fails('tail t', { SYNOD_URL: url }, 69, /not signed by a public CA.*\nSet SYNOD_CA_FILE/)
-    await fails('whoami', { ...app, SYNOD_KEY: `${first.out}more` }, 64, /does not hold a key/)
+    await fails('whoami', { ...app, SYNOD_API_KEY: `${first.out}more` }, 64, /does not hold a key/)
     await fails(
       'doctor',
       { ...app, SYNOD_FAILURE_DOMAIN: first.out },
@@ -84,12 +84,12 @@ test('the commands work at a broker with TLS, from the first key to a revocation
       /contains the secret of the key[^]*lacks the grant observe/,
     )
     await fails(`whoami --config ${config} --url http://192.0.2.1`, {}, 64, /not used over plain HTTP/)
-    await fails('key revoke ops', ops, 64, /the last key with the grant admin/)
+    await fails('api-key revoke ops', ops, 64, /the last key with the grant admin/)
   })
 
   await t.test('a key is changed by its name', async () => {
     const { out } = await succeeds(
-      'key alter app --add-grant manage:t --limit readBytesPerSecond=1MiB --expires never --json',
+      'api-key set app --add-grant manage:t --limit readBytesPerSecond=1MiB --expires never --json',
       ops,
     )
     const { grants, limits, expiresAt } = JSON.parse(out) as Record<string, unknown>
@@ -97,19 +97,22 @@ test('the commands work at a broker with TLS, from the first key to a revocation
       [grants, limits, expiresAt],
       [['produce:t', 'read:t', 'join:g', 'manage:t'], { readBytesPerSecond: 2 ** 20 }, undefined],
     )
-    assert.match((await succeeds('key list', ops)).out, /^name +id .*\napp .* manage:t\nops .* admin\n$/)
+    assert.match((await succeeds('api-key list', ops)).out, /^name +id .*\napp .* manage:t\nops .* admin\n$/)
   })
 
   await t.test('tail continues with the key that replaces a revoked one in its file', async (inner) => {
     const file = join(folder, 'reader.key')
     const newKey = async (name: string) =>
-      replaceFile(file, (await succeeds(`key create ${name} --grant read:r`, ops)).out)
+      replaceFile(file, (await succeeds(`api-key create ${name} --grant read:r`, ops)).out)
     await Promise.all([newKey('old'), succeeds('topic create r --partitions 1', ops)])
-    const reader = start(inner, ['tail', 'r', '--from', 'earliest'], { ...anonymous, SYNOD_KEY_FILE: file })
+    const reader = start(inner, ['tail', 'r', '--from', 'earliest'], {
+      ...anonymous,
+      SYNOD_API_KEY_FILE: file,
+    })
     start(inner, ['produce', 'r'], ops, 'one\n')
     await reader.says(/one/)
     await newKey('new')
-    await succeeds('key revoke old', ops)
+    await succeeds('api-key revoke old', ops)
     start(inner, ['produce', 'r'], ops, 'two\n')
     await reader.says(/^[^\n]*one\n[^\n]*two\n$/)
   })
@@ -118,7 +121,7 @@ test('the commands work at a broker with TLS, from the first key to a revocation
     await succeeds('topic create k --partitions 1', ops)
     await start(inner, ['produce', 'k', '--key', 'bob'], ops, 'foreign\n').closed
     const { out: token } = await succeeds('token create --grant read:k/ada,produce:k/ada', ops)
-    const env = { ...anonymous, SYNOD_KEY: token }
+    const env = { ...anonymous, SYNOD_API_KEY: token }
     const reader = start(inner, ['tail', 'k', '--from', 'earliest'], env)
     start(inner, ['produce', 'k', '--key', 'ada'], env, 'own\n')
     await reader.says(/^[^\n]*own\n$/)
@@ -128,11 +131,11 @@ test('the commands work at a broker with TLS, from the first key to a revocation
   await t.test('a worker passes its token to its command, and ends at a revocation', async (inner) => {
     await succeeds('topic create t --partitions 1', app)
     const { out: token } = await succeeds('token create --subject ada --expires 15m', app)
-    const env = { ...anonymous, SYNOD_KEY: token }
+    const env = { ...anonymous, SYNOD_API_KEY: token }
     start(inner, ['produce', 't'], env, 'one\n')
     const worker = start(inner, ['work', 't', '--group', 'g', '--', process.execPath, MAIN, 'whoami'], env)
     await worker.says(/You are app\/ada[^]*0@0 done/)
-    await succeeds('key revoke app', ops)
+    await succeeds('api-key revoke app', ops)
     assert.deepEqual(await worker.closed, [1, null])
     await worker.says(/was revoked/)
   })
@@ -146,8 +149,8 @@ test('synod dev creates a key beyond loopback, and a restart says what it needs'
   assert.match(readFileSync(keyFile, 'utf8'), KEY_TEXT)
   const SYNOD_URL = `http://127.0.0.1:${new URL(first.broker('1').url).port}`
   await fails('topic list', { SYNOD_URL }, 1, /needs credentials/)
-  await succeeds('key create ops --grant admin', { SYNOD_URL, SYNOD_KEY_FILE: keyFile })
-  await succeeds(`key revoke dev --data ${folder}`)
+  await succeeds('api-key create ops --grant admin', { SYNOD_URL, SYNOD_API_KEY_FILE: keyFile })
+  await succeeds(`api-key revoke dev --data ${folder}`)
   await first.stop()
 
   const second = await startDev(t, { brokers: 1, folder })

@@ -217,7 +217,7 @@ test('the shared port serves TLS, and the broker sees the address of the client'
   const authority = await Authority.create()
   const certificates = await TestCertificates.create(folder, authority)
   const machine = await launch(join(folder, 'data'), ports, 2, certificates.flags('public'))
-  const { status } = await tlsCall(`${machine.url}/v1/keys`, {
+  const { status } = await tlsCall(`${machine.url}/v1/api-keys`, {
     ca: authority.pair.cert,
     // Only Linux routes all of 127.0.0.0/8.
     ...(process.platform === 'linux' && { localAddress: '127.0.0.7' }),

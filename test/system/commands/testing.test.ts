@@ -61,7 +61,7 @@ test('a wrong call says what is wrong, and the cluster goes on, also once it ask
   await assert.rejects(cluster.leaderOf('orders'), /no topic 'orders'/)
   await createSynodClient(cluster.urls).createTopic('orders', { partitions: 2 })
   await assert.rejects(cluster.leaderOf('orders', 2), /has no partition 2/)
-  const key = await call(cluster.urls[0]!, '/v1/keys', json('POST', { name: 'test', grants: ['admin'] }))
+  const key = await call(cluster.urls[0]!, '/v1/api-keys', json('POST', { name: 'test', grants: ['admin'] }))
   assert.equal(key.status, 201)
   assert.equal(await cluster.leaderOf('orders', 1), '1')
   await cluster.kill(1)

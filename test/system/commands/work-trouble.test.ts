@@ -128,7 +128,7 @@ const CASES: Cases = {
 
   async 'a program that a shell does not find, unless the record has named it'(t, url) {
     const scene = await openScene(t, url, 'inner', ['{"text":"no-such-job"}', '{"text":"true"}'])
-    await scene.create('queue', { attemptsMax: 1 })
+    await scene.create('queue', { maxAttempts: 1 })
     const worker = scene.synod('work inner --group mailer -- sh -c $(cat)&&./no-such-file')
     assert.equal(await worker.code, 64)
     assert.match(worker.said.err, /0@0 parked: exit code 127[^]*'.\/no-such-file' was not found/)
@@ -136,7 +136,7 @@ const CASES: Cases = {
   },
 
   async 'too few descriptors'(t, url) {
-    const scene = await openQueue(t, url, 'descriptors', GATED, { attemptsMax: 1 })
+    const scene = await openQueue(t, url, 'descriptors', GATED, { maxAttempts: 1 })
     await scene.put(...Array.from({ length: 39 }, () => '{}'))
     const worker = scene.work('--concurrency 40 --stop-timeout 0', 'ulimit -n 100; exec "$@"')
     assert.equal(await worker.code, 75)
@@ -170,7 +170,7 @@ const CASES: Cases = {
   },
 
   async 'a command that a signal kills uses an attempt if the worker is not stopping'(t, url) {
-    const scene = await openQueue(t, url, 'signalled', 'kill $$', { attemptsMax: 1 })
+    const scene = await openQueue(t, url, 'signalled', 'kill $$', { maxAttempts: 1 })
     await scene.work().prints(/0@0 parked: killed by SIGTERM/)
     await within(PATIENCE_MS, async () => assert.equal((await scene.group()).body['parked'], 1))
   },
@@ -187,7 +187,7 @@ const CASES: Cases = {
 
   async 'the time limit sends SIGTERM and then SIGKILL'(t, url) {
     const script = `(trap '' TERM; exec sleep 300) & trap 'echo terminated; exit' TERM; echo "pids $$ $!"; wait`
-    const scene = await openQueue(t, url, 'hung', script, { timeoutMs: 3_000, attemptsMax: 1 })
+    const scene = await openQueue(t, url, 'hung', script, { timeoutMs: 3_000, maxAttempts: 1 })
     const worker = scene.work()
     await areGone(await pidsOf(worker))
     await worker.prints(/terminated[^]*0@0 parked: .*time limit/)

@@ -176,7 +176,7 @@ const CASES: Cases = {
     for (const mode of ['queue', 'ordered']) {
       const script = `echo '0@0 done' >&3; echo '0@1 park no stock' >&3; printf '0@2 done' >&3; ${GATED}`
       const scene = await openScene(t, url, `limit-${mode}`, ['{}', '{}', '{}'], script)
-      const config = { timeoutMs: 2_000, attemptsMax: 1 }
+      const config = { timeoutMs: 2_000, maxAttempts: 1 }
       await call(url, `/v1/topics/limit-${mode}/groups/mailer`, json('PUT', { mode, config }))
       const worker = scene.work('--batch 3 --batch-wait 500ms')
       await worker.prints(/0@2 parked: stopped at the group's time limit/)
@@ -226,7 +226,7 @@ const CASES: Cases = {
     await call(
       url,
       '/v1/topics/reason/groups/mailer',
-      json('PUT', { mode: 'queue', config: { attemptsMax: 1 } }),
+      json('PUT', { mode: 'queue', config: { maxAttempts: 1 } }),
     )
     await scene.synod('work reason --group mailer -- ./send-mail').prints(/connecting\nmailbox full\n/)
     await within(PATIENCE_MS, async () =>

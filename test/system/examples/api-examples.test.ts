@@ -20,7 +20,7 @@ interface Known {
   readonly operation: string
   readonly delivery: string
   /** The id and the secret of the key that the examples have created. */
-  readonly key: { readonly id: string; readonly key: string } | undefined
+  readonly key: { readonly id: string; readonly secret: string } | undefined
 }
 
 /** Examples that are expected to fail. */
@@ -49,16 +49,16 @@ const LAST = [
 ]
 /** These run after all others, because the first key closes the cluster. */
 const WITH_KEY = [
-  'createKey',
+  'createApiKey',
   'createToken',
   'login',
-  'listKeys',
-  'listKeyCopies',
-  'restoreKeys',
-  'getKey',
-  'alterKey',
+  'listApiKeys',
+  'listApiKeyCopies',
+  'restoreApiKeys',
+  'getApiKey',
+  'alterApiKey',
   'transferOwnedWork',
-  'revokeKey',
+  'revokeApiKey',
   'putIssuer',
   'listIssuers',
   'getIssuer',
@@ -69,7 +69,7 @@ const WITH_KEY = [
 /** The request of an operation with every example that the document has for it. */
 function requestOf(method: string, path: string, operation: Operation, known: Known) {
   // Other examples add partitions to the topic, which a key index forbids.
-  let address = path.replace('{topic}/keys', 'carts/keys')
+  let address = path.replace('{topic}/values', 'carts/values')
   if (method.toUpperCase() !== 'GET' && path.includes('/copy'))
     address = address.replace('{topic}', 'restored')
   const query = new URLSearchParams()
@@ -83,7 +83,7 @@ function requestOf(method: string, path: string, operation: Operation, known: Kn
       {
         'if-match': known.etag,
         operation: known.operation,
-        key: place === 'path' ? known.key?.id : undefined,
+        apiKey: known.key?.id,
       }[name] ?? `${example as string | number}`
     if (place === 'path') address = address.replace(`{${name}}`, encodeURIComponent(value))
     else if (place === 'query') query.set(name, value)
@@ -118,7 +118,7 @@ test('the documented example of every operation works', async (t) => {
       Object.assign(
         init.headers,
         bearer(
-          ['createToken', 'login'].includes(operationId) ? key.key : clusterSecretToken(devSecret(folder)),
+          ['createToken', 'login'].includes(operationId) ? key.secret : clusterSecretToken(devSecret(folder)),
         ),
       )
     if (operationId === 'subscribeTopic' || operationId === 'openSession') {
@@ -137,7 +137,7 @@ test('the documented example of every operation works', async (t) => {
     )
     assert.equal(response.ok ? undefined : response.status, REFUSED[operationId], what)
     if (operationId === 'createTopic') await fill(url)
-    if (operationId === 'createKey') key = JSON.parse(text) as Known['key']
+    if (operationId === 'createApiKey') key = JSON.parse(text) as Known['key']
     delivery = response.headers.get('synod-delivery') ?? delivery
     const started = /op\d+$/.exec(response.headers.get('location') ?? '')
     if (started === null) continue

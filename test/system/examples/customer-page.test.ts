@@ -12,8 +12,8 @@ test('examples/customer-page shows each customer their own orders, old and new',
   const browser = await startBrowser(t)
   const cluster = await startSecured(t, { brokers: 1 })
   await cluster.as(cluster.admin.key, 'PUT /v1/topics/orders')
-  const { key } = await cluster.createKey(['read:orders', 'produce:orders'])
-  const env = { SYNOD_URL: cluster.broker('1').url, SYNOD_KEY: key, PORT: '0' }
+  const { key } = await cluster.createApiKey(['read:orders', 'produce:orders'])
+  const env = { SYNOD_URL: cluster.broker('1').url, SYNOD_API_KEY: key, PORT: '0' }
   const server = spawn(process.execPath, [SERVER], { env, stdio: ['ignore', 'pipe', 'inherit'] })
   t.after(() => server.kill())
   const [shop] = /http:[^?]+/.exec(String(await once(server.stdout, 'data')))!

@@ -49,7 +49,7 @@ async function run(language: Language, snippet: string, cwd: string): Promise<vo
   writeFileSync(join(cwd, 'source'), `${snippet}\n`)
   await promisify(execFile)('sh', commandFor(language, 'source'), {
     cwd,
-    env: { ...process.env, SYNOD_KEY: KEY },
+    env: { ...process.env, SYNOD_API_KEY: KEY },
   })
 }
 

@@ -21,7 +21,7 @@ test('webhooks of synod dev', async (t) => {
   await synod('topic create orders')
 
   await t.test('examples/webhook-receiver.mjs prints what is signed, and rejects the rest', async () => {
-    const [secret] = /whsec_\S+/.exec(await synod('webhook put orders shop http://localhost:1'))!
+    const [secret] = /whsec_\S+/.exec(await synod('webhook set orders shop http://localhost:1'))!
     const env = { SECRET: secret, PORT: '0' }
     const receiver = spawn(process.execPath, ['examples/webhook-receiver.mjs'], {
       env,
@@ -30,7 +30,7 @@ test('webhooks of synod dev', async (t) => {
     t.after(() => receiver.kill())
     let printed = ''
     receiver.stdout.on('data', (data: Buffer) => (printed += data.toString()))
-    await synod(`webhook put orders shop ${await within(30_000, () => /(http:\S+)\n/.exec(printed)![1]!)}`)
+    await synod(`webhook set orders shop ${await within(30_000, () => /(http:\S+)\n/.exec(printed)![1]!)}`)
     await synod('webhook rotate orders shop')
     await produce(url, 'orders', 'one tea')
     await within(30_000, () => assert.match(printed, /^0@0 one tea$/m))
@@ -45,7 +45,7 @@ test('webhooks of synod dev', async (t) => {
       )
       await once(server.listen(0, '127.0.0.1'), 'listening')
       t.after(() => server.close().closeAllConnections())
-      await synod(`webhook put orders secure https://localhost:${(server.address() as AddressInfo).port}`)
+      await synod(`webhook set orders secure https://localhost:${(server.address() as AddressInfo).port}`)
       return synod('webhook test orders secure')
     }
     assert.match(await testWith(await authority.issue(LOCALHOST)), /responded with 200/)

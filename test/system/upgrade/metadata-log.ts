@@ -14,7 +14,7 @@ const start = (requestId: string, spec: object) => ({
 })
 
 const KEY = { id: 'KijqdREQEUr1', hash: 'h'.repeat(43), name: 'ops', createdAtMs: 6 }
-const BY_KEY = { principal: `key:${KEY.id}`, keyId: KEY.id }
+const BY_KEY = { principal: `api-key:${KEY.id}`, keyId: KEY.id }
 const WEBHOOK = { name: 'a', topicId: 't1', webhook: 'shop' }
 const ISSUER = { version: 'v1', rules: [{ claim: 'sub', value: 'ada', grants: ['admin'] }], blocked: [] }
 
@@ -68,13 +68,13 @@ export const SAMPLE_LOG = [
   })),
   { kind: 'raiseLevel', level: NEXT_LEVELS.max },
   {
-    kind: 'createKey',
+    kind: 'createApiKey',
     key: { ...KEY, grants: ['admin'], limits: { streams: 5 } },
     by: { principal: 'anonymous' },
   },
   { ...createTopic({ name: 'd' }), by: { ...BY_KEY, partitionsMax: 9 } },
-  { kind: 'alterKey', id: KEY.id, change: { limits: { streams: null }, expiresAtMs: 9 }, by: BY_KEY },
-  { kind: 'alterKey', id: 'anonymous', change: { grants: ['read:a'] }, by: BY_KEY },
+  { kind: 'alterApiKey', id: KEY.id, change: { limits: { streams: null }, expiresAtMs: 9 }, by: BY_KEY },
+  { kind: 'alterApiKey', id: 'anonymous', change: { grants: ['read:a'] }, by: BY_KEY },
   { kind: 'putIssuer', issuer: { ...ISSUER, kind: 'certificate', name: 'machines' }, by: BY_KEY },
   {
     kind: 'putIssuer',
@@ -123,13 +123,13 @@ export const SAMPLE_LOG = [
   { kind: 'transferWebhooks', from: 'issuer:i', owner: { id: 'key:a', group: 'key:a' } },
   { kind: 'deleteWebhook', ...WEBHOOK },
   {
-    kind: 'restoreKeys',
+    kind: 'restoreApiKeys',
     keys: [{ ...KEY, id: 'RestoredKey1', hash: 'r'.repeat(43), grants: [], limits: {} }],
   },
   createTopic({ name: '_synod.groups' }),
   { kind: 'resetPartition', group: 7 },
   {
-    kind: 'revokeKey',
+    kind: 'revokeApiKey',
     id: KEY.id,
     by: { principal: 'jwt:corp/ada', issuer: { name: 'corp', version: 'v1' } },
   },

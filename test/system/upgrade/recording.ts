@@ -40,7 +40,7 @@ export async function fill(url: string): Promise<void> {
 /** Leaves one record done, one parked and one leased. */
 async function fillGroup(url: string, mode: string): Promise<void> {
   const path = `/v1/topics/orders/groups/${mode}`
-  await call(url, path, json('PUT', { mode, config: { attemptsMax: 1, leaseMs: 3_600_000 } }))
+  await call(url, path, json('PUT', { mode, config: { maxAttempts: 1, leaseMs: 3_600_000 } }))
   const fetchOne = async (query: string) => {
     const { body } = await call(url, `${path}/fetch?limit=1&${query}`, { method: 'POST' })
     assert.equal(typeof body['delivery'], 'string')

@@ -65,18 +65,18 @@ function startGuests(stage: Stage, admin: Client): void {
   const { urls } = stage.run.target
   stage.repeat('host', stage.plan.pauseMs, async () => {
     const created = await stage.attempt(
-      admin.api.POST('/v1/keys', { body: { name: 'guest', grants: ['admin'] } }),
+      admin.api.POST('/v1/api-keys', { body: { name: 'guest', grants: ['admin'] } }),
     )
     if (created instanceof Failure) return
-    const guest: Guest = { key: created.data!.key }
+    const guest: Guest = { key: created.data!.secret }
     if (guests.push(guest) > FORMER_KEYS_MAX) guests.shift()
     await visit(stage, guest, stage.random.pick(urls))
     await stage.rest(stage.plan.pauseMs)
-    const params = { path: { key: created.data!.id } }
+    const params = { path: { apiKey: created.data!.id } }
     const revoked = await stage.attempt(
       stage.random.chance(0.3)
-        ? admin.api.PATCH('/v1/keys/{key}', { params, body: { grants: ['observe'] } })
-        : admin.api.DELETE('/v1/keys/{key}', { params }),
+        ? admin.api.PATCH('/v1/api-keys/{apiKey}', { params, body: { grants: ['observe'] } })
+        : admin.api.DELETE('/v1/api-keys/{apiKey}', { params }),
       'not-found',
     )
     if (revoked instanceof Failure) return
@@ -93,7 +93,7 @@ function startGuests(stage: Stage, admin: Client): void {
 export async function checkNoIntruder(stage: Stage): Promise<void> {
   const { api } = stage.connect()
   const load = async (query: object) =>
-    (await stage.must(() => api.GET('/v1/keys', { params: { query } }))).data!
+    (await stage.must(() => api.GET('/v1/api-keys', { params: { query } }))).data!
   for await (const { items } of pages(load)) {
     const hasIntruder = items.some(({ name }) => name === `${stage.inputs}-intruder`)
     stage.model.demand(!hasIntruder, 'revocation', 'a revoked key has created a key')
@@ -103,12 +103,12 @@ export async function checkNoIntruder(stage: Stage): Promise<void> {
 async function visit(stage: Stage, { key, behind }: Guest, url: string): Promise<void> {
   const { model, random, inputs: topic } = stage
   const client = stage.connect({ urls: [url], key })
-  const once = { triesMax: 1, signal: stage.signal }
+  const once = { maxTries: 1, signal: stage.signal }
   const choice = random.integer(4)
   // Even a broker that is behind must fail here, because the metadata checks the author of a change.
   if (choice === 0 && behind !== undefined) {
     const api = createApi(url, { fetch: (request) => client.send(request, once) })
-    const creating = api.POST('/v1/keys', { body: { name: `${topic}-intruder`, grants: ['observe'] } })
+    const creating = api.POST('/v1/api-keys', { body: { name: `${topic}-intruder`, grants: ['observe'] } })
     return void (await stage.attempt(creating, ...REJECTIONS))
   }
   // A revocation may hold up the schedule, so its record is not promised.

@@ -38,7 +38,7 @@ export class Reader {
     for (let sameCount = 0; ;) {
       const { cursor, topic } = this
       const askedAtMs = performance.now()
-      const options = { cursor, limit: stage.isLoading ? stage.random.pick([3, 100]) : 1_000, triesMax: 3 }
+      const options = { cursor, limit: stage.isLoading ? stage.random.pick([3, 100]) : 1_000, maxTries: 3 }
       const page = await stage.attempt(client.readPage(topic, options), TRIMMED, ...expected)
       if (page instanceof Failure) return page
       for (const record of page.records) this.got(record, askedAtMs)

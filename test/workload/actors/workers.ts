@@ -6,7 +6,7 @@ import type { GroupBatch } from 'synod-client'
 import type { Entry } from '../model.ts'
 import { Failure, sleep, type Client, type Stage } from '../stage.ts'
 
-const GROUP_CONFIG = { leaseMs: 5_000, attemptsMax: null, retryMs: 50, retryMaxMs: 500 }
+const GROUP_CONFIG = { leaseMs: 5_000, maxAttempts: null, retryMs: 50, maxRetryMs: 500 }
 const KINDS = [
   { feature: 'ordered-groups', mode: 'ordered', config: {} },
   { feature: 'queues', mode: 'queue', config: {} },
@@ -116,8 +116,8 @@ async function startWebhook(stage: Stage, api: Client['api']): Promise<void> {
   stage.signal.addEventListener('abort', () => receiver.close().closeAllConnections())
   const url = `http://127.0.0.1:${(receiver.address() as AddressInfo).port}/`
   const params = { path: { topic, webhook: WEBHOOK } }
-  const { attemptsMax, retryMs, retryMaxMs } = GROUP_CONFIG
-  const body = { url, from: 'earliest', config: { attemptsMax, retryMs, retryMaxMs } }
+  const { maxAttempts, retryMs, maxRetryMs } = GROUP_CONFIG
+  const body = { url, from: 'earliest', config: { maxAttempts, retryMs, maxRetryMs } }
   const { data } = await stage.must(() => api.PUT('/v1/topics/{topic}/webhooks/{webhook}', { params, body }))
   // A restored webhook waits for its operator.
   await stage.must(() =>

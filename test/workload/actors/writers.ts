@@ -34,7 +34,7 @@ async function produce(stage: Stage, client: Client): Promise<void> {
 async function produceConcurrently(stage: Stage, client: Client): Promise<void> {
   const topic = stage.anyTopic()
   const call = async (entry: Entry): Promise<void> => {
-    const result = await stage.attempt(client.produce(topic, [stage.recordOf(entry)], { triesMax: 4 }))
+    const result = await stage.attempt(client.produce(topic, [stage.recordOf(entry)], { maxTries: 4 }))
     if (!(result instanceof Failure)) stage.model.settle(entry, 'stored', result[0]!.offset)
     else if (result.isDefinite) stage.model.settle(entry, 'absent')
   }

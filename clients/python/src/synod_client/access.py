@@ -28,20 +28,20 @@ class Token:
 class Access:
     def __init__(
         self,
-        key: str | None = None,
+        api_key: str | None = None,
         token: TokenFunction | None = None,
         ca_file: File | None = None,
         cert_file: File | None = None,
         key_file: File | None = None,
     ) -> None:
-        if key is not None and token is not None:
-            raise ValueError("Pass either `key` or `token`, not both.")
+        if api_key is not None and token is not None:
+            raise ValueError("Pass either `api_key` or `token`, not both.")
         if token is not None and not callable(token):
-            raise TypeError("`token` must be a function. Pass a fixed token as `key`.")
+            raise TypeError("`token` must be a function. Pass a fixed token as `api_key`.")
         if (cert_file is None) != (key_file is None):
             raise ValueError("Pass `cert_file` and `key_file` together.")
         self.tls = None if ca_file is None and cert_file is None else _tls_of(ca_file, cert_file, key_file)
-        self._current = None if key is None else _checked(key)
+        self._current = None if api_key is None else _checked(api_key)
         self._ask = token
         self._asking = asyncio.Lock()
 
@@ -102,4 +102,4 @@ def _checked(credential: object) -> str:
     """httpx would reject other characters with an error that quotes the secret."""
     if isinstance(credential, str) and re.fullmatch(r"[!-~]+", credential.strip()):
         return credential.strip()
-    raise ValueError("A key or token must be one word of visible ASCII characters.")
+    raise ValueError("An API key or token must be one word of visible ASCII characters.")

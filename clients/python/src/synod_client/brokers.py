@@ -75,7 +75,7 @@ class Brokers:
         headers: Mapping[str, str] | None = None,
         content: bytes | None = None,
         timeout: float,
-        tries_max: int | None = None,
+        max_tries: int | None = None,
         is_stream: bool = False,
         is_repeatable: bool = True,
         should_retry: Callable[[SynodError], bool] | None = None,
@@ -126,7 +126,7 @@ class Brokers:
                 if _is_worth_another(error) and not _is_limited(error):
                     self.move_on(url)
                 wait = max(backoff(failures), _retry_after(error))
-                is_over = failures == tries_max or time.monotonic() + wait > give_up_at
+                is_over = failures == max_tries or time.monotonic() + wait > give_up_at
                 is_safe = _is_worth_another(error) and (is_repeatable or not may_have_happened)
                 if is_over or not is_safe or (should_retry is not None and not should_retry(error)):
                     if may_have_happened and not is_unclear(error):

@@ -38,7 +38,7 @@ class SynodClient(GroupCalls):
     A client for the brokers at these URLs. `async with` closes its connections at the end.
 
     Calls retry and fail over while that is safe and useful. Then they raise SynodProblem (an error from a
-    broker) or NoResponse. `timeout`: seconds for all attempts together. `tries_max`: the maximum number of
+    broker) or NoResponse. `timeout`: seconds for all attempts together. `max_tries`: the maximum number of
     attempts; 1 disables retries. A cancelled call may still take effect.
 
     While no broker can be reached, the logger `synod_client` gets a warning with the reason, at most every 30 seconds.
@@ -48,7 +48,7 @@ class SynodClient(GroupCalls):
         self,
         urls: str | Sequence[str],
         *,
-        key: str | None = None,
+        api_key: str | None = None,
         token: TokenFunction | None = None,
         ca_file: File | None = None,
         cert_file: File | None = None,
@@ -56,12 +56,12 @@ class SynodClient(GroupCalls):
         try_timeout: float = _TRY_TIMEOUT,
     ) -> None:
         """
-        `key`: a key, or a token that is not renewed. `token`: a function that returns a token; make it async if it waits.
+        `api_key`: an API key, or a token that is not renewed. `token`: a function that returns a token; make it async if it waits.
         It is called before the first request, when an open connection is about to expire, and after `token-expired`.
         `ca_file`: the certificate of a private CA (PEM), which replaces the public CAs. `cert_file`, `key_file`: a client
         certificate, followed by its intermediate CAs, and its private key (PEM). `try_timeout`: seconds per attempt.
         """
-        access = Access(key, token, ca_file, cert_file, key_file)
+        access = Access(api_key, token, ca_file, cert_file, key_file)
         # Brokers limits concurrency instead: leaked connections would eventually exhaust a limit in httpx.
         self._http = httpx.AsyncClient(limits=httpx.Limits(max_connections=None), verify=access.tls or True)
         super().__init__(Brokers(urls, self._http, try_timeout, access))
@@ -93,7 +93,7 @@ class SynodClient(GroupCalls):
         replication_factor: int | None = None,
         config: Mapping[str, Any] | None = None,
         timeout: float = CALL_TIMEOUT,
-        tries_max: int | None = None,
+        max_tries: int | None = None,
     ) -> None:
         """Creates the topic, or verifies that it exists with these settings."""
         wanted = {"partitions": partitions, "replicationFactor": replication_factor, "config": config}
@@ -103,7 +103,7 @@ class SynodClient(GroupCalls):
             headers={"content-type": "application/json"},
             content=json.dumps(without_none(wanted)).encode(),
             timeout=timeout,
-            tries_max=tries_max,
+            max_tries=max_tries,
         )
 
     async def produce(
@@ -116,7 +116,7 @@ class SynodClient(GroupCalls):
         acks: Literal["majority", "all"] | None = None,
         expected_offset: int | None = None,
         timeout: float = CALL_TIMEOUT,
-        tries_max: int | None = None,
+        max_tries: int | None = None,
     ) -> Sequence[Receipt]:
         """
         Stores up to 1,000 records and returns one receipt each, in order, once a majority has them on disk. After a
@@ -134,9 +134,9 @@ class SynodClient(GroupCalls):
         if the key has no value, else `key-changed`. All records must then go to one partition.
         """
         if idempotency_key is None and from_record is None and expected_offset is None and may_share(records):
-            return await self._shared.produce(topic, records, acks, timeout, tries_max)
+            return await self._shared.produce(topic, records, acks, timeout, max_tries)
         payload = Payload.batch(records)
-        call = Produce(self._brokers, topic, payload, acks, expected_offset, timeout, tries_max)
+        call = Produce(self._brokers, topic, payload, acks, expected_offset, timeout, max_tries)
         return await call.run(idempotency_key, from_record)
 
     async def produce_bytes(
@@ -153,11 +153,11 @@ class SynodClient(GroupCalls):
         acks: Literal["majority", "all"] | None = None,
         expected_offset: int | None = None,
         timeout: float = CALL_TIMEOUT,
-        tries_max: int | None = None,
+        max_tries: int | None = None,
     ) -> Receipt:
         """Like `produce`, for one raw value, in a request of its own. `idempotency_key` lasts 10 minutes by default."""
         payload = Payload.raw(value, {**key_member(key), "partition": partition}, content_type, headers or {})
-        call = Produce(self._brokers, topic, payload, acks, expected_offset, timeout, tries_max)
+        call = Produce(self._brokers, topic, payload, acks, expected_offset, timeout, max_tries)
         return (await call.run(idempotency_key, from_record))[0]
 
     async def produce_later(
@@ -188,7 +188,7 @@ class SynodClient(GroupCalls):
         done: GroupRecord | Sequence[GroupRecord] = (),
         idempotency_key: str | None = None,
         timeout: float = CALL_TIMEOUT,
-        tries_max: int | None = None,
+        max_tries: int | None = None,
     ) -> Sequence[Receipt]:
         """
         Stores up to 1,000 pairs of a topic and a record, and acknowledges the records in `done`: all of it, or nothing.
@@ -196,22 +196,22 @@ class SynodClient(GroupCalls):
         `done`. In ordered mode, those are the next records of their partitions. `idempotency_key` lasts 10 minutes.
         Unless a transaction commits, the records of `done` come again, even if their handler returns.
         """
-        return await transact(self._brokers, records, done, idempotency_key, timeout, tries_max)
+        return await transact(self._brokers, records, done, idempotency_key, timeout, max_tries)
 
     async def ingest(
-        self, topic: str, records: Source, *, key: str, timeout: float = CALL_TIMEOUT
+        self, topic: str, records: Source, *, load_id: str, timeout: float = CALL_TIMEOUT
     ) -> IngestResult:
         """
         Loads a finite iterable or async iterable of any size into an existing topic, reading it once and surviving broker
-        failures. Running it again with the same key and the same records in the same order stores only what is missing; do
+        failures. Running it again with the same load id and the same records in the same order stores only what is missing; do
         that after any error. Records with neither key nor partition all go to one partition.
 
-        `key` names this input, in 1 to 60 visible ASCII characters. It has no time limit: a partition remembers its 10,000
+        `load_id` names this input, in 1 to 60 visible ASCII characters. It has no time limit: a partition remembers its 10,000
         most recent producers, and a load uses up to two. `timeout`: seconds for each request. Raises SynodProblem
         `idempotency-key-reused` if it finds that the input has changed; the first batch and the last five of each
         partition are compared.
         """
-        return await Ingest(self._brokers, topic_path(topic), key, timeout).run(records)
+        return await Ingest(self._brokers, topic_path(topic), load_id, timeout).run(records)
 
     async def read_bytes(
         self,
@@ -365,10 +365,10 @@ class SynodClient(GroupCalls):
         subject: str | None = None,
         expires_in: float | None = None,
         timeout: float = CALL_TIMEOUT,
-        tries_max: int | None = None,
+        max_tries: int | None = None,
     ) -> Token:
         """
-        Creates a short-lived token from the client's key. `grants`: a subset of the key's grants, such as 'read:orders'
+        Creates a short-lived token from the client's API key. `grants`: a subset of the key's grants, such as 'read:orders'
         (default: all of them). `subject` names the token's user in the audit log. `expires_in`: seconds (default: an hour).
         """
         expires_in_ms = None if expires_in is None else round(expires_in * 1_000)
@@ -379,7 +379,7 @@ class SynodClient(GroupCalls):
             headers={"content-type": "application/json"},
             content=json.dumps(without_none(wanted)).encode(),
             timeout=timeout,
-            tries_max=tries_max,
+            max_tries=max_tries,
         )
         created = answer.json()
         return Token(created["token"], datetime.fromisoformat(created["expiresAt"]))

@@ -39,7 +39,7 @@ class _Pending:
 class Ingest:
     def __init__(self, brokers: Brokers, topic_path: str, key: str, timeout: float) -> None:
         if not re.fullmatch(r"[!-~]{1,60}", key):
-            raise ValueError("An ingest key must be 1 to 60 visible ASCII characters.")
+            raise ValueError("A load id must be 1 to 60 visible ASCII characters.")
         self._brokers = brokers
         self._path = topic_path
         self._key = key
@@ -102,9 +102,9 @@ def _key_reused(key: str) -> SynodProblem:
         {
             "code": "idempotency-key-reused",
             "status": 422,
-            "title": "The key was used for different records",
-            "detail": f"The ingest key '{key}' was already used for different records.",
-            "hint": "Repeat a load with exactly the same input; load new records under a new key.",
+            "title": "The load id was used for different records",
+            "detail": f"The load id '{key}' was already used for different records.",
+            "hint": "Repeat a load with exactly the same input; load new records under a new id.",
             "retryable": False,
             "sideEffects": "possible",
         }

@@ -43,7 +43,7 @@ class Produce:
     acks: str | None
     expected_offset: int | None
     timeout: float
-    tries_max: int | None
+    max_tries: int | None
     should_retry: Callable[[SynodError], bool] | None = None
 
     async def run(self, idempotency_key: str | None, from_record: GroupRecord | None) -> Sequence[Receipt]:
@@ -66,7 +66,7 @@ class Produce:
             headers=headers,
             content=self.payload.content,
             timeout=self.timeout,
-            tries_max=self.tries_max,
+            max_tries=self.max_tries,
             should_retry=self.should_retry,
         )
         return receipts_of(response.json(), self.payload.record_count)

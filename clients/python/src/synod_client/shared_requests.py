@@ -30,7 +30,7 @@ class _Kind:
     topic: str
     acks: str | None
     timeout: float
-    tries_max: int | None
+    max_tries: int | None
     is_traced: bool
     """A request carries the trace of its first call, which records without a trace would inherit."""
     only_deletes: bool
@@ -93,20 +93,20 @@ class SharedRequests:
         records: Sequence[NewRecord],
         acks: str | None,
         timeout: float,
-        tries_max: int | None,
+        max_tries: int | None,
     ) -> Sequence[Receipt]:
         give_up_at = time.monotonic() + timeout
         trace = active_trace()
         members = [with_trace(record, trace) if trace else record.members for record in records]
         call = _Call(json.dumps(members, allow_nan=False)[1:-1].encode(), len(records))
         only_deletes = all(_VALUES.isdisjoint(record.members) for record in records)
-        kind = _Kind(topic, acks, timeout, tries_max, bool(trace), only_deletes)
+        kind = _Kind(topic, acks, timeout, max_tries, bool(trace), only_deletes)
         request = self._open.get(kind)
         if request is None or not request.fits(call):
             request = self._open[kind] = self._begin(kind)
         while (receipts := await self._join(request, call)) is None:
-            tries_left = tries_max and tries_max - request.retry_count
-            request = self._begin(replace(kind, timeout=give_up_at - time.monotonic(), tries_max=tries_left))
+            tries_left = max_tries and max_tries - request.retry_count
+            request = self._begin(replace(kind, timeout=give_up_at - time.monotonic(), max_tries=tries_left))
             call = _Call(call.encoded, call.record_count)
         return receipts
 
@@ -158,7 +158,7 @@ class SharedRequests:
             kind.acks,
             None,
             kind.timeout,
-            kind.tries_max,
+            kind.max_tries,
             request.should_retry,
         )
         try:

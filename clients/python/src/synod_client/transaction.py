@@ -22,7 +22,7 @@ async def transact(
     done: GroupRecord | Sequence[GroupRecord],
     idempotency_key: str | None,
     timeout: float,
-    tries_max: int | None,
+    max_tries: int | None,
 ) -> Sequence[Receipt]:
     inputs = sorted([done] if isinstance(done, GroupRecord) else done, key=lambda each: each.offset)
     _mark(inputs, _RUNNING)
@@ -40,7 +40,7 @@ async def transact(
             },
             content=json.dumps(body, allow_nan=False).encode(),
             timeout=timeout,
-            tries_max=tries_max,
+            max_tries=max_tries,
         )
     except BaseException as error:
         _mark(inputs, Uncommitted(_outcome_after(error), time.monotonic()))

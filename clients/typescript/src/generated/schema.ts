@@ -316,7 +316,7 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
-    "/v1/topics/{topic}/keys": {
+    "/v1/topics/{topic}/values": {
         parameters: {
             query?: never;
             header?: never;
@@ -327,7 +327,7 @@ export interface paths {
          * List the latest record of each key
          * @description All pages show the topic as it was at the first page, in the order of partitions and offsets. Deleted keys are left out. A page may be short or empty: only a missing `nextPageToken` marks the end. The topic needs `keyIndex`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
          */
-        get: operations["readTable"];
+        get: operations["listValues"];
         put?: never;
         post?: never;
         delete?: never;
@@ -336,7 +336,7 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
-    "/v1/topics/{topic}/keys/{key}": {
+    "/v1/topics/{topic}/values/{key}": {
         parameters: {
             query?: never;
             header?: never;
@@ -918,7 +918,7 @@ export interface paths {
         get: operations["getWebhook"];
         /**
          * Create or replace a webhook
-         * @description The brokers send each record to `url`, signed, and at least once. A webhook that exists keeps its secret, its position and the omitted settings of `config`. A new one has `order: key`, `timeoutMs: 15000`, `concurrencyMax: 8` and `attemptsMax: 15`. Needs `read:{topic}` and `manage:{topic}`.
+         * @description The brokers send each record to `url`, signed, and at least once. A webhook that exists keeps its secret, its position and the omitted settings of `config`. A new one has `order: key`, `timeoutMs: 15000`, `maxConcurrency: 8` and `maxAttempts: 15`. Needs `read:{topic}` and `manage:{topic}`.
          */
         put: operations["putWebhook"];
         post?: never;
@@ -1608,7 +1608,7 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
-    "/v1/keys": {
+    "/v1/api-keys": {
         parameters: {
             query?: never;
             header?: never;
@@ -1619,20 +1619,20 @@ export interface paths {
          * List the keys, without their secrets
          * @description The entry `anonymous` comes first. The keys follow, sorted by id. Needs `admin`.
          */
-        get: operations["listKeys"];
+        get: operations["listApiKeys"];
         put?: never;
         /**
          * Create a key
          * @description Once the first key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret. Needs `admin`.
          */
-        post: operations["createKey"];
+        post: operations["createApiKey"];
         delete?: never;
         options?: never;
         head?: never;
         patch?: never;
         trace?: never;
     };
-    "/v1/keys/{key}": {
+    "/v1/api-keys/{apiKey}": {
         parameters: {
             query?: never;
             header?: never;
@@ -1643,24 +1643,24 @@ export interface paths {
          * Show a key, without its secret
          * @description `lastUsedAt` covers all brokers that respond. The rest is the view of the responding broker. Needs `admin`.
          */
-        get: operations["getKey"];
+        get: operations["getApiKey"];
         put?: never;
         post?: never;
         /**
          * Revoke a key and its tokens
          * @description Responds when all live brokers reject the key and have ended its open connections. This cannot be undone. `ended` lists the transactions that it aborts, and the schedules and webhooks that it stops. Needs `admin`.
          */
-        delete: operations["revokeKey"];
+        delete: operations["revokeApiKey"];
         options?: never;
         head?: never;
         /**
          * Change the grants, limits, name or expiry of a key
          * @description A JSON merge patch: omitted fields are unchanged. The change also applies to the key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
          */
-        patch: operations["alterKey"];
+        patch: operations["alterApiKey"];
         trace?: never;
     };
-    "/v1/copy/keys": {
+    "/v1/copy/api-keys": {
         parameters: {
             query?: never;
             header?: never;
@@ -1671,13 +1671,13 @@ export interface paths {
          * Read the keys with their hashes, for a backup
          * @description Sorted by id. It includes `anonymous` if that entry was changed. The audit log records each request. The items of one page fit into one restore. Needs `admin`.
          */
-        get: operations["listKeyCopies"];
+        get: operations["listApiKeyCopies"];
         put?: never;
         /**
          * Restore keys, so that their secrets work again
          * @description Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. A body can have 64 KiB. If further requests follow, create an admin key for them first. Needs `admin`.
          */
-        post: operations["restoreKeys"];
+        post: operations["restoreApiKeys"];
         delete?: never;
         options?: never;
         head?: never;
@@ -2709,7 +2709,7 @@ export interface components {
             id: string;
             /**
              * @description Identifies the caller.
-             * @example key:KijqdREQEUr1
+             * @example api-key:KijqdREQEUr1
              */
             principal: string;
             /**
@@ -3462,7 +3462,7 @@ export interface components {
              * Format: int64
              * @description The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB. Unless you lower it, a compressed Kafka batch may hold records of up to 10 MiB.
              */
-            recordBytesMax: number;
+            maxRecordBytes: number;
             /**
              * @description `producer` stores the batches of Kafka’s producers as they were compressed. `gzip` also compresses other batches from 4 KiB on, and `none` decompresses all. A topic with a key index stores new records uncompressed.
              * @enum {string}
@@ -3703,7 +3703,7 @@ export interface components {
              * Format: int64
              * @description The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB. Unless you lower it, a compressed Kafka batch may hold records of up to 10 MiB.
              */
-            recordBytesMax?: number;
+            maxRecordBytes?: number;
             /**
              * @description `producer` stores the batches of Kafka’s producers as they were compressed. `gzip` also compresses other batches from 4 KiB on, and `none` decompresses all. A topic with a key index stores new records uncompressed.
              * @enum {string}
@@ -3893,7 +3893,7 @@ export interface components {
             transactionalId?: string;
             /**
              * @description The caller that began it. Omitted if a broker did, to append scheduled records.
-             * @example key:KijqdREQEUr1
+             * @example api-key:KijqdREQEUr1
              */
             owner?: string;
             /**
@@ -3953,7 +3953,7 @@ export interface components {
             timeZone?: string;
             /** @description Instead of the fields of the record: all of it, byte for byte, as a list with `encoded=true` gives it. */
             encoded?: string;
-            /** @description With `encoded`, as a list gives it. If an administrator restores the topic and this is `key:ID`, that key owns the schedule. Otherwise the caller does. */
+            /** @description With `encoded`, as a list gives it. If an administrator restores the topic and this is `api-key:ID`, that key owns the schedule. Otherwise the caller does. */
             owner?: string;
             /** @description Records with the same key stay in one partition, in order. */
             key?: string;
@@ -4018,8 +4018,8 @@ export interface components {
              */
             at: string;
             /**
-             * @description The principal whose rights and limits apply to it, such as `key:ID` or `jwt:ISSUER/SUBJECT`.
-             * @example key:KijqdREQEUr1
+             * @description The principal whose rights and limits apply to it, such as `api-key:ID` or `jwt:ISSUER/SUBJECT`.
+             * @example api-key:KijqdREQEUr1
              */
             owner: string;
             /** @description Present while it is stopped, because its owner has lost a right. It keeps its record. */
@@ -4101,7 +4101,7 @@ export interface components {
             outcome: "cancelled" | "too-late";
         };
         Page: {
-            records: components["schemas"]["Record"][];
+            records: components["schemas"]["StoredRecord"][];
             /**
              * Format: int64
              * @description Where the next page begins. With `order=newest`, that page has the records below it.
@@ -4128,7 +4128,7 @@ export interface components {
             cursor: string;
         };
         /** @description A tombstone has none of value, text and base64. */
-        Record: {
+        StoredRecord: {
             /**
              * @description The name of a topic.
              * @example orders
@@ -4182,7 +4182,7 @@ export interface components {
             };
         };
         TopicPage: {
-            records: components["schemas"]["Record"][];
+            records: components["schemas"]["StoredRecord"][];
             /**
              * Format: int64
              * @description With a selection: the number of records that the broker looked at. A page that is not `upToDate` may be empty, so continue at its cursor.
@@ -4193,8 +4193,8 @@ export interface components {
             /** @description The position after this read. Continue with `from=cursor:…`. At most 8 KiB. */
             cursor: string;
         };
-        TablePage: {
-            records: components["schemas"]["Record"][];
+        ValueList: {
+            records: components["schemas"]["StoredRecord"][];
             /** @description The `pageToken` for the next page. Omitted on the last page. */
             nextPageToken?: string;
             /** @description After the last page, follow the changes with `from=cursor:…`. */
@@ -4489,7 +4489,7 @@ export interface components {
             topicId: string;
             records: components["schemas"]["LeasedRecord"][];
             /**
-             * @description The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back. `held-back`: an open transaction has sent offsets for their partitions.
+             * @description The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `maxOpen`. `limited`: `maxConcurrency` or `ratePerSecond` holds the records back. `held-back`: an open transaction has sent offsets for their partitions.
              * @enum {string}
              */
             why?: "no-records" | "paused" | "owned-by-members" | "open-full" | "limited" | "held-back";
@@ -4830,7 +4830,7 @@ export interface components {
             coordinator: string;
             /**
              * Format: int64
-             * @description Records that count towards `openMax`: leased, waiting or parked.
+             * @description Records that count towards `maxOpen`: leased, waiting or parked.
              */
             open: number;
             /**
@@ -4856,7 +4856,7 @@ export interface components {
              * Format: int64
              * @description How often a record is tried before it is parked. null: no limit.
              */
-            attemptsMax: number | null;
+            maxAttempts: number | null;
             /**
              * Format: int64
              * @description The delay before a failed record is tried again. It doubles with each attempt, and gets up to 25 % of jitter.
@@ -4866,12 +4866,12 @@ export interface components {
              * Format: int64
              * @description The delay at which `retryMs` stops doubling.
              */
-            retryMaxMs: number;
+            maxRetryMs: number;
             /**
              * Format: int64
              * @description The most records of a queue that all workers together hold at a time. null: no limit.
              */
-            concurrencyMax: number | null;
+            maxConcurrency: number | null;
             /**
              * Format: int64
              * @description The most attempts per second that all workers of a queue together begin. null: no limit.
@@ -4886,7 +4886,7 @@ export interface components {
              * Format: int64
              * @description The most records that may be leased, waiting for a retry or parked. At the limit, a queue starts no new records.
              */
-            openMax: number;
+            maxOpen: number;
             /** @description The topic to which parked records are copied before they are dismissed. null: they stay parked. */
             deadLetterTopic: string | null;
         };
@@ -5052,7 +5052,7 @@ export interface components {
              * Format: int64
              * @description How often a record is tried before it is parked. null: no limit.
              */
-            attemptsMax?: number | null;
+            maxAttempts?: number | null;
             /**
              * Format: int64
              * @description The delay before a failed record is tried again. It doubles with each attempt, and gets up to 25 % of jitter.
@@ -5062,12 +5062,12 @@ export interface components {
              * Format: int64
              * @description The delay at which `retryMs` stops doubling.
              */
-            retryMaxMs?: number;
+            maxRetryMs?: number;
             /**
              * Format: int64
              * @description The most records of a queue that all workers together hold at a time. null: no limit.
              */
-            concurrencyMax?: number | null;
+            maxConcurrency?: number | null;
             /**
              * Format: int64
              * @description The most attempts per second that all workers of a queue together begin. null: no limit.
@@ -5082,7 +5082,7 @@ export interface components {
              * Format: int64
              * @description The most records that may be leased, waiting for a retry or parked. At the limit, a queue starts no new records.
              */
-            openMax?: number;
+            maxOpen?: number;
             /** @description The topic to which parked records are copied before they are dismissed. null: they stay parked. */
             deadLetterTopic?: string | null;
         };
@@ -5326,8 +5326,8 @@ export interface components {
              */
             group: string;
             /**
-             * @description The principal whose rights and limits apply to it, such as `key:ID` or `jwt:ISSUER/SUBJECT`.
-             * @example key:KijqdREQEUr1
+             * @description The principal whose rights and limits apply to it, such as `api-key:ID` or `jwt:ISSUER/SUBJECT`.
+             * @example api-key:KijqdREQEUr1
              */
             owner: string;
             /** @description Present if it is stopped, for example because its owner was revoked. */
@@ -5559,7 +5559,7 @@ export interface components {
              * Format: int64
              * @description The highest feature level that the broker supports.
              */
-            featureLevelMax: number;
+            maxFeatureLevel: number;
             /** @description A rack or zone. The replicas of a partition are spread across failure domains. */
             failureDomain: string;
             /**
@@ -5881,7 +5881,7 @@ export interface components {
         Caller: {
             /**
              * @description Identifies the caller in the audit log.
-             * @example key:KijqdREQEUr1
+             * @example api-key:KijqdREQEUr1
              */
             principal: string;
             /** @description The name of the key, followed by the subject of a token. */
@@ -6014,7 +6014,7 @@ export interface components {
             /** @description The origin of the page that will use the ticket. Default: the Origin header of this request. Without either, the ticket works only for requests that have no Origin. */
             origin?: string;
         };
-        CreatedKey: {
+        CreatedApiKey: {
             /**
              * @description The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
              * @example KijqdREQEUr1
@@ -6045,8 +6045,8 @@ export interface components {
             /** @description The change holds at all brokers except these, which are down or did not confirm it in time. */
             brokersBehind: string[];
             ended?: components["schemas"]["OwnedWork"];
-            /** @description The secret. It is shown only this once. */
-            key: string;
+            /** @description What a caller sends as `Authorization: Bearer`. It is shown only this once. */
+            secret: string;
         };
         /** @description When an owner loses its rights, its open transactions are aborted. Its schedules, webhooks and the copying of its dead letters stop, and keep their data. A change of credentials has this as `ended`, unless it ends nothing. */
         OwnedWork: {
@@ -6097,7 +6097,7 @@ export interface components {
              */
             deadLetterTopic: string;
         };
-        KeySpec: {
+        ApiKeySpec: {
             /** @description A label for people. It need not be unique. */
             name: string;
             /**
@@ -6115,12 +6115,12 @@ export interface components {
              */
             expiresAt?: string;
         };
-        KeyList: {
-            items: components["schemas"]["Key"][];
+        ApiKeyList: {
+            items: components["schemas"]["ApiKey"][];
             /** @description The `pageToken` for the next page. Omitted on the last page. */
             nextPageToken?: string;
         };
-        Key: {
+        ApiKey: {
             /**
              * @description The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
              * @example KijqdREQEUr1
@@ -6149,7 +6149,7 @@ export interface components {
              */
             expiresAt?: string;
         };
-        KeyDetails: {
+        ApiKeyDetails: {
             /**
              * @description The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
              * @example KijqdREQEUr1
@@ -6184,7 +6184,7 @@ export interface components {
              */
             lastUsedAt?: string;
         };
-        ChangedKey: {
+        ChangedApiKey: {
             /**
              * @description The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
              * @example KijqdREQEUr1
@@ -6216,7 +6216,7 @@ export interface components {
             brokersBehind: string[];
             ended?: components["schemas"]["OwnedWork"];
         };
-        KeyChange: {
+        ApiKeyChange: {
             /** @description A label for people. It need not be unique. */
             name?: string;
             /**
@@ -6262,12 +6262,12 @@ export interface components {
              */
             partitions?: number | null;
         };
-        KeyCopyList: {
-            items: components["schemas"]["KeyCopy"][];
+        ApiKeyCopyList: {
+            items: components["schemas"]["ApiKeyCopy"][];
             /** @description The `pageToken` for the next page. Omitted on the last page. */
             nextPageToken?: string;
         };
-        KeyCopy: {
+        ApiKeyCopy: {
             /**
              * @description The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
              * @example KijqdREQEUr1
@@ -6305,7 +6305,7 @@ export interface components {
                 sha512: string;
             };
         };
-        RestoredKeys: {
+        RestoredApiKeys: {
             /** @description The ids of the keys that work again from now on. */
             restored: string[];
             /** @description The ids that the cluster already had. These keys are unchanged. */
@@ -6314,9 +6314,9 @@ export interface components {
             brokersBehind: string[];
             ended?: components["schemas"]["OwnedWork"];
         };
-        KeyCopies: {
+        ApiKeyCopies: {
             /** @description The keys. */
-            items: components["schemas"]["KeyCopy"][];
+            items: components["schemas"]["ApiKeyCopy"][];
         };
         ChangedIssuer: {
             /**
@@ -6490,7 +6490,7 @@ export interface components {
         };
         WorkTransfer: {
             /** @description The id of the key that becomes the owner. */
-            key: string;
+            apiKeyId: string;
         };
     };
     responses: {
@@ -6593,6 +6593,8 @@ export interface components {
         "partition-query": number;
         /** @description Apply the request only if the group still has this ETag. */
         "if-match-header": string;
+        /** @description The 12 characters after `synod_key_`, or `anonymous` for callers without credentials. */
+        "apiKey-path": string;
         /** @description Your name for the issuer. */
         "issuer-path": string;
         /** @description Record headers with values of any bytes, as `name=base64, name=base64`. Proxies cannot change the case of these names. */
@@ -6627,7 +6629,7 @@ export interface components {
         "state-query": "leased" | "waiting" | "parked";
         /** @description The id of an operation. */
         "operation-path": string;
-        /** @description `key:ID` for a key and its tokens, `issuer:NAME` for all callers of an issuer, `anonymous` or `cluster-secret`. It need not exist. */
+        /** @description `api-key:ID` for a key and its tokens, `issuer:NAME` for all callers of an issuer, `anonymous` or `cluster-secret`. It need not exist. */
         "owner-path": string;
     };
     requestBodies: never;
@@ -7668,7 +7670,7 @@ export interface operations {
             default: components["responses"]["Problem"];
         };
     };
-    readTable: {
+    listValues: {
         parameters: {
             query?: {
                 /** @description List only keys with this prefix. */
@@ -7700,7 +7702,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["TablePage"];
+                    "application/json": components["schemas"]["ValueList"];
                 };
             };
             default: components["responses"]["Problem"];
@@ -8473,7 +8475,7 @@ export interface operations {
             204: {
                 headers: {
                     "Synod-Lost": components["headers"]["Synod-Lost"];
-                    /** @description The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back. `held-back`: an open transaction has sent offsets for their partitions. */
+                    /** @description The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `maxOpen`. `limited`: `maxConcurrency` or `ratePerSecond` holds the records back. `held-back`: an open transaction has sent offsets for their partitions. */
                     "Synod-Why": "no-records" | "paused" | "owned-by-members" | "open-full" | "limited" | "held-back";
                     [name: string]: unknown;
                 };
@@ -8534,7 +8536,7 @@ export interface operations {
                     "Synod-Delivery"?: string;
                     /** @description The time that is left to settle the records or to extend their lease. */
                     "Synod-Lease-Ms"?: number;
-                    /** @description The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back. `held-back`: an open transaction has sent offsets for their partitions. */
+                    /** @description The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `maxOpen`. `limited`: `maxConcurrency` or `ratePerSecond` holds the records back. `held-back`: an open transaction has sent offsets for their partitions. */
                     "Synod-Why"?: "no-records" | "paused" | "owned-by-members" | "open-full" | "limited" | "held-back";
                     [name: string]: unknown;
                 };
@@ -8771,7 +8773,7 @@ export interface operations {
                 /**
                  * @example {
                  *       "config": {
-                 *         "attemptsMax": 10
+                 *         "maxAttempts": 10
                  *       }
                  *     }
                  */
@@ -10167,7 +10169,7 @@ export interface operations {
             default: components["responses"]["Problem"];
         };
     };
-    listKeys: {
+    listApiKeys: {
         parameters: {
             query?: {
                 /** @description The maximum number of items. */
@@ -10187,13 +10189,13 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["KeyList"];
+                    "application/json": components["schemas"]["ApiKeyList"];
                 };
             };
             default: components["responses"]["Problem"];
         };
     };
-    createKey: {
+    createApiKey: {
         parameters: {
             query?: never;
             header?: never;
@@ -10211,7 +10213,7 @@ export interface operations {
                  *       ]
                  *     }
                  */
-                "application/json": components["schemas"]["KeySpec"];
+                "application/json": components["schemas"]["ApiKeySpec"];
             };
         };
         responses: {
@@ -10223,19 +10225,19 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["CreatedKey"];
+                    "application/json": components["schemas"]["CreatedApiKey"];
                 };
             };
             default: components["responses"]["Problem"];
         };
     };
-    getKey: {
+    getApiKey: {
         parameters: {
             query?: never;
             header?: never;
             path: {
                 /** @description The 12 characters after `synod_key_`, or `anonymous` for callers without credentials. */
-                key: string;
+                apiKey: components["parameters"]["apiKey-path"];
             };
             cookie?: never;
         };
@@ -10249,13 +10251,13 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["KeyDetails"];
+                    "application/json": components["schemas"]["ApiKeyDetails"];
                 };
             };
             default: components["responses"]["Problem"];
         };
     };
-    revokeKey: {
+    revokeApiKey: {
         parameters: {
             query?: never;
             header?: {
@@ -10264,7 +10266,7 @@ export interface operations {
             };
             path: {
                 /** @description The 12 characters after `synod_key_`, or `anonymous` for callers without credentials. */
-                key: string;
+                apiKey: components["parameters"]["apiKey-path"];
             };
             cookie?: never;
         };
@@ -10276,13 +10278,13 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["ChangedKey"];
+                    "application/json": components["schemas"]["ChangedApiKey"];
                 };
             };
             default: components["responses"]["Problem"];
         };
     };
-    alterKey: {
+    alterApiKey: {
         parameters: {
             query?: never;
             header?: {
@@ -10291,7 +10293,7 @@ export interface operations {
             };
             path: {
                 /** @description The 12 characters after `synod_key_`, or `anonymous` for callers without credentials. */
-                key: string;
+                apiKey: components["parameters"]["apiKey-path"];
             };
             cookie?: never;
         };
@@ -10304,7 +10306,7 @@ export interface operations {
                  *       ]
                  *     }
                  */
-                "application/merge-patch+json": components["schemas"]["KeyChange"];
+                "application/merge-patch+json": components["schemas"]["ApiKeyChange"];
             };
         };
         responses: {
@@ -10316,13 +10318,13 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["ChangedKey"];
+                    "application/json": components["schemas"]["ChangedApiKey"];
                 };
             };
             default: components["responses"]["Problem"];
         };
     };
-    listKeyCopies: {
+    listApiKeyCopies: {
         parameters: {
             query?: {
                 /** @description The `nextPageToken` of the previous page. */
@@ -10340,13 +10342,13 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["KeyCopyList"];
+                    "application/json": components["schemas"]["ApiKeyCopyList"];
                 };
             };
             default: components["responses"]["Problem"];
         };
     };
-    restoreKeys: {
+    restoreApiKeys: {
         parameters: {
             query?: never;
             header?: never;
@@ -10370,7 +10372,7 @@ export interface operations {
                  *       ]
                  *     }
                  */
-                "application/json": components["schemas"]["KeyCopies"];
+                "application/json": components["schemas"]["ApiKeyCopies"];
             };
         };
         responses: {
@@ -10380,7 +10382,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["RestoredKeys"];
+                    "application/json": components["schemas"]["RestoredApiKeys"];
                 };
             };
             default: components["responses"]["Problem"];
@@ -10554,7 +10556,7 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
-                /** @description `key:ID` for a key and its tokens, `issuer:NAME` for all callers of an issuer, `anonymous` or `cluster-secret`. It need not exist. */
+                /** @description `api-key:ID` for a key and its tokens, `issuer:NAME` for all callers of an issuer, `anonymous` or `cluster-secret`. It need not exist. */
                 owner: components["parameters"]["owner-path"];
             };
             cookie?: never;
@@ -10578,7 +10580,7 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
-                /** @description `key:ID` for a key and its tokens, `issuer:NAME` for all callers of an issuer, `anonymous` or `cluster-secret`. It need not exist. */
+                /** @description `api-key:ID` for a key and its tokens, `issuer:NAME` for all callers of an issuer, `anonymous` or `cluster-secret`. It need not exist. */
                 owner: components["parameters"]["owner-path"];
             };
             cookie?: never;
@@ -10587,7 +10589,7 @@ export interface operations {
             content: {
                 /**
                  * @example {
-                 *       "key": "KijqdREQEUr1"
+                 *       "apiKeyId": "KijqdREQEUr1"
                  *     }
                  */
                 "application/json": components["schemas"]["WorkTransfer"];

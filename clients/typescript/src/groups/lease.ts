@@ -24,7 +24,7 @@ export interface GroupRecord extends SynodRecord {
    */
   done(): void
   /**
-   * Counts the attempt. The record is delivered again, or parked after the group's `attemptsMax` or with `park`.
+   * Counts the attempt. The record is delivered again, or parked after the group's `maxAttempts` or with `park`.
    * An error or a text is the reason, as if the handler had thrown it.
    */
   fail(failure?: Error | string | FailOptions): void

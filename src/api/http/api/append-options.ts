@@ -56,7 +56,7 @@ export function plainOptionsOf(
     return appendOptionsOf(request, headers, acks)
   throw invalidParameter(
     'A produce takes neither If-Match nor If-None-Match.',
-    'Send the condition with PUT /v1/topics/{topic}/keys/{key}, or as `expectedKeyOffset` of a record in a batch.',
+    'Send the condition with PUT /v1/topics/{topic}/values/{key}, or as `expectedKeyOffset` of a record in a batch.',
   )
 }
 

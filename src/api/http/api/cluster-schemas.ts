@@ -69,7 +69,7 @@ export const brokerSchema = z
       .describe('The new store that is waiting to replace the broker’s lost store.'),
     membership: z.enum(['active', 'draining']).describe('A draining broker receives no new replicas.'),
     version: z.string(),
-    featureLevelMax: count('The highest feature level that the broker supports.'),
+    maxFeatureLevel: count('The highest feature level that the broker supports.'),
     failureDomain: z
       .string()
       .describe('A rack or zone. The replicas of a partition are spread across failure domains.'),

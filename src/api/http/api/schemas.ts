@@ -47,8 +47,9 @@ export const topicNameSchema = z
   .openapi({ description: 'The name of a topic.', example: 'orders' })
 
 export const ownerSchema = z.string().openapi({
-  description: 'The principal whose rights and limits apply to it, such as `key:ID` or `jwt:ISSUER/SUBJECT`.',
-  example: 'key:KijqdREQEUr1',
+  description:
+    'The principal whose rights and limits apply to it, such as `api-key:ID` or `jwt:ISSUER/SUBJECT`.',
+  example: 'api-key:KijqdREQEUr1',
 })
 
 export const partitionNumber = count('The partition number, starting at 0.', { max: 99_999 })
@@ -206,7 +207,7 @@ export const recordSchema = z
       .optional()
       .describe('The headers whose values are not UTF-8, in base64.'),
   })
-  .openapi('Record', { description: 'A tombstone has none of value, text and base64.' })
+  .openapi('StoredRecord', { description: 'A tombstone has none of value, text and base64.' })
 
 export const cursorText = z
   .string()

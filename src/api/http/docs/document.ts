@@ -69,7 +69,7 @@ export function openapiDocument(endpoints: readonly Endpoint[]): object {
     type: 'http',
     scheme: 'bearer',
     description:
-      'A key or a token. A cluster without keys that only its own machine can reach needs neither.',
+      'An API key or a token. A cluster without keys that only its own machine can reach needs neither.',
   })
   app.openAPIRegistry.register('Problem', problemSchema)
   app.openAPIRegistry.registerComponent('responses', 'Problem', PROBLEM_RESPONSE)

@@ -23,7 +23,7 @@ export interface LineRules {
   readonly format: LinesFormat
   readonly pointer: KeyPointer | undefined
   readonly context: ContextHeaders | undefined
-  readonly recordBytesMax: number
+  readonly maxRecordBytes: number
 }
 
 export interface LineBatch {
@@ -39,8 +39,8 @@ export interface LineBatch {
  * 'key-required', both with the line number.
  */
 export function* lineBatches(body: Buffer, rules: LineRules): Generator<LineBatch> {
-  const { context, recordBytesMax } = rules
-  const ownBytesMax = recordBytesMax - (context === undefined ? 0 : contextBytes(context))
+  const { context, maxRecordBytes } = rules
+  const ownBytesMax = maxRecordBytes - (context === undefined ? 0 : contextBytes(context))
   let batch = emptyBatch()
   let number = 0
   for (const line of splitBody(body, rules.format)) {
@@ -72,9 +72,9 @@ function emptyBatch(): LineBatch {
 function draftsOf(
   line: Buffer,
   number: number,
-  { topic, format, pointer, recordBytesMax }: LineRules,
+  { topic, format, pointer, maxRecordBytes }: LineRules,
 ): RecordDraft[] {
-  const key = pointer?.keyOf(line.subarray(0, recordBytesMax))
+  const key = pointer?.keyOf(line.subarray(0, maxRecordBytes))
   if (key === undefined && isCompacted(topic.config))
     throw new SynodError(
       'key-required',
@@ -84,19 +84,19 @@ function draftsOf(
         facts: { line: number },
       },
     )
-  const bytesLeft = recordBytesMax - Buffer.byteLength(key ?? '')
+  const bytesLeft = maxRecordBytes - Buffer.byteLength(key ?? '')
   if (line.length <= bytesLeft) return [draftOf(line, key, holdsJson(line, format))]
   // Compacted and key-indexed topics reject oversized lines. If one were split, its last part would become the key's latest value.
   const isTable = isCompacted(topic.config) || topic.config.keyIndex
-  if (isTable || recordBytesMax < PIECE_BYTES_MIN + PIECE_HEADER_BYTES)
+  if (isTable || maxRecordBytes < PIECE_BYTES_MIN + PIECE_HEADER_BYTES)
     throw new SynodError('record-too-large', `Line ${number} has ${line.length} bytes.`, {
-      hint: `A record of this topic has at most ${recordBytesMax} bytes, and this topic takes no pieces of lines. Shorten the line, or raise recordBytesMax with PATCH.`,
-      facts: { line: number, recordBytesMax },
+      hint: `A record of this topic has at most ${maxRecordBytes} bytes, and this topic takes no pieces of lines. Shorten the line, or raise maxRecordBytes with PATCH.`,
+      facts: { line: number, maxRecordBytes },
     })
   // When a line is split into several records, omit its key if that is long. Each record would repeat the key, so far more bytes would be
   // stored than the rate limit has counted.
-  const fitsKey = bytesLeft >= Math.max(PIECE_BYTES_MIN + PIECE_HEADER_BYTES, recordBytesMax / 2)
-  const pieces = piecesOf(line, (fitsKey ? bytesLeft : recordBytesMax) - PIECE_HEADER_BYTES)
+  const fitsKey = bytesLeft >= Math.max(PIECE_BYTES_MIN + PIECE_HEADER_BYTES, maxRecordBytes / 2)
+  const pieces = piecesOf(line, (fitsKey ? bytesLeft : maxRecordBytes) - PIECE_HEADER_BYTES)
   return pieces.map((piece, index) => ({
     ...draftOf(piece, fitsKey ? key : undefined, false),
     headers: [[PIECE_HEADER, `${index + 1}/${pieces.length}`]],

@@ -52,11 +52,11 @@ export async function storeLines(exchange: Exchange, target: LinesTarget): Promi
   const write = new ProduceRequest(exchange, target.topic, Math.min(exchange.body.length, LINE_BATCH_BYTES))
   try {
     const topic = await write.findTopic([target])
-    const recordBytesMax = Math.min(exchange.options.recordBytesMax, topic.config.recordBytesMax)
+    const maxRecordBytes = Math.min(exchange.options.maxRecordBytes, topic.config.maxRecordBytes)
     const rules = {
       topic,
       format,
-      recordBytesMax,
+      maxRecordBytes,
       pointer: target.pointer,
       context: contextOf(exchange.incoming),
     }
@@ -67,7 +67,7 @@ export async function storeLines(exchange: Exchange, target: LinesTarget): Promi
     } catch (error) {
       if (target.options.idempotency === undefined || !isChangeableRefusal(error)) throw error
       refusal = error
-      const lenient = { topic: withoutRecordRules(topic), recordBytesMax: exchange.options.recordBytesMax }
+      const lenient = { topic: withoutRecordRules(topic), maxRecordBytes: exchange.options.maxRecordBytes }
       plans = planner(exchange, target, { ...rules, ...lenient })
     }
     for await (const { plan, splitCount } of plans()) {

@@ -247,7 +247,7 @@ function brokerJson(broker: BrokerStatus, stats: Partial<BrokerStats> = {}): z.i
     state: broker.state,
     membership: broker.membership === 'active' ? 'active' : 'draining',
     version: broker.version,
-    featureLevelMax: broker.levels.max,
+    maxFeatureLevel: broker.levels.max,
     failureDomain: broker.failureDomain,
     leaderCount: broker.leaderCount,
     replicaCount: broker.replicaCount,

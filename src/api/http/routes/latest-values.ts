@@ -79,14 +79,14 @@ const tablePageSchema = z
       .describe('The `pageToken` for the next page. Omitted on the last page.'),
     cursor: z.string().describe('After the last page, follow the changes with `from=cursor:…`.'),
   })
-  .openapi('TablePage')
+  .openapi('ValueList')
 
 export const LATEST_VALUE_ENDPOINTS: readonly Endpoint[] = [
   endpoint({
     route: {
       method: 'get',
-      path: '/v1/topics/{topic}/keys',
-      operationId: 'readTable',
+      path: '/v1/topics/{topic}/values',
+      operationId: 'listValues',
       tags: ['records'],
       access: 'read-keys',
       summary: 'List the latest record of each key',
@@ -97,12 +97,12 @@ export const LATEST_VALUE_ENDPOINTS: readonly Endpoint[] = [
         params: topicParams,
         headers: readAfter,
         query: z.object({
-          prefix: z.string().max(KEY_BYTES_MAX).optional().describe('List only keys with this prefix.'),
+          keyPrefix: z.string().max(KEY_BYTES_MAX).optional().describe('List only keys with this prefix.'),
           pageToken: z
             .string()
             .max(CURSOR_TEXT_MAX + 32)
             .optional()
-            .describe('The `nextPageToken` of the previous page. Repeat `prefix` with it.'),
+            .describe('The `nextPageToken` of the previous page. Repeat `keyPrefix` with it.'),
           limit: pageShape.limit,
           maxBytes: pageShape.maxBytes,
           consistency,
@@ -116,7 +116,7 @@ export const LATEST_VALUE_ENDPOINTS: readonly Endpoint[] = [
       const query = req.valid('query')
       const { items, ...rest } = await readTablePage(exchange, {
         topicName,
-        selection: query.prefix ? { keyPrefixes: [query.prefix] } : undefined,
+        selection: query.keyPrefix ? { keyPrefixes: [query.keyPrefix] } : undefined,
         pageToken: query.pageToken,
         recordsMax: query.limit ?? PAGE_RECORDS.default,
         bytesMax: query.maxBytes ?? PAGE_BYTES.default,
@@ -132,7 +132,7 @@ export const LATEST_VALUE_ENDPOINTS: readonly Endpoint[] = [
   endpoint({
     route: {
       method: 'get',
-      path: '/v1/topics/{topic}/keys/{key}',
+      path: '/v1/topics/{topic}/values/{key}',
       operationId: 'getValue',
       tags: ['records'],
       access: 'read-keys',
@@ -184,7 +184,7 @@ export const LATEST_VALUE_ENDPOINTS: readonly Endpoint[] = [
   directEndpoint({
     route: {
       method: 'put',
-      path: '/v1/topics/{topic}/keys/{key}',
+      path: '/v1/topics/{topic}/values/{key}',
       operationId: 'putValue',
       tags: ['records'],
       access: 'produce-keys',
@@ -214,7 +214,7 @@ export const LATEST_VALUE_ENDPOINTS: readonly Endpoint[] = [
   directEndpoint({
     route: {
       method: 'delete',
-      path: '/v1/topics/{topic}/keys/{key}',
+      path: '/v1/topics/{topic}/values/{key}',
       operationId: 'deleteValue',
       tags: ['records'],
       access: 'produce-keys',

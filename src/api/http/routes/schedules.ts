@@ -71,7 +71,7 @@ const ownFields = z.object({
     .string()
     .optional()
     .describe(
-      'With `encoded`, as a list gives it. If an administrator restores the topic and this is `key:ID`, that key owns the schedule. Otherwise the caller does.',
+      'With `encoded`, as a list gives it. If an administrator restores the topic and this is `api-key:ID`, that key owns the schedule. Otherwise the caller does.',
     ),
 })
 
@@ -370,7 +370,7 @@ function parseSchedule({ body, incoming }: ApiRequest) {
       ...timing,
       placed: parseEncoded(encoded),
       isRestored: true,
-      ownerKeyId: /^key:([0-9A-Za-z]{12})$/.exec(owner ?? '')?.[1],
+      ownerKeyId: /^api-key:([0-9A-Za-z]{12})$/.exec(owner ?? '')?.[1],
     }
   return { ...timing, placed: { ...placed, draft: withContext(placed.draft, contextOf(incoming)) } }
 }

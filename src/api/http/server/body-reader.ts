@@ -53,7 +53,7 @@ export class BodyReader {
     this.#options = options
     this.#pool = pool
     this.#bytesMax = {
-      record: Math.min(options.recordBytesMax, options.requestBytesMax),
+      record: Math.min(options.maxRecordBytes, options.requestBytesMax),
       batch: options.requestBytesMax,
       lines: options.linesBytesMax,
       copy: COPY_BYTES_MAX,

@@ -79,7 +79,7 @@ export function admitRequest(caller: Caller, request: RequestHead, terms: Policy
 export function rejectCredentialsInUrl({ url = '' }: RequestHead): void {
   if (!url.includes('synod_') || !(KEY_TEXT.test(url) || TOKEN_TEXT.test(url))) return
   throw invalidParameter(
-    'The URL contains a key or a token.',
+    'The URL contains an API key or a token.',
     'Send it as `Authorization: Bearer …`, or exchange it for a ticket. Proxies log URLs, so consider revoking this one.',
   )
 }

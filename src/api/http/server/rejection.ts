@@ -33,7 +33,7 @@ export async function rejectRequest(
     const hint =
       headers.authorization === undefined
         ? problem.hint
-        : problem.hint.replace('curl -X', 'curl -H "Authorization: Bearer $SYNOD_KEY" -X')
+        : problem.hint.replace('curl -X', 'curl -H "Authorization: Bearer $SYNOD_API_KEY" -X')
     send(withResourceMetadata({ ...problem, hint }, context))
   })
 }

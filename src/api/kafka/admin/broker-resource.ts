@@ -61,7 +61,7 @@ function brokerEntries(call: KafkaCall): ConfigEntry[] {
     'num.partitions': call.options.partitions,
     'offsets.retention.minutes': Math.ceil(offsetsExpiryMs / 60_000),
     'producer.id.expiration.ms': producerIdExpiryMs,
-    'transaction.max.timeout.ms': call.options.transactionTimeoutMsMax,
+    'transaction.max.timeout.ms': call.options.maxTransactionTimeoutMs,
     'transactional.id.expiration.ms': call.options.transactionalIdExpiryMs,
   }
   return [

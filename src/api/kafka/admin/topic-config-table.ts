@@ -29,7 +29,7 @@ export const BATCH_PREFIX_BYTES = 12
 
 const int = (min: number) => integerConfig('int', min)
 const long = (min: number) => integerConfig('long', min)
-const MESSAGE_BYTES_MAX = TOPIC_SETTINGS.recordBytesMax.max + BATCH_PREFIX_BYTES
+const MESSAGE_BYTES_MAX = TOPIC_SETTINGS.maxRecordBytes.max + BATCH_PREFIX_BYTES
 const messageBytes: ConfigKind = {
   ...int(0),
   allowed: `a whole number from 0 to ${MESSAGE_BYTES_MAX}, because Synod stores no record above 10 MiB`,
@@ -137,7 +137,7 @@ export const TOPIC_CONFIGS: ReadonlyMap<string, TopicConfigRow> = new Map(
     'max.message.bytes': {
       kind: messageBytes,
       read: ({ config }) =>
-        String(Math.max(config.recordBytesMax, TOPIC_SETTINGS.recordBytesMax.default) + BATCH_PREFIX_BYTES),
+        String(Math.max(config.maxRecordBytes, TOPIC_SETTINGS.maxRecordBytes.default) + BATCH_PREFIX_BYTES),
     },
     'message.timestamp.type': {
       kind: enumConfig('string', 'CreateTime', 'LogAppendTime'),

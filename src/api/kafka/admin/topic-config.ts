@@ -120,9 +120,9 @@ export function editTopicConfig(
 
 function configOf(all: ConfigValues, { replicationFactor }: TopicShape): Record<string, unknown> {
   // `max.message.bytes` never lowers the record size limit below its default, because large records may arrive in a small compressed batch.
-  const { default: usual, max } = TOPIC_SETTINGS.recordBytesMax
+  const { default: usual, max } = TOPIC_SETTINGS.maxRecordBytes
   const recordBytes = Number(all.get('max.message.bytes') ?? 0) - BATCH_PREFIX_BYTES
-  const config: Record<string, unknown> = { recordBytesMax: Math.min(max, Math.max(usual, recordBytes)) }
+  const config: Record<string, unknown> = { maxRecordBytes: Math.min(max, Math.max(usual, recordBytes)) }
   for (const [name, row] of TOPIC_CONFIGS) {
     const value = all.get(name)
     if (row.field !== undefined)

@@ -24,7 +24,7 @@ export const SASL_MECHANISMS: ReadonlyMap<string, SaslStep> = new Map([
   ['OAUTHBEARER', oauthBearer],
 ])
 
-/** SASL PLAIN (RFC 4616). The password is a key or token that identifies the caller, so the user name is ignored. */
+/** SASL PLAIN (RFC 4616). The password is an API key or token that identifies the caller, so the user name is ignored. */
 function plain(message: string, call: KafkaCall): Promise<SaslReply> {
   const parts = message.split('\0')
   const [actAs, user, password = ''] = parts

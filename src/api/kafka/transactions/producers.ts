@@ -74,11 +74,11 @@ export const initProducerId = kafkaApi('InitProducerId', {
     const { transactions } = caller.ports
     if (id === null) return responseWith({ producerId: transactions.newProducerId(), epoch: 0 })
     authorizeTransactionalId(caller, id)
-    const { transactionTimeoutMsMax, transactionalIdExpiryMs: expiryMs } = call.options
-    if (timeoutMs <= 0 || timeoutMs > transactionTimeoutMsMax)
+    const { maxTransactionTimeoutMs, transactionalIdExpiryMs: expiryMs } = call.options
+    if (timeoutMs <= 0 || timeoutMs > maxTransactionTimeoutMs)
       throw new KafkaError(
         'INVALID_TRANSACTION_TIMEOUT',
-        `The broker's kafka.transactionTimeoutMsMax is ${transactionTimeoutMsMax}.`,
+        `The broker's kafka.maxTransactionTimeoutMs is ${maxTransactionTimeoutMs}.`,
       )
     if (producerId < 0 !== epoch < 0)
       throw new KafkaError('INVALID_REQUEST', 'The request has only one of producer id and epoch.')

@@ -122,10 +122,10 @@ export async function changeKafkaSettings(
   const path = `kafka/groups/${encodeURIComponent(name)}`
   auditSuccess(caller, { operationId: 'alterGroup', path, changes: new Map(Object.entries(changes)) })
 
-  const { leaseMs, attemptsMax } = shareQueueConfig((await ports.kafkaConsumers.lookUp(ref)).settings)
+  const { leaseMs, maxAttempts } = shareQueueConfig((await ports.kafkaConsumers.lookUp(ref)).settings)
   const config = {
     ...('share.record.lock.duration.ms' in changes && { leaseMs }),
-    ...('share.delivery.count.limit' in changes && { attemptsMax }),
+    ...('share.delivery.count.limit' in changes && { maxAttempts }),
   }
   for (const { id, topic, mode } of Object.keys(config).length > 0 ? groups : []) {
     if (mode !== 'queue') continue

@@ -22,7 +22,7 @@ import {
 /** How long one fetch waits for records. This pending fetch is the only cost of an idle worker. */
 const WAIT_MS = 20_000
 const FETCH_BYTES_MAX = 256 * 1024
-/** The most unacknowledged records per subscription. This bounds memory, and leaves half of the group's default `openMax` to others. */
+/** The most unacknowledged records per subscription. This bounds memory, and leaves half of the group's default `maxOpen` to others. */
 const HELD_RECORDS_MAX = 5_000
 
 /** Fetches records from a queue as far as the credit allows, and settles their deliveries. */

@@ -138,7 +138,7 @@ export async function webhookStatus(caller: Caller, webhook: WebhookInfo): Promi
 
 function stoppedVerdict({ whyStopped, owner }: WebhookInfo): GroupVerdict | undefined {
   if (whyStopped === undefined) return undefined
-  const message = `It sends nothing, and keeps its position. ${whyStopped} Put the webhook again, or let a key take it over: ${sh`synod key take-over KEY ${owner.group}`}`
+  const message = `It sends nothing, and keeps its position. ${whyStopped} Put the webhook again, or let a key take it over: ${sh`synod api-key take-over KEY ${owner.group}`}`
   return { state: 'blocked', level: GROUP_STATES.blocked.level, message }
 }
 

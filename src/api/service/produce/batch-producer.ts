@@ -175,8 +175,8 @@ function refusalOf(
   { bytes, fields }: RecordSpans,
 ): SynodError | undefined {
   // Kafka limits only the compressed size, and connectors rely on that. A limit below the default is a safeguard, and holds for all.
-  const { default: usual, max } = TOPIC_SETTINGS.recordBytesMax
-  const bytesMax = isCompressed && topic.config.recordBytesMax >= usual ? max : topic.config.recordBytesMax
+  const { default: usual, max } = TOPIC_SETTINGS.maxRecordBytes
+  const bytesMax = isCompressed && topic.config.maxRecordBytes >= usual ? max : topic.config.maxRecordBytes
   const needsKeys = isCompacted(topic.config)
   if (bytes.length <= bytesMax && !needsKeys) return undefined
   const indexes: number[] = []

@@ -86,7 +86,7 @@ export function planAppend(
  */
 export function withoutRecordRules(topic: Topic): Topic {
   const { partitioner } = topic.config
-  return { ...topic, config: { ...DEFAULT_TOPIC_CONFIG, partitioner, recordBytesMax: Infinity } }
+  return { ...topic, config: { ...DEFAULT_TOPIC_CONFIG, partitioner, maxRecordBytes: Infinity } }
 }
 
 function planParts(
@@ -213,7 +213,7 @@ export function allowsGaps({ idempotency }: AppendOptions): boolean {
 
 /** Checks a record against its topic's settings. `index` is its position in a batch. Errors: 'record-too-large', 'key-required', 'invalid-field'. */
 export function checkRecord(caller: Caller, topic: Topic, draft: RecordDraft, index?: number): void {
-  const bytesMax = Math.min(caller.options.recordBytesMax, topic.config.recordBytesMax)
+  const bytesMax = Math.min(caller.options.maxRecordBytes, topic.config.maxRecordBytes)
   const byteCount = draftBytes(draft)
   if (byteCount > bytesMax) throw recordTooLarge(byteCount, bytesMax, index)
   const { key } = draft
@@ -240,7 +240,7 @@ export function keyRequired({ name }: Topic, index: number | undefined, facts: E
 export function recordTooLarge(byteCount: number, bytesMax: number, index: number | undefined): SynodError {
   const pointer = index === undefined ? '' : ` /records/${index}`
   return new SynodError('record-too-large', `The record${pointer} has ${byteCount} bytes.`, {
-    hint: `A record of this topic has at most ${bytesMax} bytes: split it, or raise recordBytesMax with PATCH.`,
-    facts: { recordBytesMax: bytesMax },
+    hint: `A record of this topic has at most ${bytesMax} bytes: split it, or raise maxRecordBytes with PATCH.`,
+    facts: { maxRecordBytes: bytesMax },
   })
 }

@@ -52,7 +52,7 @@ export function checkHeaders(pairs: readonly RecordHeader[], makeError: MakeErro
     )
 }
 
-/** The size that `recordBytesMax` limits: key, value and headers. */
+/** The size that `maxRecordBytes` limits: key, value and headers. */
 export function draftBytes(draft: RecordDraft): number {
   let byteCount = draft.value.byteLength + (draft.key === undefined ? 0 : Buffer.byteLength(draft.key))
   for (const [name, value] of draft.headers) byteCount += name.length + Buffer.byteLength(value ?? '')

@@ -29,7 +29,7 @@ import { planAppend, type AppendOptions, type PlacedDraft } from './plan.ts'
 const CRON_COST = 10
 
 /** Topic settings that accept any record. Schedules from a backup are checked against these, as they were valid when first created. */
-const ANY_RECORD = { recordBytesMax: Infinity, cleanup: 'delete', keyIndex: false } as const
+const ANY_RECORD = { maxRecordBytes: Infinity, cleanup: 'delete', keyIndex: false } as const
 
 export interface ScheduleRequest extends ScheduleTiming {
   /** If undefined, the broker generates a name. */

@@ -42,7 +42,7 @@ export function addIssuer(program: Command, output: Output): void {
   subcommand('show', 'print an issuer in the form that `set` reads')
     .argument('<name>')
     .action((name: string, options: ClientOptions) => show(name, options, output))
-  subcommand('remove', 'stop accepting an issuer’s credentials, and end their connections')
+  subcommand('delete', 'stop accepting an issuer’s credentials, and end their connections')
     .argument('<name>')
     .action((name: string, options: ClientOptions) => remove(name, options, output))
 }

@@ -1,4 +1,4 @@
-// `synod key` and `synod token`.
+// `synod api-key` and `synod token`.
 import { InvalidArgumentError, Option, type Command } from 'commander'
 import type { Schemas } from 'synod-client/api'
 import { DURATION_SYNTAX, parseDuration } from '../../../base/time/duration.ts'
@@ -16,7 +16,7 @@ import {
   fieldsText,
   hasNoOtherCredentials,
   isRealKey,
-  listKeys,
+  listApiKeys,
   relativeText,
   rightsFields,
   momentText,
@@ -52,7 +52,7 @@ read and produce can be limited to a record key or a prefix, percent-encoded:
 Limits:
   ${LIMIT_NAMES.join(', ')}`
 
-type Key = Schemas['Key']
+type Key = Schemas['ApiKey']
 
 interface KeyOptions extends ClientOptions {
   readonly grant?: string[]
@@ -71,11 +71,11 @@ const EXPIRES_OPTION = ['--expires <when>', 'a duration such as 90d, a date, or 
 const CREATE_HELP = `${GRANTS_HELP}
 
 Only the secret goes to standard output. Examples:
-  synod key create ops --grant admin --config broker.yaml > ops.key
-  export SYNOD_KEY=$(synod key create shop --grant 'produce:orders-*' --expires 90d)`
+  synod api-key create ops --grant admin --config broker.yaml > ops.key
+  export SYNOD_API_KEY=$(synod api-key create shop --grant 'produce:orders-*' --expires 90d)`
 const NO_ADMINISTRATOR =
   'No key has the grant admin, so no key can manage the others. The cluster secret can create one:\n' +
-  '  synod key create ops --grant admin --config broker.yaml   (for synod dev: --data FOLDER)'
+  '  synod api-key create ops --grant admin --config broker.yaml   (for synod dev: --data FOLDER)'
 
 interface TokenOptions extends ClientOptions {
   readonly grant?: string[]
@@ -90,7 +90,7 @@ Only the token goes to standard output. Examples:
   synod token create --grant read:orders/ada   # only the records with the key ada`
 
 export function addKey(program: Command, output: Output): void {
-  const key = program.command('key').description('create, list, change and revoke keys')
+  const key = program.command('api-key').description('create, list, change and revoke keys')
   const subcommand = (name: string, description: string) =>
     withAdminOptions(key.command(name).description(description))
 
@@ -105,7 +105,7 @@ export function addKey(program: Command, output: Output): void {
   subcommand('show', 'show a key, without its secret')
     .argument(...KEY_ARGUMENT)
     .action((text: string, options: ClientOptions) => show(text, options, output))
-  subcommand('alter', 'change a key; the key `anonymous` stands for callers without credentials')
+  subcommand('set', 'change a key; the key `anonymous` stands for callers without credentials')
     .argument(...KEY_ARGUMENT)
     .addOption(grantOption('--grant', 'replace all grants').conflicts(['addGrant', 'removeGrant']))
     .addOption(grantOption('--add-grant', 'add a grant'))
@@ -117,7 +117,7 @@ export function addKey(program: Command, output: Output): void {
     .action((text: string, options: AlterOptions) => alter(text, options, output))
   subcommand('take-over', 'give a key the work of another owner')
     .argument(...KEY_ARGUMENT)
-    .argument('<owner>', 'another key, or key:ID if it is revoked, issuer:NAME, or anonymous')
+    .argument('<owner>', 'another key, or api-key:ID if it is revoked, issuer:NAME, or anonymous')
     .action((text: string, owner: string, options: ClientOptions) => takeOver(text, owner, options, output))
   subcommand(
     'revoke',
@@ -130,7 +130,7 @@ export function addKey(program: Command, output: Output): void {
 
 export function addToken(program: Command, output: Output): void {
   const token = program.command('token').description('create short-lived tokens')
-  withClientOptions(token.command('create').description('create a token from the key in SYNOD_KEY'))
+  withClientOptions(token.command('create').description('create a token from the key in SYNOD_API_KEY'))
     .addOption(grantOption('--grant', 'allow only this, instead of all that the key allows'))
     .option('--subject <name>', 'the user of the token, for the audit log')
     .option('--expires <duration>', 'the lifetime, at most 24h (default: 1h)', durationMs)
@@ -153,13 +153,15 @@ async function create(name: string, options: KeyOptions, output: Output): Promis
     limits: Object.fromEntries(Object.entries(limit).filter(([, value]) => value !== null)),
     ...(expires === 'never' ? {} : { expiresAt: expires }),
   }
-  const created = await dataOf(cluster.api.POST('/v1/keys', { body }))
+  const created = await dataOf(cluster.api.POST('/v1/api-keys', { body }))
   if (options.json === true) output.line(JSON.stringify(created))
   else {
     output.note(`Created the key ${errorColors.bold(name)}.`)
     output.note(fieldsText([['id', created.id], ...rightsFields(created)], errorColors))
-    output.note('Its secret is shown only this once. Commands read it from SYNOD_KEY or SYNOD_KEY_FILE.')
-    output.line(outColors.cyan(created.key))
+    output.note(
+      'Its secret is shown only this once. Commands read it from SYNOD_API_KEY or SYNOD_API_KEY_FILE.',
+    )
+    output.line(outColors.cyan(created.secret))
   }
   if (isFirst) output.note(warningText('This is the first key. From now on, every request needs one.'))
   if (isFirst && !isAdministrator(created)) output.note(warningText(NO_ADMINISTRATOR))
@@ -168,30 +170,34 @@ async function create(name: string, options: KeyOptions, output: Output): Promis
 }
 
 async function list({ cluster, json }: ClientOptions, output: Output): Promise<void> {
-  const keys = await listKeys(cluster)
-  if (json === true) output.line(JSON.stringify({ keys }))
+  const keys = await listApiKeys(cluster)
+  if (json === true) output.line(JSON.stringify({ apiKeys: keys }))
   else if (keys.some(isRealKey)) output.line(keysTable(keys))
-  else output.note('There are no keys. To create the first one: synod key create ops --grant admin')
+  else output.note('There are no keys. To create the first one: synod api-key create ops --grant admin')
 }
 
 async function show(text: string, { cluster, json }: ClientOptions, output: Output): Promise<void> {
-  const params = { path: { key: findKey(await listKeys(cluster), text).id } }
-  const key = await dataOf(cluster.api.GET('/v1/keys/{key}', { params }))
+  const params = { path: { apiKey: findKey(await listApiKeys(cluster), text).id } }
+  const key = await dataOf(cluster.api.GET('/v1/api-keys/{apiKey}', { params }))
   if (json === true) return output.line(JSON.stringify(key))
   const owns = ownedText(await ownedWorkOf(cluster, ownerNameOf(key))) || undefined
   output.line(`${outColors.bold(key.name)}\n${fieldsText([...keyFields(key), ['owns', owns]])}`)
 }
 
 async function takeOver(text: string, from: string, { cluster, json }: ClientOptions, output: Output) {
-  const keys = await listKeys(cluster)
+  const keys = await listApiKeys(cluster)
   const key = findKey(keys, text)
   const owner =
     from.includes(':') || from === CLUSTER_SECRET
       ? from
       : ownerNameOf(
-          findKey(keys, from, ' For a revoked key, write key:ID, as the lists of schedules and webhooks do.'),
+          findKey(
+            keys,
+            from,
+            ' For a revoked key, write api-key:ID, as the lists of schedules and webhooks do.',
+          ),
         )
-  const request = { params: { path: { owner } }, body: { key: key.id } }
+  const request = { params: { path: { owner } }, body: { apiKeyId: key.id } }
   const work = await dataOf(cluster.api.POST('/v1/owners/{owner}/transfer', request))
   if (json === true) output.line(JSON.stringify(work))
   else if (ownedText(work) === '') output.line(`${owner} owns no schedules, webhooks or dead letters.`)
@@ -199,7 +205,7 @@ async function takeOver(text: string, from: string, { cluster, json }: ClientOpt
 }
 
 function ownerNameOf(key: Key): string {
-  return isRealKey(key) ? `key:${key.id}` : ANONYMOUS
+  return isRealKey(key) ? `api-key:${key.id}` : ANONYMOUS
 }
 
 async function alter(text: string, options: AlterOptions, output: Output): Promise<void> {
@@ -208,9 +214,9 @@ async function alter(text: string, options: AlterOptions, output: Output): Promi
     throw new CommandError(EXIT.usage, 'There is nothing to change.', {
       hint: 'Use --grant, --add-grant, --remove-grant, --expires, --limit or --name.',
     })
-  const keys = await listKeys(cluster)
-  const params = { path: { key: findKey(keys, text).id } }
-  const { data, response } = await cluster.api.GET('/v1/keys/{key}', { params })
+  const keys = await listApiKeys(cluster)
+  const params = { path: { apiKey: findKey(keys, text).id } }
+  const { data, response } = await cluster.api.GET('/v1/api-keys/{apiKey}', { params })
   const before = data!
   const unknown = removeGrant?.find((each) => !before.grants.includes(each))
   if (unknown !== undefined)
@@ -225,7 +231,7 @@ async function alter(text: string, options: AlterOptions, output: Output): Promi
     'if-match': response.headers.get('etag') ?? '*',
   }
   const body = given({ name, grants, limits, expiresAt: expires === 'never' ? null : expires })
-  const key = await dataOf(cluster.api.PATCH('/v1/keys/{key}', { params, headers, body }))
+  const key = await dataOf(cluster.api.PATCH('/v1/api-keys/{apiKey}', { params, headers, body }))
   if (options.json === true) output.line(JSON.stringify(key))
   else output.line(`Changed the key ${outColors.bold(key.name)}.\n${fieldsText(keyFields(key))}`)
   if (isLastAdministrator(before, keys) && !isAdministrator(key)) output.note(warningText(NO_ADMINISTRATOR))
@@ -238,21 +244,21 @@ async function revoke(
   options: ClientOptions & { yes?: boolean },
   output: Output,
 ): Promise<void> {
-  const keys = await listKeys(options.cluster)
+  const keys = await listApiKeys(options.cluster)
   const found = findKey(keys, text)
   if (isLastAdministrator(found, keys) && options.yes !== true)
     throw new CommandError(EXIT.usage, `${found.name} is the last key with the grant admin.`, {
       hint: 'Create its successor first, or confirm with --yes.',
     })
   const key = await dataOf(
-    options.cluster.api.DELETE('/v1/keys/{key}', { params: { path: { key: found.id } } }),
+    options.cluster.api.DELETE('/v1/api-keys/{apiKey}', { params: { path: { apiKey: found.id } } }),
   )
   if (options.json === true) output.line(JSON.stringify(key))
   else output.line(`Revoked the key ${outColors.bold(key.name)} (${key.id}) and its tokens.`)
   if (keys.filter(isRealKey).length === 1)
     output.note(warningText('No key is left. A cluster on loopback without an issuer is open again.'))
   else if (isLastAdministrator(found, keys)) output.note(warningText(NO_ADMINISTRATOR))
-  warnOfEndedWork(key.ended, `key:${key.id}`, output)
+  warnOfEndedWork(key.ended, `api-key:${key.id}`, output)
   warnIfBehind(key, 'still accepts the key, so stop it', output)
 }
 
@@ -271,7 +277,7 @@ function findKey(keys: readonly Key[], text: string, advice = ''): Key {
   const [key, ...others] = byId.length > 0 ? byId : keys.filter(({ name }) => name === wanted)
   if (key === undefined)
     throw new CommandError(EXIT.refused, `No key has the id or name '${wanted}'.`, {
-      hint: `List the keys with \`synod key list\`.${advice}`,
+      hint: `List the keys with \`synod api-key list\`.${advice}`,
     })
   if (others.length === 0) return key
   const choices = [key, ...others].map(({ id, createdAt }) => `  ${id}  created ${createdAt}`)
@@ -280,7 +286,7 @@ function findKey(keys: readonly Key[], text: string, advice = ''): Key {
   })
 }
 
-function keyFields(key: Schemas['KeyDetails']): Field[] {
+function keyFields(key: Schemas['ApiKeyDetails']): Field[] {
   return [
     ['id', key.id],
     ...rightsFields(key),

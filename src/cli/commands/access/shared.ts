@@ -19,7 +19,7 @@ export function rightsFields({
   grants,
   limits,
   expiresAt,
-}: Pick<Schemas['Key'], 'grants' | 'limits' | 'expiresAt'>): Field[] {
+}: Pick<Schemas['ApiKey'], 'grants' | 'limits' | 'expiresAt'>): Field[] {
   return [
     ['grants', grants.join(' ') || 'none'],
     ['limits', limitsText(limits) || undefined],
@@ -65,17 +65,18 @@ export function relativeText(time: string): string {
 }
 
 /** Lists all API keys, including the pseudo-key `anonymous`, which holds the grants of callers without credentials. */
-export async function listKeys({ api }: ClusterClient): Promise<Schemas['Key'][]> {
-  const load = (page: object) => dataOf(api.GET('/v1/keys', { params: { query: { limit: 1_000, ...page } } }))
+export async function listApiKeys({ api }: ClusterClient): Promise<Schemas['ApiKey'][]> {
+  const load = (page: object) =>
+    dataOf(api.GET('/v1/api-keys', { params: { query: { limit: 1_000, ...page } } }))
   return allItems(load)
 }
 
-export function isRealKey({ id }: Schemas['Key']): boolean {
+export function isRealKey({ id }: Schemas['ApiKey']): boolean {
   return id !== ANONYMOUS
 }
 
 /** Whether the cluster has no key, and no issuer except this one. */
 export async function hasNoOtherCredentials(cluster: ClusterClient, issuer?: string): Promise<boolean> {
   const { items } = await dataOf(cluster.api.GET('/v1/issuers'))
-  return items.every(({ name }) => name === issuer) && !(await listKeys(cluster)).some(isRealKey)
+  return items.every(({ name }) => name === issuer) && !(await listApiKeys(cluster)).some(isRealKey)
 }

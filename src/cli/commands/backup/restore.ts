@@ -107,7 +107,7 @@ async function knowsOwners({ cluster }: BackupJob, backup: Manifest, wanted: Sav
   if (wanted.keys.length > 0 || (await dataOf(cluster.api.GET('/v1/cluster'))).id === backup.cluster.id)
     return true
   const saved = new Set(backup.keys.flatMap(({ id, hash }) => (hash === undefined ? [] : id)))
-  const load = (query: object) => dataOf(cluster.api.GET('/v1/keys', { params: { query } }))
+  const load = (query: object) => dataOf(cluster.api.GET('/v1/api-keys', { params: { query } }))
   for await (const { items } of pages(load)) if (items.some(({ id }) => saved.has(id))) return true
   return false
 }

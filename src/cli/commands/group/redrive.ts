@@ -140,7 +140,7 @@ function namingLetter(
     EXIT.refused,
     `Dead letter ${partition}@${offset} is too large for ${topic}. ${error.message}`,
     {
-      hint: sh`Raise recordBytesMax with \`synod topic set\`, or skip it: synod group seek ${progress.topic} ${progress.name} --to ${partition}@${offset + 1}`,
+      hint: sh`Raise maxRecordBytes with \`synod topic set\`, or skip it: synod group seek ${progress.topic} ${progress.name} --to ${partition}@${offset + 1}`,
     },
   )
 }

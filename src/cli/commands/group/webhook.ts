@@ -45,7 +45,7 @@ export function addWebhook(program: Command, output: Output): void {
     .argument('[topic]', 'only the webhooks of this topic')
     .action((topic: string | undefined, options: ClientOptions) => list(topic, options, output))
   add('show', 'show the state and the settings of a webhook', show)
-  withSelectionOptions(add('put', 'create a webhook, or replace its URL and headers', put))
+  withSelectionOptions(add('set', 'create a webhook, or replace its URL and headers', put))
     .argument('<url>', 'where to send the records')
     .option('--header <name:value>', 'a header for every request; can be repeated', header)
     .option('--from <position>', `where to start: ${POSITIONS} (default: latest)`)
@@ -116,7 +116,7 @@ async function list(
   if (json === true) output.line(JSON.stringify({ webhooks }))
   else if (rows.length > 0)
     output.line(table(['topic', 'webhook', 'state', 'lag', 'parked', 'owner', 'receiver'], rows))
-  else output.note(sh`No webhooks found. To create one: synod webhook put ${topic ?? 'TOPIC'} NAME URL`)
+  else output.note(sh`No webhooks found. To create one: synod webhook set ${topic ?? 'TOPIC'} NAME URL`)
 }
 
 async function show(run: GroupRun): Promise<void> {

@@ -49,7 +49,7 @@ export function addSchedule(program: Command, output: Output): void {
       )
     })
 
-  withDueOptions(named('put', 'create or replace a schedule', put))
+  withDueOptions(named('set', 'create or replace a schedule', put))
     .argument('[value]', 'JSON or text (default: all of standard input)')
     .option('--cron <expression>', "append it at each of these times, such as '0 9 * * MON' or @daily")
     .option('--time-zone <name>', 'the time zone of --cron, such as Europe/Berlin (default: UTC)')

@@ -9,7 +9,7 @@ const WAITING_PER_KEY_MAX = 32
 const HEADROOM_SHARE = 1 / 100
 
 /**
- * Keeps a busy key from filling `openMax`. Only its next few records are tracked individually (open). The rest are its backlog, stored as a
+ * Keeps a busy key from filling `maxOpen`. Only its next few records are tracked individually (open). The rest are its backlog, stored as a
  * start offset and a count. The coordinator looks them up in the log when they are needed.
  */
 export class KeyBacklogs {

@@ -18,11 +18,11 @@ export const EXPIRED: RecordOutcome = {
 
 /** The delay before the given retry, counted from 1. The jitter keeps records that failed together from returning together. */
 export function backoffMs(
-  { retryMs, retryMaxMs }: GroupConfig,
+  { retryMs, maxRetryMs }: GroupConfig,
   retry: number,
   { partition, offset }: RecordId,
 ): number {
-  const delayMs = Math.min(Math.max(retryMs, retryMaxMs), retryMs * 2 ** Math.min(retry - 1, 30))
+  const delayMs = Math.min(Math.max(retryMs, maxRetryMs), retryMs * 2 ** Math.min(retry - 1, 30))
   // Multiples of the golden ratio spread evenly, and are the same on every replica.
   const spread = (Math.imul(offset + 7_919 * partition + 104_729 * retry, 0x9e3779b1) >>> 0) / 2 ** 32
   return Math.floor(delayMs * (1 + JITTER * spread))
@@ -51,8 +51,8 @@ function timeoutAt({ timeoutMs }: GroupConfig, leasedAt: number): number {
   return leasedAt + (timeoutMs ?? Infinity) + TIMEOUT_GRACE_MS
 }
 
-export function isExhausted({ attemptsMax }: GroupConfig, attempts: number): boolean {
-  return attemptsMax !== null && attempts >= attemptsMax
+export function isExhausted({ maxAttempts }: GroupConfig, attempts: number): boolean {
+  return maxAttempts !== null && attempts >= maxAttempts
 }
 
 /** A record that may be crashing its workers is leased alone, so that no other record is parked because of it. */

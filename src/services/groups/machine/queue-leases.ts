@@ -146,10 +146,10 @@ function partitionsAmong({ partitions }: ConsumerGroup, only: readonly number[] 
   return only?.flatMap((index) => partitions[index] ?? []) ?? partitions
 }
 
-/** How many more records `concurrencyMax` and `ratePerSecond` allow. */
+/** How many more records `maxConcurrency` and `ratePerSecond` allow. */
 function allowedCount(group: ConsumerGroup, at: number): number {
-  const { concurrencyMax, ratePerSecond } = group.config
-  const free = concurrencyMax === null ? Infinity : concurrencyMax - group.leased
+  const { maxConcurrency, ratePerSecond } = group.config
+  const free = maxConcurrency === null ? Infinity : maxConcurrency - group.leased
   const due =
     ratePerSecond === null
       ? Infinity

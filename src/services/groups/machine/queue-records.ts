@@ -169,8 +169,8 @@ export class QueueRecords {
       expiries: outcome.as === 'abandoned' ? record.expiries + 1 : 0,
     }
     if (outcome.park === true || isExhausted(group.config, record.attempts)) {
-      const { deadLetterTopic, openMax } = group.config
-      if (outcome.mayDismiss === true && deadLetterTopic === null && group.parked >= openMax / 2)
+      const { deadLetterTopic, maxOpen } = group.config
+      if (outcome.mayDismiss === true && deadLetterTopic === null && group.parked >= maxOpen / 2)
         return state.setRecord(partition, offset, undefined)
       return set({ ...past, state: 'parked', time: state.wallMs })
     }
@@ -263,7 +263,7 @@ export class QueueRecords {
     if (partition === undefined || record?.delivery !== delivery || record.isReturned) return false
     // A lease that ended at `timeoutMs` counts as a nack, not as an expiry, so it cannot be revived.
     if (record.state === 'leased' || record.expiries === 0 || isSought(group, id)) return false
-    if (group.leased >= (group.config.concurrencyMax ?? Infinity)) return false
+    if (group.leased >= (group.config.maxConcurrency ?? Infinity)) return false
     // Keep the key's order: refuse if another record of the key is leased, or if parking has let later ones overtake this one.
     if (record.key !== undefined && (record.state === 'parked' || partition.records!.isKeyLeased(record.key)))
       return false

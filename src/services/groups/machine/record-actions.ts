@@ -15,7 +15,7 @@ const NO_REPLAY: ShardRefusal = {
 const NO_CAPACITY: ShardRefusal = {
   error: 'invalid-field',
   detail: 'The group has no room to park these records.',
-  hint: 'Dismiss parked records, or raise openMax.',
+  hint: 'Dismiss parked records, or raise maxOpen.',
 }
 
 /** Applies what an operator does to single records. An action changes no record but those that it names. */

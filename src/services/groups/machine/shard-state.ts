@@ -237,9 +237,9 @@ export class ShardState {
     partition.records = undefined
   }
 
-  /** How many more unfinished records the group may have, under both its `openMax` and the shard's limit. */
+  /** How many more unfinished records the group may have, under both its `maxOpen` and the shard's limit. */
   headroom({ open, config }: ConsumerGroup): number {
-    return Math.max(0, Math.min(config.openMax - open, this.shareOf(open)))
+    return Math.max(0, Math.min(config.maxOpen - open, this.shareOf(open)))
   }
 
   /** How many more unfinished records the shard's limit allows a group that already has `open` of them. */
@@ -248,13 +248,13 @@ export class ShardState {
     return Math.min(share, GROUP_LIMITS.openPerShard - this.totals.open)
   }
 
-  /** Whether the shard's limit leaves the group less capacity than its own `openMax` does. */
+  /** Whether the shard's limit leaves the group less capacity than its own `maxOpen` does. */
   isLimitedByShard(group: ConsumerGroup): boolean {
-    return this.headroom(group) < group.config.openMax - group.open
+    return this.headroom(group) < group.config.maxOpen - group.open
   }
 
   /**
-   * How many new records of this partition the group may start within its limit on unfinished records (`openMax`). One place is reserved
+   * How many new records of this partition the group may start within its limit on unfinished records (`maxOpen`). One place is reserved
    * for each key with a `Backlog`, so that new records cannot starve it. The last tenth of the limit is reserved for partitions that use
    * less than an even share, so that a partition whose records all fail cannot stop the rest.
    */
@@ -262,8 +262,8 @@ export class ShardState {
     const { config, partitions, backlogCount } = group
     const headroom = this.headroom(group) - backlogCount
     const ownHeadroom =
-      Math.ceil(config.openMax / partitions.length) - (partition?.records?.byOffset.size ?? 0)
-    const sharedHeadroom = Math.ceil(config.openMax * 0.9) - group.open
+      Math.ceil(config.maxOpen / partitions.length) - (partition?.records?.byOffset.size ?? 0)
+    const sharedHeadroom = Math.ceil(config.maxOpen * 0.9) - group.open
     return Math.max(0, Math.min(headroom, Math.max(ownHeadroom, sharedHeadroom)))
   }
 

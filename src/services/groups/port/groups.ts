@@ -248,7 +248,7 @@ export interface Failure {
   readonly reason?: string | undefined
   /** Another attempt cannot help, so the record is parked at once. */
   readonly park?: boolean | undefined
-  /** In a queue without a dead-letter topic: the record is dismissed instead of parked, once parked ones fill half of `openMax`. */
+  /** In a queue without a dead-letter topic: the record is dismissed instead of parked, once parked ones fill half of `maxOpen`. */
   readonly mayDismiss?: boolean | undefined
 }
 

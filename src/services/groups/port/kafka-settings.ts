@@ -48,7 +48,7 @@ export const KAFKA_GROUP_SETTINGS = {
     isNumber: false,
     accepts: (value) => value === 'earliest' || value === 'latest' || BY_DURATION.test(value),
   },
-  'share.delivery.count.limit': whole(5, GROUP_SETTINGS.attemptsMax, GROUP_SETTINGS.attemptsMax.doc),
+  'share.delivery.count.limit': whole(5, GROUP_SETTINGS.maxAttempts, GROUP_SETTINGS.maxAttempts.doc),
   'share.heartbeat.interval.ms': HEARTBEAT,
   'share.isolation.level': {
     default: 'read_committed',
@@ -93,7 +93,7 @@ export function consumerTimes(settings: KafkaGroupSettings, protocol: Exclude<Ka
 export function shareQueueConfig(settings: KafkaGroupSettings) {
   return {
     leaseMs: Number(valueOf(settings, 'share.record.lock.duration.ms')),
-    attemptsMax: Number(valueOf(settings, 'share.delivery.count.limit')),
+    maxAttempts: Number(valueOf(settings, 'share.delivery.count.limit')),
   }
 }
 

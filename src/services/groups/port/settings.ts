@@ -35,7 +35,7 @@ export const GROUP_SETTINGS = {
     nullMeans: 'no limit',
     doc: 'How long one attempt may take. After that, its lease is not extended, and it counts as failed.',
   },
-  attemptsMax: {
+  maxAttempts: {
     kind: 'number',
     default: null,
     queueDefault: 20,
@@ -51,7 +51,7 @@ export const GROUP_SETTINGS = {
     max: 43_200_000,
     doc: 'The delay before a failed record is tried again. It doubles with each attempt, and gets up to 25 % of jitter.',
   },
-  retryMaxMs: {
+  maxRetryMs: {
     kind: 'number',
     default: 300_000,
     queueDefault: 3_600_000,
@@ -59,7 +59,7 @@ export const GROUP_SETTINGS = {
     max: 43_200_000,
     doc: 'The delay at which `retryMs` stops doubling.',
   },
-  concurrencyMax: {
+  maxConcurrency: {
     kind: 'number',
     default: null,
     min: 1,
@@ -82,7 +82,7 @@ export const GROUP_SETTINGS = {
     isFixed: true,
     doc: '`key` makes a queue deliver the records of each key one at a time, in order.',
   },
-  openMax: {
+  maxOpen: {
     kind: 'number',
     default: 10_000,
     min: 1,
@@ -129,7 +129,7 @@ export function groupConfigProblem(
       detail: 'order is "key", but the group is not a queue.',
       hint: 'Set the mode to "queue", or omit order: an ordered group already keeps each key in order.',
     }
-  const field = (['concurrencyMax', 'ratePerSecond'] as const).find((name) => config[name] !== null)
+  const field = (['maxConcurrency', 'ratePerSecond'] as const).find((name) => config[name] !== null)
   return (
     field && {
       field,

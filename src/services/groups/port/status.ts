@@ -123,7 +123,7 @@ export type GroupTotals = Readonly<Record<'groups' | 'problems' | 'warnings', nu
 export interface GroupStatus extends Omit<GroupInfo, 'positions'>, Omit<GroupSummary, 'members'> {
   /** The id of the broker that leads the shard of this group. */
   readonly coordinator: number
-  /** Records that count towards `openMax`: leased, waiting or parked. */
+  /** Records that count towards `maxOpen`: leased, waiting or parked. */
   readonly open: number
   /** Records that were trimmed before they were acknowledged. */
   readonly lost: number

@@ -203,25 +203,25 @@ export class AccessService implements Access {
     return Math.max(0, ...times.values()) || undefined
   }
 
-  async createKey(spec: KeySpec, by: Author): Promise<Propagated<Key> & { readonly text: string }> {
+  async createApiKey(spec: KeySpec, by: Author): Promise<Propagated<Key> & { readonly text: string }> {
     const { id, text } = generateKey()
     const { wallMs } = this.#options
     const scram = await this.#hashing.run(() => scramVerifiers(id, text))
     const key = { id, hash: hashKey(text), scram, ...spec, createdAtMs: Math.floor(wallMs()) }
-    return { ...(await this.#changeKey({ kind: 'createKey', key, by })), text }
+    return { ...(await this.#changeKey({ kind: 'createApiKey', key, by })), text }
   }
 
-  alterKey(
+  alterApiKey(
     id: string,
     change: KeyChange,
     ifRevision: number | undefined,
     by: Author,
   ): Promise<Propagated<Key>> {
-    return this.#changeKey({ kind: 'alterKey', id, change, ifRevision, by })
+    return this.#changeKey({ kind: 'alterApiKey', id, change, ifRevision, by })
   }
 
-  revokeKey(id: string, ifRevision: number | undefined, by: Author): Promise<Propagated<Key>> {
-    return this.#changeKey({ kind: 'revokeKey', id, ifRevision, by })
+  revokeApiKey(id: string, ifRevision: number | undefined, by: Author): Promise<Propagated<Key>> {
+    return this.#changeKey({ kind: 'revokeApiKey', id, ifRevision, by })
   }
 
   async currentKeys(): Promise<readonly Key[]> {
@@ -229,11 +229,11 @@ export class AccessService implements Access {
     return this.keys()
   }
 
-  async restoreKeys(
+  async restoreApiKeys(
     keys: readonly Omit<Key, 'revision'>[],
     by: Author,
   ): Promise<Propagated<readonly string[]>> {
-    const { keyIds = [], slot } = await this.#options.controller.commit({ kind: 'restoreKeys', keys, by })
+    const { keyIds = [], slot } = await this.#options.controller.commit({ kind: 'restoreApiKeys', keys, by })
     return { value: keyIds, brokersBehind: await this.propagate(slot) }
   }
 

@@ -11,7 +11,7 @@ export const TRANSACTION_SHARDS = 6
 export const TRANSACTION_LIMITS = {
   /** The longest transactional id. It is generous because Flink's ids can contain the names of all chained operators. */
   idBytes: 2_048,
-  /** The default of `kafka.transactionTimeoutMsMax`. Flink asks for this much. */
+  /** The default of `kafka.maxTransactionTimeoutMs`. Flink asks for this much. */
   timeoutMs: 3_600_000,
   participants: 5_000,
   /** The total size of the group names that a transaction sends offsets for. A name counts once for each topic. */

@@ -7,8 +7,8 @@ import type { Webhook } from '../../metadata/port/webhook.ts'
 export const WEBHOOK_GROUP_CONFIG = {
   order: 'key',
   timeoutMs: 15_000,
-  concurrencyMax: 8,
-  attemptsMax: 15,
+  maxConcurrency: 8,
+  maxAttempts: 15,
   leaseMs: 10_000,
 } as const
 

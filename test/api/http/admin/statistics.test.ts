@@ -71,8 +71,8 @@ test('statistics over HTTP @long', async (t) => {
 
   await t.test('a caller learns nothing about topics that it may not see', async () => {
     const keyOf = async (agent: typeof api, name: string, grants: string[]) => {
-      const { body } = await agent.post('/v1/keys').send({ name, grants }).expect(201)
-      return checkedApi(url).auth(body.key, { type: 'bearer' })
+      const { body } = await agent.post('/v1/api-keys').send({ name, grants }).expect(201)
+      return checkedApi(url).auth(body.secret, { type: 'bearer' })
     }
     const reader = await keyOf(await keyOf(api, 'admin', ['admin']), 'reader', ['read:t3'])
     const seen = async (path: string) => (await reader.get(path).expect(200)).body

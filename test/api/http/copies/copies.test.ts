@@ -174,49 +174,52 @@ test('the pages of group copies have every group, and each restores as it is @lo
 test('restored keys accept their old secrets, and one request closes an open cluster with all of them @long', async (t) => {
   const [source, target] = [await openGateway(t), await openGateway(t)]
   await source.api
-    .patch('/v1/keys/anonymous')
+    .patch('/v1/api-keys/anonymous')
     .send({ grants: ['read:news'] })
     .expect(200)
-  const admin = (await source.api.post('/v1/keys').send({ name: 'root', grants: ['admin'] })).body
-  source.api.auth(admin.key, { type: 'bearer' })
+  const admin = (await source.api.post('/v1/api-keys').send({ name: 'root', grants: ['admin'] })).body
+  source.api.auth(admin.secret, { type: 'bearer' })
   const spec = {
     name: 'shop',
     grants: ['read:orders'],
     limits: { streams: 3 },
     expiresAt: '2999-01-01T00:00:00.000Z',
   }
-  const shop = (await source.api.post('/v1/keys').send(spec)).body
-  const { items } = (await source.api.get('/v1/copy/keys').expect(200)).body
+  const shop = (await source.api.post('/v1/api-keys').send(spec)).body
+  const { items } = (await source.api.get('/v1/copy/api-keys').expect(200)).body
   const ids = [admin.id, shop.id, 'anonymous'].sort()
   const audited = t.mock.method(target.ports.audit, 'record')
 
   const twin = { ...items.find(({ id }: { id: string }) => id === shop.id), id: 'AAAAAAAAAAAA' }
   await target.api
-    .post('/v1/copy/keys')
+    .post('/v1/copy/api-keys')
     .send({ items: [...items, twin] })
     .expect(problem('invalid-config'))
   await target.api
-    .post('/v1/copy/keys')
+    .post('/v1/copy/api-keys')
     .send({ items: [{ id: 'anonymous', name: 'anonymous', grants: ['admin'], limits: {} }] })
     .expect(problem('invalid-config'))
   await target.api
-    .post('/v1/copy/keys')
+    .post('/v1/copy/api-keys')
     .send({ items })
     .expect(fields({ restored: ids, existing: [] }))
-  await target.api.get('/v1/copy/keys').expect(problem('unauthenticated'))
-  await target.api.get('/v1/copy/keys').auth(shop.key, { type: 'bearer' }).expect(problem('forbidden'))
-  target.api.auth(admin.key, { type: 'bearer' })
-  await target.api.get('/v1/copy/keys').expect(200, { items })
+  await target.api.get('/v1/copy/api-keys').expect(problem('unauthenticated'))
+  await target.api.get('/v1/copy/api-keys').auth(shop.secret, { type: 'bearer' }).expect(problem('forbidden'))
+  target.api.auth(admin.secret, { type: 'bearer' })
+  await target.api.get('/v1/copy/api-keys').expect(200, { items })
   assert.deepEqual(target.ports.access.key(shop.id), source.ports.access.key(shop.id))
 
-  await target.api.patch(`/v1/keys/${shop.id}`).send({ grants: [] }).expect(200)
+  await target.api.patch(`/v1/api-keys/${shop.id}`).send({ grants: [] }).expect(200)
   await target.api
-    .post('/v1/copy/keys')
+    .post('/v1/copy/api-keys')
     .send({ items })
     .expect(fields({ restored: [], existing: ids }))
   assert.deepEqual(target.ports.access.key(shop.id)!.grants, [])
   const log = JSON.stringify(audited.mock.calls.map((each) => each.arguments))
-  assert.match(log, new RegExp(`"restoreKeys","outcome":"done".*"${shop.id}","name":"shop".*"listKeyCopies"`))
+  assert.match(
+    log,
+    new RegExp(`"restoreApiKeys","outcome":"done".*"${shop.id}","name":"shop".*"listApiKeyCopies"`),
+  )
   assert.ok(!log.includes(twin.hash) && !log.includes(twin.scram.sha256))
 })
 

@@ -107,10 +107,10 @@ describe('documentation pages', () => {
 
   test('show calls with a key once the cluster asks for one, except where none is needed @long', async (t) => {
     const { api } = await openGateway(t)
-    const sendsKey = async (id: string) => (await api.get(`/docs/api/${id}`)).text.includes('$SYNOD_KEY')
+    const sendsKey = async (id: string) => (await api.get(`/docs/api/${id}`)).text.includes('$SYNOD_API_KEY')
     assert.equal(await sendsKey('getTopic'), false)
     await api
-      .post('/v1/keys')
+      .post('/v1/api-keys')
       .send({ name: 'ada', grants: ['admin'] })
       .expect(201)
     assert.deepEqual([await sendsKey('getTopic'), await sendsKey('getOpenapiJson')], [true, false])

@@ -39,4 +39,4 @@ export function idsOf(records: readonly { partition: number; offset: number }[])
 }
 
 export const QUEUE = { mode: 'queue', config: { retryMs: 0 } }
-export const PARKING_QUEUE = { mode: 'queue', config: { attemptsMax: 1 } }
+export const PARKING_QUEUE = { mode: 'queue', config: { maxAttempts: 1 } }

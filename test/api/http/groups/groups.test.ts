@@ -33,11 +33,11 @@ test('administering groups @long', async (t) => {
     await api.put(group).send({ mode: null, from: '0@99' }).expect(200).expect(fields({ positions }))
     const differences = [
       { field: 'mode', asked: 'ordered', actual: 'queue' },
-      { field: 'config.attemptsMax', asked: null, actual: 20 },
+      { field: 'config.maxAttempts', asked: null, actual: 20 },
     ]
     await api
       .put(group)
-      .send({ mode: 'ordered', config: { attemptsMax: null } })
+      .send({ mode: 'ordered', config: { maxAttempts: null } })
       .expect(problem('group-config-differs', { differences }))
   })
 
@@ -52,9 +52,9 @@ test('administering groups @long', async (t) => {
       .expect(201)
     const invalid = [
       { leaseMs: 30 },
-      { attemptsMax: 0 },
+      { maxAttempts: 0 },
       { retryMs: -1 },
-      { openMax: 100_001 },
+      { maxOpen: 100_001 },
       { order: 'key' },
       { deadLetterTopic: name },
       { deadLetterTopic: 'missing' },
@@ -70,9 +70,9 @@ test('administering groups @long', async (t) => {
     const { group, fetch } = await scene([1], QUEUE)
     const { body } = await api
       .patch(group)
-      .send({ paused: true, config: { attemptsMax: null } })
+      .send({ paused: true, config: { maxAttempts: null } })
       .expect(200)
-    assert.deepEqual([body.config.attemptsMax, body.config.retryMs], [null, 0])
+    assert.deepEqual([body.config.maxAttempts, body.config.retryMs], [null, 0])
     assert.equal((await fetch('wait=0')).why, 'paused')
     const [{ ids }] = await Promise.all([fetch(), api.patch(group).send({ paused: false })])
     assert.deepEqual(ids, ['0@0'])
@@ -176,7 +176,7 @@ test('administering groups @long', async (t) => {
   })
 
   await t.test('an ordered group replays nothing, and removes only its members', async () => {
-    const { group, fetch } = await scene([1], { config: { attemptsMax: 1 } })
+    const { group, fetch } = await scene([1], { config: { maxAttempts: 1 } })
     await fetch(`wait=0&failed=${(await fetch()).delivery}`)
     await api
       .post(`${group}/records`)

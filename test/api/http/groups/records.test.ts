@@ -104,10 +104,10 @@ test('the unfinished records of a group @long', async (t) => {
     assert.deepEqual(valuesOf((await list(group, 'state=parked')).items, 'attempts'), [2])
     await api
       .patch(group)
-      .send({ config: { openMax: 1 } })
+      .send({ config: { maxOpen: 1 } })
       .expect(200)
     await act(group, { action: 'park', state: 'leased' }).expect(
-      problem('invalid-field', { hint: /openMax/ }),
+      problem('invalid-field', { hint: /maxOpen/ }),
     )
   })
 

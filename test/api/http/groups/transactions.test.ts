@@ -183,7 +183,7 @@ test('POST /v1/transactions @long', async (suite) => {
     const wide = [a, b].flatMap((topic) => upTo(51).map((partition) => ({ topic, partition })))
     await api
       .patch(`/v1/topics/${b}`)
-      .send({ config: { recordBytesMax: 1_024 } })
+      .send({ config: { maxRecordBytes: 1_024 } })
       .expect(200)
     await shared.topics.add('plain', 1, { transactions: false })
     const cases = [
@@ -225,7 +225,7 @@ test('POST /v1/transactions @long', async (suite) => {
       const settle = [{ ...(await fetch('queue')), rest: 'done' }]
       const keyWith = async (...grants: string[]) => {
         const spec = { name: `key${++count}`, grants, limits: {}, expiresAtMs: undefined }
-        const { text } = await shared.access.createKey(spec, BY_OPERATOR)
+        const { text } = await shared.access.createApiKey(spec, BY_OPERATOR)
         return (body: object) => run(body, 'shared').set('Authorization', `Bearer ${text}`)
       }
       await keyWith('admin')

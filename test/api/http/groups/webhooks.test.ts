@@ -19,10 +19,10 @@ test('the routes of webhooks @long', async (t) => {
       const path = `${topic}/webhooks/shop`
       const { body } = await api
         .put(path)
-        .send({ url: first.url, headers: { 'X-A': 'b' }, config: { attemptsMax: 3 } })
+        .send({ url: first.url, headers: { 'X-A': 'b' }, config: { maxAttempts: 3 } })
         .expect(201)
       assert.deepEqual(
-        [body.config.order, body.config.timeoutMs, body.config.concurrencyMax],
+        [body.config.order, body.config.timeoutMs, body.config.maxConcurrency],
         ['key', 15_000, 8],
       )
       await api.patch(`${topic}/groups/${body.group}`).send({ paused: true }).expect(200)
@@ -155,10 +155,10 @@ test('a webhook needs the rights to read and to manage its whole topic, and its 
     authorization: `Bearer ${
       (
         await api
-          .post('/v1/keys')
+          .post('/v1/api-keys')
           .send({ name: grants.join('-').replaceAll(/\W/g, '.'), grants })
           .expect(201)
-      ).body.key
+      ).body.secret
     }`,
   })
   api.set(await keyWith('admin'))

@@ -118,7 +118,7 @@ test('HTTP workers @long', async (t) => {
   })
 
   await t.test('a worker that never settles fills only its own group', async () => {
-    const { topic, group, fetch } = await scene([5], { mode: 'queue', config: { openMax: 2 } })
+    const { topic, group, fetch } = await scene([5], { mode: 'queue', config: { maxOpen: 2 } })
     assert.equal((await fetch()).ids.length, 2)
     assert.equal((await fetch('wait=0')).why, 'open-full')
     await api.get(group).expect(fields({ blockedBy: 'leased' }))

@@ -20,9 +20,9 @@ async function topicOf({ call, refused, ports }: OpenGateway, name: string, part
   const path = `/v1/topics/${name}`
   return {
     path,
-    get: (key: string, headers = {}) => call('GET', `${path}/keys/${key}`, { headers }),
-    put: (key: string, body: string, headers = {}) => call('PUT', `${path}/keys/${key}`, { body, headers }),
-    remove: (key: string, headers = {}) => call('DELETE', `${path}/keys/${key}`, { headers }),
+    get: (key: string, headers = {}) => call('GET', `${path}/values/${key}`, { headers }),
+    put: (key: string, body: string, headers = {}) => call('PUT', `${path}/values/${key}`, { body, headers }),
+    remove: (key: string, headers = {}) => call('DELETE', `${path}/values/${key}`, { headers }),
     batch: (...records: object[]) => call('POST', `${path}/batches`, json({ records })),
     refusedBatch: (code: string, ...records: object[]) =>
       refused(code, 'POST', `${path}/batches`, json({ records })),
@@ -35,7 +35,7 @@ test('latest values over HTTP @long', async (t) => {
 
   await t.test('a key has the value of its last record, and none after a tombstone', async () => {
     const { path, get, put, remove } = await topicOf(gateway, 'plain')
-    await refused('key-not-found', 'GET', `${path}/keys/ada`)
+    await refused('key-not-found', 'GET', `${path}/values/ada`)
     await put('ada', 'old')
     const stored = await put('ada', '<b>', { 'Content-Type': 'text/html', 'Record-Header-Trace': 'abc' })
     const { text, headers } = await get('ada')
@@ -49,9 +49,9 @@ test('latest values over HTTP @long', async (t) => {
       [201, '<b>', etag, 'text/html', 'abc'],
     )
     assert.equal((await get('ada', { 'If-None-Match': etag })).status, 304)
-    assert.equal((await call('GET', `${path}/keys/ada?consistency=linearizable`)).text, '<b>')
+    assert.equal((await call('GET', `${path}/values/ada?consistency=linearizable`)).text, '<b>')
     assert.equal((await remove('ada')).status, 200)
-    await refused('key-not-found', 'GET', `${path}/keys/ada`)
+    await refused('key-not-found', 'GET', `${path}/values/ada`)
   })
 
   await t.test('a produce rejects a condition, and a slash in a key gets a hint', async () => {
@@ -70,7 +70,7 @@ test('latest values over HTTP @long', async (t) => {
             'Content-Type': end === 'ingest' ? 'application/x-ndjson' : 'application/json',
           },
         })
-        assert.deepEqual([status, text.includes('/keys/{key}')], [400, true], `${end} ${name}`)
+        assert.deepEqual([status, text.includes('/values/{key}')], [400, true], `${end} ${name}`)
       }
     assert.equal((await get('ada')).status, 404)
     assert.match((await get('eu/ada')).text, /write \/ as %2F/)
@@ -117,7 +117,7 @@ test('latest values over HTTP @long', async (t) => {
     assert.equal((await get('Li4?keyEncoding=base64url')).text, 'dots')
     await put('_wA?keyEncoding=base64url', 'bytes')
     assert.equal((await get('_wA?keyEncoding=base64url')).headers.get('record-key-base64'), '/wA=')
-    await refused('invalid-parameter', 'GET', `${path}/keys/a.b?keyEncoding=base64url`)
+    await refused('invalid-parameter', 'GET', `${path}/values/a.b?keyEncoding=base64url`)
   })
 
   await t.test('a batch with expectedKeyOffset is stored whole or not at all', async () => {
@@ -150,7 +150,7 @@ test('latest values over HTTP @long', async (t) => {
       let page: Table | undefined
       do {
         const token = page === undefined ? '' : `&pageToken=${page.nextPageToken}`
-        page = (await call('GET', `${path}/keys?prefix=user.&limit=2${token}`)).json() as Table
+        page = (await call('GET', `${path}/values?keyPrefix=user.&limit=2${token}`)).json() as Table
         assert.ok(page.records.length <= 2)
         rows.push(...page.records.map(({ key, text }) => `${key}=${text}`))
         if (token === '') for (const key of keys) await put(key, 'later')
@@ -158,7 +158,7 @@ test('latest values over HTTP @long', async (t) => {
       assert.deepEqual(rows.toSorted(), keys.map((key) => `${key}=new`).toSorted())
       const changes = (await call('GET', `${path}/records?cursor=${page.cursor}`)).json() as Table
       assert.deepEqual(changes.records.map(({ key }) => key).toSorted(), keys.toSorted())
-      await refused('invalid-cursor', 'GET', `${path}/keys?pageToken=nonsense`)
+      await refused('invalid-cursor', 'GET', `${path}/values?pageToken=nonsense`)
     },
   )
 
@@ -166,9 +166,9 @@ test('latest values over HTTP @long', async (t) => {
     await ports.topics.add('bare')
     const body = json({ records: [{ key: 'ada', expectedKeyOffset: -1 }] })
     for (const [method, path] of [
-      ['GET', 'keys'],
-      ['GET', 'keys/ada'],
-      ['PUT', 'keys/ada'],
+      ['GET', 'values'],
+      ['GET', 'values/ada'],
+      ['PUT', 'values/ada'],
       ['POST', 'batches'],
     ]) {
       const { hint } = await refused(
@@ -197,9 +197,9 @@ test('latest values over HTTP @long', async (t) => {
       await ports.topics.change('late', { keyIndex: false })
       await batch({ key: 'ada', text: 'stray', partition: 1 - partition })
       const topic = await ports.topics.change('late', { keyIndex: true })
-      await refused('key-misplaced', 'GET', `${path}/keys/ada`)
-      await refused('key-misplaced', 'GET', `${path}/keys`)
-      await refused('key-misplaced', 'DELETE', `${path}/keys/ada`, { headers: { 'If-Match': '*' } })
+      await refused('key-misplaced', 'GET', `${path}/values/ada`)
+      await refused('key-misplaced', 'GET', `${path}/values`)
+      await refused('key-misplaced', 'DELETE', `${path}/values/ada`, { headers: { 'If-Match': '*' } })
       assert.equal((await put('bob', 'fine', { 'If-None-Match': '*' })).status, 201)
       await ports.topics.trim(topic, 1 - partition, 1)
       assert.equal((await get('ada')).text, 'home')

@@ -83,7 +83,7 @@ test('lines keep their order per key, and those without a key stay together @lon
 
 test('a line that is too long is stored in pieces, which join to the line @long', async (t) => {
   const opened = await openWithTopic(t)
-  await opened.ports.topics.change('t', { recordBytesMax: 1_000 })
+  await opened.ports.topics.change('t', { maxRecordBytes: 1_000 })
   const long = `{"host":"h0","message":"${'é€'.repeat(500)}"}`
   const request = sent(`${numbered(999)}\n${long}\nlast`, { traceparent: TRACE })
   assert.deepEqual((await opened.call('POST', `${LINES}?key=/host`, request)).json(), {
@@ -105,7 +105,7 @@ test('a line that is too long is stored in pieces, which join to the line @long'
 
 test('the pieces of a line do not repeat a key that would fill most of each @long', async (t) => {
   const opened = await openWithTopic(t)
-  await opened.ports.topics.change('t', { recordBytesMax: 1_000 })
+  await opened.ports.topics.change('t', { maxRecordBytes: 1_000 })
   const long = JSON.stringify({ host: 'h'.repeat(700), message: 'm'.repeat(2_000) })
   await opened.call('POST', `${LINES}?key=/host`, sent(long, {}))
   assert.deepEqual(
@@ -180,7 +180,7 @@ test('a request that is rejected for its own fault stores nothing @long', async 
   await refused('invalid-parameter', 'POST', LINES, sent('a', { 'Producer-Id': 'p' }))
   await refused('partition-not-found', 'POST', `${LINES}?partition=1`, sent('a'))
   await refused('topic-not-found', 'POST', '/v1/topics/none/lines', sent('a'))
-  await ports.topics.add('table', 1, { cleanup: 'compact', recordBytesMax: 1_000 })
+  await ports.topics.add('table', 1, { cleanup: 'compact', maxRecordBytes: 1_000 })
   const toTable = (code: string, last: string) =>
     refused(code, 'POST', '/v1/topics/table/lines?key=/host', sent(`${numbered(1_500)}\n${last}`))
   assert.equal((await toTable('key-required', 'plain'))['line'], 1_501)

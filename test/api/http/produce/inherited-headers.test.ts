@@ -14,8 +14,8 @@ const WAYS = {
   record: ['POST', `${TOPIC}/records`, 'hello'],
   batch: ['POST', `${TOPIC}/batches`, '{"records":[{"text":"hello"}]}'],
   transaction: ['POST', '/v1/transactions', '{"records":[{"topic":"t","text":"hello"}]}'],
-  put: ['PUT', `${TOPIC}/keys/ada`, 'hello'],
-  delete: ['DELETE', `${TOPIC}/keys/ada`, ''],
+  put: ['PUT', `${TOPIC}/values/ada`, 'hello'],
+  delete: ['DELETE', `${TOPIC}/values/ada`, ''],
   ingest: ['POST', `${TOPIC}/ingest`, '{"text":"hello"}\n'],
 } as const
 
@@ -117,7 +117,7 @@ test('inherited headers count towards the limits of a record @long', async (t) =
   const headers = { 'ce-id': 'x'.repeat(5_000), 'Record-Header-a': 'x'.repeat(5_000) }
   const { hint } = await refused('invalid-parameter', 'POST', `${TOPIC}/records`, { headers, body: 'a' })
   assert.match(hint, /8192 bytes.*ce-\*/)
-  await ports.topics.change('t', { recordBytesMax: 50 })
+  await ports.topics.change('t', { maxRecordBytes: 50 })
   await refused('record-too-large', 'POST', `${TOPIC}/records`, { headers: CONTEXT, body: 'a' })
 })
 

@@ -146,7 +146,7 @@ test('the content type must be JSON, absent, or curl’s default @long', async (
 
 test('a record too large names its position, and a body too large is rejected whole', async (t) => {
   const { refused, ports } = await openGateway(t, { requestBytesMax: 10_000 })
-  await ports.topics.add('t', 1, { recordBytesMax: 10 })
+  await ports.topics.add('t', 1, { maxRecordBytes: 10 })
   const large = await refused(
     'record-too-large',
     'POST',

@@ -190,7 +190,7 @@ test('invalid parameters are rejected @long', async (t) => {
 })
 
 test('the broker’s limit on records applies to the body', async (t) => {
-  const { call, refused } = await openWithTopic(t, { recordBytesMax: 2_000 })
+  const { call, refused } = await openWithTopic(t, { maxRecordBytes: 2_000 })
   assert.equal((await call('POST', RECORDS, { body: 'x'.repeat(2_000) })).status, 201)
   await refused('record-too-large', 'POST', RECORDS, { body: 'x'.repeat(2_001) })
 })

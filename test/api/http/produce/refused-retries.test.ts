@@ -55,7 +55,7 @@ const WRITES: Readonly<Record<string, Write>> = {
 const ALL = Object.keys(WRITES)
 const VALUE: Write = (topic, id) => [
   'PUT',
-  `/v1/topics/${topic}/keys/${id}`,
+  `/v1/topics/${topic}/values/${id}`,
   TEXT,
   { ...byKey(id), 'if-none-match': '*' },
 ]
@@ -67,7 +67,7 @@ const CHANGES: Readonly<Record<string, readonly [Partial<TopicConfig>, readonly 
     { onFull: 'reject', retentionBytes: 2 ** 20 },
     [...ALL.filter((name) => name !== 'a schedule'), 'a value'],
   ],
-  'record-too-large': [{ recordBytesMax: 1_024 }, [...ALL, 'a value']],
+  'record-too-large': [{ maxRecordBytes: 1_024 }, [...ALL, 'a value']],
   'key-required': [{ cleanup: 'compact' }, ALL],
   'key-index-required': [{ keyIndex: false }, ['a value']],
   'transactions-disabled': [{ transactions: false }, ['a schedule', 'a transaction']],
@@ -132,11 +132,11 @@ test('a resumed ingest gets the receipts of its stored lines, and ends at the fi
 
 test('the refusal of lines admits that an earlier attempt has stored them in pieces @long', async (t) => {
   const { call, ports } = await openGateway(t)
-  await ports.topics.add('t', 1, { recordBytesMax: 1_000 })
+  await ports.topics.add('t', 1, { maxRecordBytes: 1_000 })
   const [method, path, body, headers] = WRITES['lines']!('t', 'k')
   const send = () => call(method, path, { body, headers: { ...headers } })
   await send()
-  await ports.topics.change('t', { recordBytesMax: 100 })
+  await ports.topics.change('t', { maxRecordBytes: 100 })
   const problem = (await send()).json() as ProblemBody
   assert.deepEqual([problem.code, problem.sideEffects], ['record-too-large', 'possible'])
 })

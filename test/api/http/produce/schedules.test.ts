@@ -195,7 +195,7 @@ test('schedules @long', async (suite) => {
       .get(`${to.topic}/partitions/1/records/0`)
       .expect(200, json)
       .expect('Record-Key-Base64', '/w==')
-    const owned = { at: items[0].at, encoded: items[0].encoded, owner: 'key:KijqdREQEUr1' }
+    const owned = { at: items[0].at, encoded: items[0].encoded, owner: 'api-key:KijqdREQEUr1' }
     await to.put('owned', owned).expect(201)
     await to.api
       .get(`${to.topic}/schedules/owned`)
@@ -203,7 +203,7 @@ test('schedules @long', async (suite) => {
   })
 
   await suite.test('bad times and records get a clear problem', async (t) => {
-    const { produce, put, list } = await scene(t, ports, { recordBytesMax: 10 })
+    const { produce, put, list } = await scene(t, ports, { maxRecordBytes: 10 })
     for (const query of [
       'at=1969-12-31T00:00:00Z',
       'at=soon',

@@ -184,8 +184,12 @@ test('selecting and reading backwards @long', async (t) => {
 
   await t.test('scanned bytes count against the read limit', async () => {
     const create = async (name: string, grant: 'admin' | 'read:large', limits = {}) =>
-      (await ports.access.createKey({ name, grants: [grant], limits, expiresAtMs: undefined }, BY_OPERATOR))
-        .text
+      (
+        await ports.access.createApiKey(
+          { name, grants: [grant], limits, expiresAtMs: undefined },
+          BY_OPERATOR,
+        )
+      ).text
     await create('admin', 'admin')
     const read = async (key: string) =>
       api.get('/v1/topics/large/records?key=absent').auth(key, { type: 'bearer' })

@@ -56,7 +56,7 @@ test('a setting takes effect within Synod’s bounds, and is reported back as it
     ['min.insync.replicas', '1', {}],
     ['min.insync.replicas', '5', { minInSync: 3 }],
     ['max.message.bytes', '100', {}],
-    ['max.message.bytes', String(2 * MIB + 12), { recordBytesMax: 2 * MIB }],
+    ['max.message.bytes', String(2 * MIB + 12), { maxRecordBytes: 2 * MIB }],
     ['segment.bytes', '1048576', {}],
     ['message.format.version', '2.8-IV1', {}],
   ]
@@ -78,7 +78,7 @@ test('max.compaction.lag.ms counts from the append, whichever lag is set first @
 })
 
 test('Kafka clients see what HTTP clients have set, and leave alone what they cannot express', async () => {
-  await cluster.topic('shared', 1, { recordBytesMax: 500, retentionBytes: 2 * MIB })
+  await cluster.topic('shared', 1, { maxRecordBytes: 500, retentionBytes: 2 * MIB })
   const all = await described('shared', 'all')
   assert.deepEqual(
     [all['retention.ms'], all['min.insync.replicas'], all['max.message.bytes']],
@@ -88,7 +88,7 @@ test('Kafka clients see what HTTP clients have set, and leave alone what they ca
   await overHttp('shared', { retentionMs: 7_000 })
   assert.deepEqual(await described('shared'), { 'retention.ms': '7000', 'retention.bytes': String(2 * MIB) })
   await edit('shared', 'retention.ms', '5000')
-  assert.deepEqual([configOf('shared').retentionMs, configOf('shared').recordBytesMax], [5_000, 500])
+  assert.deepEqual([configOf('shared').retentionMs, configOf('shared').maxRecordBytes], [5_000, 500])
 
   await overHttp('shared', {
     kafkaSettings: 'x max.message.bytes=NaN constructor=1 message.timestamp.type=LogAppendTime',

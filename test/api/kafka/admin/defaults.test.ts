@@ -13,7 +13,7 @@ test('a broker’s settings give new topics their defaults, and bound transactio
   const cluster = await startKafkaCluster(t, 1, {
     autoCreateTopics: true,
     'kafka.topicDefaults': 'retention.ms=604800000 message.timestamp.type=LogAppendTime',
-    'kafka.transactionTimeoutMsMax': '7200000',
+    'kafka.maxTransactionTimeoutMs': '7200000',
     'kafka.transactionalIdExpiryMs': '1000',
   })
   const client = await cluster.connect()

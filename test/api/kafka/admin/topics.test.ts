@@ -215,7 +215,7 @@ test('user interfaces get the sizes of a broker’s replicas, the quorum, and an
 
   const acls = await client.call('DescribeAcls', {})
   assert.equal(acls.errorCode, KAFKA_ERROR.SECURITY_DISABLED)
-  assert.match(acls.errorMessage!, /synod key/)
+  assert.match(acls.errorMessage!, /synod api-key/)
   assert.deepEqual((await client.call('DescribeClientQuotas', {})).entries, [])
   assert.deepEqual((await client.call('DescribeUserScramCredentials', { users: null })).results, [])
 })

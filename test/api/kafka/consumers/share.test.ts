@@ -159,7 +159,7 @@ test("settings choose a group's start, and reach the queues that it has @long", 
   )
   const { records, acquisitionLockTimeoutMs } = await sharer.fetch([[topic, 0]], LONG)
   const { config } = (await cluster.ports.groups.find({ topic, name: 'aged' }))!
-  assert.deepEqual([records, acquisitionLockTimeoutMs, config.attemptsMax], ['a#1', 7_000, 2])
+  assert.deepEqual([records, acquisitionLockTimeoutMs, config.maxAttempts], ['a#1', 7_000, 2])
   const { results } = await client.call('DescribeConfigs', {
     resources: [{ resourceType: 32, resourceName: 'aged', configurationKeys: null }],
   })

@@ -41,9 +41,12 @@ async function open(t: TestContext, partitions = 1, options: Partial<GatewayOpti
     topic: { ...created, kafkaId: kafkaTopicId(created) },
     connect: () => WireClient.connect(port),
     /** Sets what anonymous callers may do. */
-    async allow(change: Parameters<typeof ports.access.alterKey>[1]) {
-      await (secured ??= ports.access.createKey({ name: 'ops', grants: ['admin'], limits: {} }, BY_OPERATOR))
-      await ports.access.alterKey('anonymous', change, undefined, BY_OPERATOR)
+    async allow(change: Parameters<typeof ports.access.alterApiKey>[1]) {
+      await (secured ??= ports.access.createApiKey(
+        { name: 'ops', grants: ['admin'], limits: {} },
+        BY_OPERATOR,
+      ))
+      await ports.access.alterApiKey('anonymous', change, undefined, BY_OPERATOR)
     },
   }
 }

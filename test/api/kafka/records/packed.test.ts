@@ -139,7 +139,7 @@ test('a new key index covers the compressed batches before it, and later ones ar
   await produceTo(client, topic, recordBatch(rows(1_500), GZIPPED))
   await call(topic.name, 'PATCH', { config: { keyIndex: true } })
   await eventually(async () => {
-    const response = await fetch(`${cluster.url}/v1/topics/${topic.name}/keys/k1400`)
+    const response = await fetch(`${cluster.url}/v1/topics/${topic.name}/values/k1400`)
     assert.match(await response.text(), /row 1400 /)
   })
   await produceTo(client, topic, recordBatch(rows(1), GZIPPED))
@@ -182,7 +182,7 @@ test('compaction and a restore keep compressed records compressed @long', async 
 test('only its compressed size counts against max.message.bytes, and a value that cannot be honoured is refused @long', async () => {
   const [topic, strict] = [
     await cluster.topic('packed-large'),
-    await cluster.topic('packed-strict', 1, { recordBytesMax: 1_000 }),
+    await cluster.topic('packed-strict', 1, { maxRecordBytes: 1_000 }),
   ]
   const codeOf = async (into: typeof topic, byteCount: number) =>
     (await produceTo(client, into, recordBatch(['a'.repeat(byteCount)], GZIPPED))).errorCode

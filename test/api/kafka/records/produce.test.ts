@@ -213,13 +213,13 @@ test('max.message.bytes applies to a batch as it was sent @long', async () => {
 
 test('the retry of a stored batch gets its offset, although the topic now refuses new ones @long', async () => {
   const changes = [
-    ['smaller-records', { recordBytesMax: 10 }, 1, KAFKA_ERROR.MESSAGE_TOO_LARGE],
-    ['smaller-batches', { recordBytesMax: 2 ** 20 }, 2, KAFKA_ERROR.MESSAGE_TOO_LARGE],
+    ['smaller-records', { maxRecordBytes: 10 }, 1, KAFKA_ERROR.MESSAGE_TOO_LARGE],
+    ['smaller-batches', { maxRecordBytes: 2 ** 20 }, 2, KAFKA_ERROR.MESSAGE_TOO_LARGE],
     ['too-old', { kafkaSettings: 'message.timestamp.before.max.ms=1' }, 1, KAFKA_ERROR.INVALID_TIMESTAMP],
     ['now-compacted', { cleanup: 'compact' }, 1, KAFKA_ERROR.INVALID_RECORD],
   ] as const
   for (const [name, config, count, refusal] of changes) {
-    const topic = await cluster.topic(name, 1, { recordBytesMax: 2 ** 21 })
+    const topic = await cluster.topic(name, 1, { maxRecordBytes: 2 ** 21 })
     const values = Array.from({ length: count }, () => 'x'.repeat(600_000))
     const send = (seq: number) =>
       produceTo(client, topic, recordBatch(values, { producer: { id: 7, epoch: 0, seq } }))

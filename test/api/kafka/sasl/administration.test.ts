@@ -55,7 +55,7 @@ test('the audit log has each change under the name of its HTTP route, and no dry
   await client.call('AlterConfigs', { resources: [{ resourceType: 2, resourceName: 'audited', configs }] })
   await client.call('DeleteTopics', { topics: [{ name: 'audited' }] })
   const events = await eventually(async () => {
-    const own = matching(await readAudit(cluster.url, adminKey.text), { principal: `key:${id}` })
+    const own = matching(await readAudit(cluster.url, adminKey.text), { principal: `api-key:${id}` })
     assert.equal(own.at(-1)?.event, 'deleteTopic')
     return own
   })

@@ -123,7 +123,7 @@ test('no API shows the verifiers of a key, and the audit log has a failed login 
     assert.match(text, /"event":"SaslAuthenticate","outcome":"refused"/)
     return text
   })
-  const shown = audit + (await get('/v1/keys')) + (await get(`/v1/keys/${key.id}`))
+  const shown = audit + (await get('/v1/api-keys')) + (await get(`/v1/api-keys/${key.id}`))
   assert.ok(shown.includes(key.id))
   for (const secret of [...Object.values(access.key(key.id)!.scram!), 'hunter2'])
     assert.ok(!shown.includes(secret))
@@ -170,9 +170,9 @@ test('a connection ends when its token expires, unless it renews it @long', asyn
 test('a change of grants holds at once, and a revocation closes the connection', async () => {
   const { id, text } = await newKey(cluster, ['read:orders'])
   const client = await connectWith(cluster, text)
-  await access.alterKey(id, { grants: ['read:stock'] }, undefined, BY_OPERATOR)
+  await access.alterApiKey(id, { grants: ['read:stock'] }, undefined, BY_OPERATOR)
   assert.deepEqual(await topicsOf(client), ['stock'])
-  await access.revokeKey(id, undefined, BY_OPERATOR)
+  await access.revokeApiKey(id, undefined, BY_OPERATOR)
   await assert.rejects(topicsOf(client), ConnectionClosed)
   assert.equal((await tryLogin(await cluster.connect(), text)).errorCode, FAILED)
 })

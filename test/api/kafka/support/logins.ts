@@ -7,7 +7,7 @@ import type { WireClient } from './wire-client.ts'
 
 /** The first key closes the cluster. */
 export async function newKey({ ports }: KafkaCluster, grants: readonly Grant[], more: Partial<KeySpec> = {}) {
-  const { value, text } = await ports.access.createKey(
+  const { value, text } = await ports.access.createApiKey(
     { name: 'test', grants, limits: {}, ...more },
     BY_OPERATOR,
   )

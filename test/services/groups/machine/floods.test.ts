@@ -76,22 +76,22 @@ test('members and their former instances are bounded @long', () => {
   assert.equal(machine.group(1)!.members.get('m0')!.former.length, 4)
 })
 
-test('a worker that never settles stops at openMax, and its deliveries vanish with their leases @long', () => {
+test('a worker that never settles stops at maxOpen, and its deliveries vanish with their leases @long', () => {
   const machine = new ShardMachine()
   machine.apply(entryOf([createCommand('g', { mode: 'queue' })]))
   const group = machine.group(1)!
   assert.deepEqual(flood(machine, 20_000, (index) => lease(1, index, 1)).at(-1), { why: 'open-full' })
-  assert.equal(group.deliveries.size, group.config.openMax)
+  assert.equal(group.deliveries.size, group.config.maxOpen)
   machine.apply(entryOf([{ kind: 'tick' }], LEASE_MS))
   assert.deepEqual(
     [group.deliveries.size, group.open, machine.nextDeadline],
-    [0, group.config.openMax, undefined],
+    [0, group.config.maxOpen, undefined],
   )
 })
 
 test('large backlogs leave room for other groups, up to the limit of the shard @long', () => {
   const machine = new ShardMachine()
-  flood(machine, 300, (index) => createCommand(`g${index}`, { mode: 'queue', config: { openMax: 100_000 } }))
+  flood(machine, 300, (index) => createCommand(`g${index}`, { mode: 'queue', config: { maxOpen: 100_000 } }))
   flood(machine, 200, (index) => lease(1 + (index % 2), index, 1_000))
   assert.equal(machine.blockedBy(machine.group(1)!), 'shard')
   assert.equal(machine.availability(machine.group(1)!, logs, 0).retryAt, 1_000)

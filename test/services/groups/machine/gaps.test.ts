@@ -28,7 +28,7 @@ for (const mode of ['queue', 'ordered'] as const) {
 }
 
 test('a refill from a replica that has not compacted yet does not end a backlog early', () => {
-  const group = new TestGroup('queue', [9], { order: 'key', openMax: 10 })
+  const group = new TestGroup('queue', [9], { order: 'key', maxOpen: 10 })
   Object.assign(group.logs[0]!, {
     sparse: { from: 0, offsets: [0, 2, 8] },
     keys: { from: 0, hashes: [7, 7, 7] },

@@ -81,7 +81,7 @@ test('only a seek moves a position back, and it fences earlier reads', () => {
 })
 
 test('a failure counts once, backs off from the second attempt on, and parks at the last', () => {
-  const group = new TestGroup('ordered', [9], { attemptsMax: 3 })
+  const group = new TestGroup('ordered', [9], { maxAttempts: 3 })
   group.join('a')
   const fail = () => {
     const failed = [{ ...group.owned('a')[0]!, offset: 4 }]

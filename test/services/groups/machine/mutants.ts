@@ -106,7 +106,7 @@ export const MUTANTS: Record<string, Install> = {
     return lease(group, { ...command, logs })
   }),
   'records of one key overlap': around(OpenRecords, 'isKeyBusy', () => false),
-  'openMax is ignored': around(ShardState, 'headroom', () => 1_000),
+  'maxOpen is ignored': around(ShardState, 'headroom', () => 1_000),
   'expiries never isolate a record': around(
     QueueRecords,
     'retry',
@@ -132,7 +132,7 @@ export const MUTANTS: Record<string, Install> = {
   ),
   'a queue never parks': around(QueueRecords, 'retry', (retry, partition, ...rest) => {
     const { config } = partition.group
-    partition.group.config = { ...config, attemptsMax: null }
+    partition.group.config = { ...config, maxAttempts: null }
     retry(partition, ...rest)
     partition.group.config = config
   }),

@@ -52,7 +52,7 @@ export class NaivePartition {
   fail({ as, delayMs, park }: RecordOutcome, config: GroupConfig, now: number): void {
     if (this.next < this.start) return this.skipTrimmed()
     if (as === 'released') return void (this.retryAt = now + (delayMs ?? 0))
-    if (++this.attempts === config.attemptsMax || park === true) {
+    if (++this.attempts === config.maxAttempts || park === true) {
       this.parked.push(this.next)
       return this.#moveTo(this.next + 1)
     }
@@ -72,17 +72,17 @@ export class NaivePartition {
     const { silence, next } = this
     this.silence = undefined
     if (silence === undefined || silence.fence !== this.fence || silence.next !== next) return
-    const wouldParkInnocent = !silence.isAlone && this.attempts + 1 === config.attemptsMax
+    const wouldParkInnocent = !silence.isAlone && this.attempts + 1 === config.maxAttempts
     if (!wouldParkInnocent) this.fail({ as: 'abandoned' }, config, now)
     if (
       wouldParkInnocent ||
-      (this.next === next && (this.expiries >= 2 || this.attempts + 1 === config.attemptsMax))
+      (this.next === next && (this.expiries >= 2 || this.attempts + 1 === config.maxAttempts))
     )
       for (let offset = next; offset < silence.endOffset; offset++) this.#suspects.push(offset)
   }
 
-  isSuspect({ attemptsMax }: GroupConfig): boolean {
-    const isLastRetry = this.expiries > 0 && this.attempts + 1 === attemptsMax
+  isSuspect({ maxAttempts }: GroupConfig): boolean {
+    const isLastRetry = this.expiries > 0 && this.attempts + 1 === maxAttempts
     return this.expiries >= 2 || isLastRetry || this.#suspects.includes(this.next)
   }
 

@@ -69,8 +69,8 @@ export class NaiveQueue {
 
   /** `backlogs` has the keys whose records are skipped, which the machine can keep for longer after a trim or a seek. */
   lease(delivery: number, wanted: number, logs: readonly LogRange[], backlogs: Set<string>): NaiveRecord[] {
-    const { concurrencyMax, openMax } = this.#config
-    const limit = Math.min(wanted, (concurrencyMax ?? Infinity) - this.inState('leased').length)
+    const { maxConcurrency, maxOpen } = this.#config
+    const limit = Math.min(wanted, (maxConcurrency ?? Infinity) - this.inState('leased').length)
     const picked: NaiveRecord[] = []
     let isFull = limit <= 0
     const pick = (record: NaiveRecord): boolean => {
@@ -98,10 +98,10 @@ export class NaiveQueue {
     unread.sort((a, b) => Number(a.partition < this.#turn) - Number(b.partition < this.#turn))
     for (const record of unread) {
       const open = this.inState('leased', 'waiting', 'parked')
-      const room = openMax - open.length
+      const room = maxOpen - open.length
       if (isFull || room <= backlogs.size) break
       const own = open.filter(({ partition }) => partition === record.partition)
-      if (own.length >= openMax / this.partitions.length && open.length >= 0.9 * openMax) continue
+      if (own.length >= maxOpen / this.partitions.length && open.length >= 0.9 * maxOpen) continue
       const lane = `${record.partition} ${record.key}`
       if (backlogs.has(lane) || this.#isKeyBusy(record)) {
         const waiting = this.inState('waiting').filter((other) => `${other.partition} ${other.key}` === lane)
@@ -158,7 +158,7 @@ export class NaiveQueue {
       if (record.holder !== delivery || record.state === 'closed' || record.expiries === 0) continue
       if (isKeyLeased || (this.#hasKey(record) && record.state === 'parked') || this.#isSought(record))
         continue
-      if (this.inState('leased').length === this.#config.concurrencyMax) continue
+      if (this.inState('leased').length === this.#config.maxConcurrency) continue
       Object.assign(record, { state: 'leased', leasedAt: this.#now, expiries: record.expiries - 1 })
     }
     const held = this.held(delivery)
@@ -206,7 +206,7 @@ export class NaiveQueue {
     else record.expiries = as === 'abandoned' ? record.expiries + 1 : 0
     const retry = { abandoned: record.expiries - 1, failed: record.attempts, released: 0, done: 0 }[as]
     const backoff = retry === 0 ? 0 : backoffMs(this.#config, retry, record)
-    record.state = record.attempts === this.#config.attemptsMax || park === true ? 'parked' : 'waiting'
+    record.state = record.attempts === this.#config.maxAttempts || park === true ? 'parked' : 'waiting'
     record.until = this.#now + (as === 'abandoned' ? backoff : (delayMs ?? backoff))
   }
 
@@ -219,7 +219,7 @@ export class NaiveQueue {
   }
 
   #isSuspect({ expiries, attempts }: NaiveRecord): boolean {
-    return expiries >= 2 || (expiries > 0 && attempts + 1 === this.#config.attemptsMax)
+    return expiries >= 2 || (expiries > 0 && attempts + 1 === this.#config.maxAttempts)
   }
 
   #isSought({ partition, offset }: RecordId): boolean {

@@ -74,7 +74,7 @@ test('the first retry is immediate, and later ones back off', () => {
 })
 
 test('a record that kills its workers is isolated and then parked', () => {
-  const group = new TestGroup('ordered', [2], { attemptsMax: 3, retryMs: 0 })
+  const group = new TestGroup('ordered', [2], { maxAttempts: 3, retryMs: 0 })
   for (const expected of ['0@0 0@1', '0@0 0@1', '0@0', '0@1']) {
     assert.equal(text(group.lease()), expected)
     group.shard.advance(LEASE_MS)
@@ -96,7 +96,7 @@ test('isolation covers the whole delivery that kept expiring, and ends behind it
 })
 
 test('without room to park it, a record stays at the position', () => {
-  const group = new TestGroup('ordered', [3], { attemptsMax: 1, openMax: 1 })
+  const group = new TestGroup('ordered', [3], { maxAttempts: 1, maxOpen: 1 })
   for (const _ of upTo(2)) group.settle(group.lease(), ALL_FAILED)
   assert.equal(group.shard.machine.blockedBy(group.state), 'parked')
   assert.equal(text(group.lease(1)), '0@1')

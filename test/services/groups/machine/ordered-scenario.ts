@@ -28,7 +28,7 @@ export class OrderedScenario {
     this.#group = new TestGroup(
       'ordered',
       [LOG_END, LOG_END],
-      { attemptsMax: random.pick([1, 2, 4, null]) },
+      { maxAttempts: random.pick([1, 2, 4, null]) },
       shard,
     )
     this.#memberShare = random.pick([0, 0.1, 0.9])

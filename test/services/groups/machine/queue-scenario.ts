@@ -24,10 +24,10 @@ export class QueueScenario {
 
   constructor(random: Random, shard: TestShard) {
     const config = {
-      attemptsMax: random.pick([1, 2, 4, null]),
-      openMax: random.pick([6, 20, 320]),
+      maxAttempts: random.pick([1, 2, 4, null]),
+      maxOpen: random.pick([6, 20, 320]),
       timeoutMs: random.pick([null, 15_000, 32_000]),
-      concurrencyMax: random.pick([null, null, 4]),
+      maxConcurrency: random.pick([null, null, 4]),
       order: random.pick(['none', 'key'] as const),
     }
     this.#random = random

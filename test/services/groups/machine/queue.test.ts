@@ -66,8 +66,8 @@ for (const waitMs of [0, LEASE_MS])
     assert.equal(text(group.lease()), '0@0 0@1')
   })
 
-test('the backoff doubles up to retryMaxMs, and needs no tick', () => {
-  const group = new TestGroup('queue', [1], { retryMs: 100_000, retryMaxMs: 300_000 })
+test('the backoff doubles up to maxRetryMs, and needs no tick', () => {
+  const group = new TestGroup('queue', [1], { retryMs: 100_000, maxRetryMs: 300_000 })
   for (const delayMs of [100_000, 200_000, 300_000, 300_000]) {
     group.settle(group.lease(), { rest: { as: 'failed' } })
     const retryAt = group.availability.retryAt!
@@ -115,7 +115,7 @@ for (const ratePerSecond of [1, 7, 300])
   })
 
 test('the time limit ends the extensions, and fails the attempt with a reason', () => {
-  const group = new TestGroup('queue', [1], { timeoutMs: 40_000, attemptsMax: 1 })
+  const group = new TestGroup('queue', [1], { timeoutMs: 40_000, maxAttempts: 1 })
   const lease = group.lease()
   group.shard.advance(20_000)
   assert.equal(group.settle(lease, { extend: true }).expiresAt, 41_000)
@@ -125,7 +125,7 @@ test('the time limit ends the extensions, and fails the attempt with a reason', 
 })
 
 test('a release is not an attempt', () => {
-  const group = new TestGroup('queue', [1], { attemptsMax: 1 })
+  const group = new TestGroup('queue', [1], { maxAttempts: 1 })
   group.settle(group.lease(), { rest: { as: 'released' } })
   assert.deepEqual(group.lease().attempts, [1])
 })
@@ -171,17 +171,17 @@ test('a record is leased alone after two expiries', () => {
 })
 
 test('a record is leased alone for its last attempt only after an expiry', () => {
-  const failed = new TestGroup('queue', [2], { attemptsMax: 2 })
+  const failed = new TestGroup('queue', [2], { maxAttempts: 2 })
   failed.settle(failed.lease(), ALL_FAILED)
   assert.equal(text(failed.lease()), '0@0 0@1')
-  const expired = new TestGroup('queue', [2], { attemptsMax: 2 })
+  const expired = new TestGroup('queue', [2], { maxAttempts: 2 })
   expired.lease()
   expired.shard.advance(LEASE_MS)
   assert.equal(text(expired.lease()), '0@0')
 })
 
 test('parked records keep a short reason, and can be listed, replayed and dismissed', () => {
-  const group = new TestGroup('queue', [2, 2], { attemptsMax: 1 })
+  const group = new TestGroup('queue', [2, 2], { maxAttempts: 1 })
   group.shard.advance(7)
   group.settle(group.lease(), { rest: { as: 'failed', reason: '€'.repeat(100) } })
   const first = { partition: 0, offset: 0 }
@@ -209,8 +209,8 @@ test('parked records keep a short reason, and can be listed, replayed and dismis
   assert.equal(text(group.parked), '0@0', 'the repetition spares a record that was parked since')
 })
 
-test('at openMax only retries are leased, until a trim makes room', () => {
-  const group = new TestGroup('queue', [9], { openMax: 1, attemptsMax: 2 })
+test('at maxOpen only retries are leased, until a trim makes room', () => {
+  const group = new TestGroup('queue', [9], { maxOpen: 1, maxAttempts: 2 })
   for (const _ of upTo(2)) group.settle(group.lease(), ALL_FAILED)
   assert.deepEqual(group.tryLease(), { why: 'open-full' })
   assert.equal(group.shard.machine.blockedBy(group.state), 'parked')
@@ -219,8 +219,8 @@ test('at openMax only retries are leased, until a trim makes room', () => {
   assert.equal(text(group.lease()), '0@1')
 })
 
-test('a partition whose records all fail leaves a tenth of openMax to the others', () => {
-  const group = new TestGroup('queue', [200, 0], { openMax: 100 })
+test('a partition whose records all fail leaves a tenth of maxOpen to the others', () => {
+  const group = new TestGroup('queue', [200, 0], { maxOpen: 100 })
   group.settle(group.lease(200), { rest: { as: 'failed' } })
   assert.deepEqual([group.state.open, group.tryLease()], [90, { why: 'open-full' }])
   group.logs[1]!.end = 200
@@ -245,7 +245,7 @@ test('records of one key are leased one at a time, and records without a key are
 })
 
 test('a parked record frees its key, and waits for it again when it is replayed', () => {
-  const group = keyed([7, 7, 7], { attemptsMax: 1 })
+  const group = keyed([7, 7, 7], { maxAttempts: 1 })
   group.settle(group.lease(), ALL_FAILED)
   const second = group.lease()
   group.send({ kind: 'act', request: 'u', action: 'replay', runs: [[0, 0, 1]] })
@@ -265,7 +265,7 @@ test('a late extension does not revive a record while a replayed one of its key 
 })
 
 test('a busy key leaves room for other keys, and its backlog counts as lag', () => {
-  const group = keyed([...upTo(500).fill(7), 8], { openMax: 4 })
+  const group = keyed([...upTo(500).fill(7), 8], { maxOpen: 4 })
   assert.equal(text(group.lease()), '0@0 0@500')
   assert.equal(group.state.open, 2)
   assert.equal(partitionView(group.state, 0, group.logs[0], 0).lag, 501)
@@ -354,7 +354,7 @@ for (const [direction, target, parked, leased] of [
   ['forward', 5, '0@0 0@2', '0@5'],
 ] as const)
   test(`a seek ${direction} leaves ${parked} parked, and delivers ${leased}`, () => {
-    const group = new TestGroup('queue', [6], { attemptsMax: 1 })
+    const group = new TestGroup('queue', [6], { maxAttempts: 1 })
     const lease = group.lease(4)
     const nack = [0, 2].map((offset) => ({ partition: 0, offset }))
     group.settle(lease, { nack, rest: { as: 'released' } })
@@ -363,8 +363,8 @@ for (const [direction, target, parked, leased] of [
     assert.equal(text(group.lease()), leased)
   })
 
-test('a failure that may dismiss parks its record only while that leaves half of openMax', () => {
-  const group = new TestGroup('queue', [4], { openMax: 4 })
+test('a failure that may dismiss parks its record only while that leaves half of maxOpen', () => {
+  const group = new TestGroup('queue', [4], { maxOpen: 4 })
   for (const mayDismiss of [true, true, true, false])
     group.settle(group.lease(1), { rest: { as: 'failed', park: true, mayDismiss } })
   assert.equal(text(group.parked), '0@0 0@1 0@3')

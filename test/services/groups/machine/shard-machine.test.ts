@@ -194,7 +194,7 @@ function* corruptions(value: unknown): Generator {
 
 for (const mode of ['queue', 'ordered'] as const)
   test(`no value in any field makes the machine throw or corrupts its rows (${mode}) @long`, () => {
-    const subject = new TestGroup(mode, [9, 9], { attemptsMax: 1 })
+    const subject = new TestGroup(mode, [9, 9], { maxAttempts: 1 })
     subject.settle(subject.lease(1), ALL_FAILED)
     const { delivery, runs } = subject.lease(3)
     const member = { member: 'a', instance: 'a' }

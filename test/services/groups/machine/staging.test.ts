@@ -135,7 +135,7 @@ test('the partition of a member that has left gets its next owner only after the
 })
 
 test('a member that gave up on its transaction neither parks its input nor acknowledges it again in a longer batch', () => {
-  const group = new TestGroup('ordered', [5], { attemptsMax: 1 })
+  const group = new TestGroup('ordered', [5], { maxAttempts: 1 })
   const { fence } = group.join('a')[0]!
   stage(group, A, fence, [[0, 0, 1]])
   group.commit('a', { failed: [{ partition: 0, offset: 0, fence }] })
@@ -282,7 +282,7 @@ test('each input is acknowledged by exactly one committed transaction, whatever 
     const shard = new TestShard(() =>
       random.chance(0.1) ? random.pick(['index', 'checkpoint'] as const) : undefined,
     )
-    const group = new TestGroup(random.pick(GROUP_MODES), [6, 6], { attemptsMax: null }, shard)
+    const group = new TestGroup(random.pick(GROUP_MODES), [6, 6], { maxAttempts: null }, shard)
     assert.deepEqual(copyAtRandom(random, group).sort(), all.toSorted(), `seed ${seed}`)
   }
 })

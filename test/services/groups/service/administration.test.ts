@@ -49,10 +49,10 @@ test('concurrent changes all take effect, and a seek stays within the log @long'
   const { cluster, ref, groups, produce, fetch, describe } = await groupScene(t)
   await produce('ab')
   const seek = (nextOffset: number) => ({ seek: [{ partition: 0, nextOffset }] })
-  const changes = [{ config: { retryMs: 7 } }, { config: { openMax: 8 } }, seek(1)]
+  const changes = [{ config: { retryMs: 7 } }, { config: { maxOpen: 8 } }, seek(1)]
   await cluster.finish(Promise.all(changes.map((change) => groups().alter(ref, change, undefined))))
   const { config, revision } = await describe()
-  assert.deepEqual([config.retryMs, config.openMax, revision], [7, 8, 4])
+  assert.deepEqual([config.retryMs, config.maxOpen, revision], [7, 8, 4])
   await cluster.refused(groups().alter(ref, seek(0), 3), 'etag-mismatch')
   await cluster.refused(groups().alter(ref, seek(3), undefined), 'offset-out-of-range')
   assert.equal(valuesOf(await fetch()), 'b')
@@ -107,7 +107,7 @@ test('a scrape leaves out an age that cannot be read, or not in time @long', asy
 })
 
 test('a dead letter stays parked until its copy is stored, and a successor does not store it twice @long', async (t) => {
-  const scene = await groupScene(t, { group: { attemptsMax: 1, deadLetterTopic: 'dead' } })
+  const scene = await groupScene(t, { group: { maxAttempts: 1, deadLetterTopic: 'dead' } })
   const { cluster, gateway, shard } = scene
   await scene.produce('a')
   await scene.settle(all(await scene.fetch(), 'failed', { reason: 'No such user.' }))
@@ -130,7 +130,7 @@ test('a dead letter stays parked until its copy is stored, and a successor does 
 })
 
 test('dead letters stay parked while their topic is compacted @long', async (t) => {
-  const scene = await groupScene(t, { group: { attemptsMax: 1, deadLetterTopic: 'dead' } })
+  const scene = await groupScene(t, { group: { maxAttempts: 1, deadLetterTopic: 'dead' } })
   const { cluster } = scene
   await cluster.topic('dead', { cleanup: 'compact' })
   await scene.produce('a')

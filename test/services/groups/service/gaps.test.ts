@@ -186,7 +186,7 @@ test('a worker keeps a record that vanishes, and with it the key @long', async (
 })
 
 test('a record that keeps failing does not hide the new ones behind a gap @long', async (t) => {
-  const scene = await keyedScene(t, { group: { attemptsMax: null } })
+  const scene = await keyedScene(t, { group: { maxAttempts: null } })
   await scene.produce('p')
   await scene.settle(all(await scene.fetch(), 'failed', { delayMs: 0 }))
   await scene.produce('xa')
@@ -215,7 +215,7 @@ test('the backlog of a key can vanish without being lost @long', async (t) => {
 })
 
 test('parked records that vanish make room, and get no dead letter @long', async (t) => {
-  const scene = await keyedScene(t, { group: { attemptsMax: 1, openMax: 3 } })
+  const scene = await keyedScene(t, { group: { maxAttempts: 1, maxOpen: 3 } })
   const { cluster, ref, gateway } = scene
   await scene.produce('xyab')
   await scene.settle(all(await scene.fetch(), 'failed'))
@@ -244,7 +244,7 @@ test('a selection moves on without workers or status calls, and what it leaves o
 })
 
 test('a fetch reports what was scanned for it, and the backlog of a key respects the filter @long', async (t) => {
-  const scene = await keyedScene(t, { selection: { filter: 'yes' }, group: { order: 'key', openMax: 100 } })
+  const scene = await keyedScene(t, { selection: { filter: 'yes' }, group: { order: 'key', maxOpen: 100 } })
   const { cluster, topic, gateway } = scene
   await cluster.pass(100)
   const records = Array.from({ length: 12 }, (_, index) => ({

@@ -17,21 +17,21 @@ async function queueWith(t: TestContext, group: Partial<GroupConfig>) {
   return { ...scene, change }
 }
 
-test('a higher openMax serves a worker that already waits', async (t) => {
-  const { cluster, fetch, startFetch, waiting, change } = await queueWith(t, { openMax: 1, leaseMs: 60_000 })
+test('a higher maxOpen serves a worker that already waits', async (t) => {
+  const { cluster, fetch, startFetch, waiting, change } = await queueWith(t, { maxOpen: 1, leaseMs: 60_000 })
   assert.equal(valuesOf(await fetch()), 'a')
   const next = startFetch()
   await waiting(1)
-  await change({ openMax: 2 })
+  await change({ maxOpen: 2 })
   assert.equal(valuesOf(await cluster.finish(next, { withinMs: 1_000 })), 'b')
 })
 
-test('retryMs and attemptsMax apply to the next failure, and deadLetterTopic to records that are parked @long', async (t) => {
+test('retryMs and maxAttempts apply to the next failure, and deadLetterTopic to records that are parked @long', async (t) => {
   const { cluster, fetch, settle, describe, change } = await queueWith(t, { retryMs: 300_000 })
   const first = await fetch()
   await change({ retryMs: 0 })
   await settle(all(first, 'failed'))
-  await change({ attemptsMax: 2 })
+  await change({ maxAttempts: 2 })
   for (const value of 'ab') {
     const again = await fetch({ limit: 1, waitMs: 1_000 })
     assert.equal(valuesOf(again), value)

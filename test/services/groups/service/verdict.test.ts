@@ -128,9 +128,9 @@ const CASES: readonly (readonly [Partial<Facts>, GroupState, RegExp])[] = [
   [{ ...rates(30, 20), mode: 'ordered', members: 2 }, 'falling-behind', /would not help\.$/],
   [{ ...rates(30, 20), idleFetches: 1 }, 'falling-behind', /would not help\.$/],
   [rates(30, 20, 10), 'falling-behind', /look at their errors first\.$/],
-  [{ ...rates(20, 10), blockedBy: 'leased' }, 'falling-behind', /openMax allows\.$/],
+  [{ ...rates(20, 10), blockedBy: 'leased' }, 'falling-behind', /maxOpen allows\.$/],
   [{ ...rates(20, 10), ...config({ ratePerSecond: 10 }) }, 'falling-behind', /ratePerSecond/],
-  [{ ...rates(0, 10), leased: 4, ...config({ concurrencyMax: 4 }) }, 'limited', /only 4 records run/],
+  [{ ...rates(0, 10), leased: 4, ...config({ maxConcurrency: 4 }) }, 'limited', /only 4 records run/],
   [{ ...rates(0, 10), backlogMs: undefined, heldByKey: 1_799 }, 'limited', /same key/],
   // Every fourth job fails, so fewer are done than arrive. But nothing waits for a worker.
   [{ ...retries(9), backlogMs: 20, ...rates(4, 3, 1) }, 'retrying', /^9 records have failed.*in 50 min\.$/],

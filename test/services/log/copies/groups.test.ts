@@ -53,7 +53,7 @@ async function withRecords(t: TestContext, keys: readonly string[]) {
 
 test('a restored queue has its leased, waiting and parked records, with their attempts @long', async (t) => {
   const { cluster, groups, from, to, fetch, parked, copy } = await withRecords(t, 'abcdefg'.split(''))
-  await cluster.finish(groups.create(from, { mode: 'queue', config: { attemptsMax: 7 }, starts: [] }))
+  await cluster.finish(groups.create(from, { mode: 'queue', config: { maxAttempts: 7 }, starts: [] }))
   const failed = [
     { ...id(1), delayMs: 8_000 },
     { ...id(2), park: true, reason: 'no such user' },
@@ -61,7 +61,7 @@ test('a restored queue has its leased, waiting and parked records, with their at
   await (await fetch(from, 5)).settle({ done: [id(0), id(4)], failed })
   await copy()
   // A repetition replaces the group.
-  assert.equal((await copy()).config.attemptsMax, 7)
+  assert.equal((await copy()).config.maxAttempts, 7)
   assert.deepEqual(await parked(to), await parked(from))
   assert.match(JSON.stringify(await parked(to)), /no such user/)
   const first = await fetch(to, 10)
@@ -185,7 +185,7 @@ test('damaged progress is rejected or harmless, and never stops a shard @long', 
 test('a queue with the most unfinished records restores in one step, if its shard has room @long', async (t) => {
   const { cluster, groups, from, to, fetch } = await withRecords(t, Array<string>(100_000).fill(''))
   await cluster.finish(
-    groups.create(from, { mode: 'queue', config: { openMax: 100_000, leaseMs: 600_000 }, starts: [] }),
+    groups.create(from, { mode: 'queue', config: { maxOpen: 100_000, leaseMs: 600_000 }, starts: [] }),
   )
   for (let count = 0; count < 100_000;) count += (await fetch(from, 1_000)).offsets.length
   const { groups: remote } = cluster.ports(2)

@@ -21,7 +21,7 @@ test('the defaults are right for every number of replicas', () => {
 
 test('each number passes at its bounds and is refused beyond them', () => {
   const bounds: [keyof TopicConfig, number, number][] = [
-    ['recordBytesMax', 1, 10 * MiB],
+    ['maxRecordBytes', 1, 10 * MiB],
     ['maxLagMs', 100, 3_600_000],
     ['maxLagSlots', 1, 1_000_000],
     ['dedupWindowMs', 1_000, 604_800_000],

@@ -32,7 +32,7 @@ const MUTANTS: readonly GroupsMutant[] = [
     name: 'loses-vanished',
     about: 'Records that vanish from the backlog of a key count as lost.',
     rule: 'G2',
-    swarm: { styles: ['keyed'], isCompacted: true, openMax: 6, keyCount: 2, mishapRate: 0.08 },
+    swarm: { styles: ['keyed'], isCompacted: true, maxOpen: 6, keyCount: 2, mishapRate: 0.08 },
     install: wrapping(KeyBacklogs, 'refill', (refill) => (group, command) => {
       const backlog = group.partitions[command.partition]?.backlogs?.get(command.key)
       if (backlog !== undefined) backlog.wasTrimmed = true

@@ -210,7 +210,7 @@ const MUTANTS: readonly GroupsMutant[] = [
     name: 'drops-dead-letters',
     about: 'A parked record is dismissed although its dead letter was not stored.',
     rule: 'G2',
-    swarm: { styles: ['queue'], hasDeadLetters: true, attemptsMax: 2, poisonRate: 0.15 },
+    swarm: { styles: ['queue'], hasDeadLetters: true, maxAttempts: 2, poisonRate: 0.15 },
     install: wrapping(
       PartitionLog,
       'append',

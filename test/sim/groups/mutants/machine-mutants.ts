@@ -97,7 +97,7 @@ const MUTANTS: readonly GroupsMutant[] = [
     name: 'forgets-attempts',
     about: 'Some failures do not count as attempts.',
     rule: 'G5',
-    swarm: { styles: ['queue'], attemptsMax: 2, poisonRate: 0.15 },
+    swarm: { styles: ['queue'], maxAttempts: 2, poisonRate: 0.15 },
     install: wrapping(
       QueueRecords,
       'retry',
@@ -116,7 +116,7 @@ const MUTANTS: readonly GroupsMutant[] = [
     name: 'exceeds-open-max',
     about: 'A queue opens one record too many.',
     rule: 'G7',
-    swarm: { styles: ['keyed'], openMax: 3 },
+    swarm: { styles: ['keyed'], maxOpen: 3 },
     install: wrapping(
       ShardState,
       'headroom',
@@ -158,7 +158,7 @@ const MUTANTS: readonly GroupsMutant[] = [
     name: 'restores-without-attempts',
     about: 'A restored replica forgets the failures of an ordered partition.',
     rule: 'G11',
-    swarm: { styles: ['members'], poisonRate: 0.15, attemptsMax: null },
+    swarm: { styles: ['members'], poisonRate: 0.15, maxAttempts: null },
     install: wrapping(ShardMachine, 'restore', (restore, machine) => (rows) => {
       restore(rows)
       for (const partition of machine.groups().flatMap(({ partitions }) => partitions)) partition.attempts = 0

@@ -34,7 +34,7 @@ export const CALM: Partial<GroupsSwarm> = {
   adminActions: ['describe'],
   adminEveryMs: 1_000,
   clientsPerGroup: 3,
-  openMax: 10_000,
+  maxOpen: 10_000,
   poisonRate: 0,
   mishapRate: 0.03,
 }

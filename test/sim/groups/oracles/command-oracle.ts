@@ -78,7 +78,7 @@ export class CommandOracle {
   #checkBounds({ partitions, deliveries }: Snapshot): void {
     const { config, mode } = this.#tested
     const open = partitions.flatMap(({ records }) => [...records.values()])
-    this.#demand(open.length <= config.openMax, 'G7', `left ${open.length} records open`)
+    this.#demand(open.length <= config.maxOpen, 'G7', `left ${open.length} records open`)
     const holders =
       mode === 'queue'
         ? open.filter(({ state }) => state === 'leased').map(({ delivery }) => delivery)
@@ -184,7 +184,7 @@ export class CommandOracle {
     for (const [offset, { state, attempts }] of records) {
       if (state !== 'parked' || old.records.get(offset)?.state === 'parked') continue
       this.#demand(
-        attempts === config.attemptsMax,
+        attempts === config.maxAttempts,
         'G5',
         `parked ${partition}@${offset} after ${attempts} attempts`,
       )

@@ -62,7 +62,7 @@ export class Consumer {
   async work({ text }: Pick<Job, 'text'>): Promise<JobResult> {
     const { random, plan } = this.options
     await pause(random.exponential(WORK_MS))
-    if (text.startsWith('poison') && plan.attemptsMax !== null)
+    if (text.startsWith('poison') && plan.maxAttempts !== null)
       return { result: 'failed', cause: 'poison job' }
     if (!random.chance(FAILURE_CHANCE)) return { result: 'done' }
     return { result: 'failed', cause: 'job failed', delayMs: random.integer(500) }

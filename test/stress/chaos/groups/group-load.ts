@@ -35,8 +35,8 @@ export class GroupLoad {
     for (const topic of [JOBS, ...PLANS.flatMap((plan) => plan.outputTopic ?? plan.deadLetterTopic ?? [])])
       await createTopic(urls, topic, spec)
     for (const plan of PLANS) {
-      const { mode, order, attemptsMax, deadLetterTopic } = plan
-      const config = { leaseMs: LEASE_MS, retryMs: 50, order, attemptsMax, deadLetterTopic }
+      const { mode, order, maxAttempts, deadLetterTopic } = plan
+      const config = { leaseMs: LEASE_MS, retryMs: 50, order, maxAttempts, deadLetterTopic }
       await change(urls, groupPath(plan), json('PUT', { mode, config }))
     }
     return new GroupLoad(options)

@@ -14,17 +14,17 @@ export interface GroupPlan extends CheckedGroup {
   readonly outputTopic?: string
 }
 
-const QUEUE = { mode: 'queue', order: 'none', attemptsMax: 5 } as const
-const ORDERED = { mode: 'ordered', order: 'none', attemptsMax: 4 } as const
+const QUEUE = { mode: 'queue', order: 'none', maxAttempts: 5 } as const
+const ORDERED = { mode: 'ordered', order: 'none', maxAttempts: 4 } as const
 
 export const PLANS: readonly GroupPlan[] = [
   { ...QUEUE, name: 'queue', consumers: 'http', hasSeeks: true },
   { ...QUEUE, name: 'keyed', consumers: 'http', order: 'key', deadLetterTopic: 'dead-jobs' },
   { ...ORDERED, name: 'borrowed', consumers: 'http', hasSeeks: true },
   { ...ORDERED, name: 'members', consumers: 'session', hasSeeks: true },
-  { ...ORDERED, name: 'pipeline', consumers: 'session', attemptsMax: null, outputTopic: 'results' },
-  { ...ORDERED, name: 'ts-ordered', consumers: 'library', attemptsMax: null, outputTopic: 'ordered-results' },
-  { ...QUEUE, name: 'ts-queue', consumers: 'library', attemptsMax: null, outputTopic: 'queue-results' },
+  { ...ORDERED, name: 'pipeline', consumers: 'session', maxAttempts: null, outputTopic: 'results' },
+  { ...ORDERED, name: 'ts-ordered', consumers: 'library', maxAttempts: null, outputTopic: 'ordered-results' },
+  { ...QUEUE, name: 'ts-queue', consumers: 'library', maxAttempts: null, outputTopic: 'queue-results' },
 ]
 
 export function groupPath({ name }: GroupPlan): string {

@@ -107,7 +107,7 @@ export class PlainProducer extends Producer {
 /** Retries at the next broker until the record is stored or the deadline passes. */
 abstract class RepeatingProducer extends Producer {
   protected abstract headers(count: number): Readonly<Record<string, string>>
-  protected abstract triesMax(): number
+  protected abstract maxTries(): number
 
   /** Called when the producer gives up on a record whose outcome is unknown. */
   protected gaveUp(_count: number): void {
@@ -119,7 +119,7 @@ abstract class RepeatingProducer extends Producer {
     const value = valueOf(text)
     const headers = this.headers(count)
     const giveUpAtMs = performance.now() + OPERATION_MS_MAX
-    const triesMax = this.triesMax()
+    const maxTries = this.maxTries()
     let isUnclear = false
     for (let tries = 1; ; tries++) {
       const result = await sendRecord(this.path, text, { headers, timeoutMs: REPEATED_TRY_MS })
@@ -129,7 +129,7 @@ abstract class RepeatingProducer extends Producer {
       this.next()
       const isWrong = result.kind === 'refused' && isUnexpected(result.status)
       if (isWrong) this.options.unexpected(`${this.name}: ${result.status} ${result.code} for ${value}.`)
-      if (isWrong || tries >= triesMax || performance.now() > giveUpAtMs) {
+      if (isWrong || tries >= maxTries || performance.now() > giveUpAtMs) {
         this.gaveUp(count)
         return { outcome: isUnclear ? 'unknown' : 'failed', records: [{ value }] }
       }
@@ -148,7 +148,7 @@ export class KeyProducer extends RepeatingProducer {
     return { 'idempotency-key': `${this.name}-${count}` }
   }
 
-  protected triesMax(): number {
+  protected maxTries(): number {
     return this.options.random.pick([1, 2, Infinity, Infinity, Infinity])
   }
 }
@@ -175,7 +175,7 @@ export class SequenceProducer extends RepeatingProducer {
     this.#epochFrom = count + 1
   }
 
-  protected triesMax(): number {
+  protected maxTries(): number {
     return Infinity
   }
 }

@@ -40,7 +40,7 @@ interface Scene {
   readonly browser: Browser
   readonly cluster: DevCluster
   readonly asAdmin: AsAdmin
-  readonly shop: { readonly id: string; readonly key: string }
+  readonly shop: { readonly id: string; readonly secret: string }
   readonly shopUrl: string
 }
 
@@ -58,10 +58,10 @@ export async function tryAccessFromPages(browser: Browser): Promise<string> {
   try {
     await once(server, 'listening')
     const { url } = cluster.broker('1')
-    const { body: admin } = await call(url, '/v1/keys', json('POST', { name: 'ops', grants: ['admin'] }))
+    const { body: admin } = await call(url, '/v1/api-keys', json('POST', { name: 'ops', grants: ['admin'] }))
     const asAdmin: AsAdmin = async (line, body) => {
       const [method = '', path = ''] = line.split(' ')
-      const headers = { ...bearer(String(admin['key'])), 'idempotency-key': crypto.randomUUID() }
+      const headers = { ...bearer(String(admin['secret'])), 'idempotency-key': crypto.randomUUID() }
       const init = { method, headers, ...(body && { body: Buffer.from(JSON.stringify(body)) }) }
       return eventually(async () => {
         const answer = await call(url, path, init)
@@ -71,9 +71,9 @@ export async function tryAccessFromPages(browser: Browser): Promise<string> {
     }
     for (const topic of ['inbox.ada', 'feedback']) await asAdmin(`PUT /v1/topics/${topic}`, { partitions: 1 })
     const spec = { name: 'shop', grants: ['read:inbox.*', 'produce:feedback'] }
-    const shop = (await asAdmin('POST /v1/keys', spec)) as unknown as Scene['shop']
+    const shop = (await asAdmin('POST /v1/api-keys', spec)) as unknown as Scene['shop']
     const code = `${snippet('function createToken').replace('600_000', String(TOKEN_MS))}; createToken`
-    const createToken = runInNewContext(code, { fetch, synod: url, key: shop.key }) as (
+    const createToken = runInNewContext(code, { fetch, synod: url, key: shop.secret }) as (
       user: string,
     ) => Promise<string>
     server.on('request', (request, response) => {
@@ -102,7 +102,7 @@ async function tryLogin({ browser, cluster, asAdmin, shop, shopUrl }: Scene): Pr
     return page.evaluate(`${USE_COOKIE}('${url}')`)
   }
   await page.goto(url)
-  const logIn = `(async (key) => { ${snippet('/v1/login')}; return [name, document.cookie] })('${shop.key}')`
+  const logIn = `(async (key) => { ${snippet('/v1/login')}; return [name, document.cookie] })('${shop.secret}')`
   assert.deepEqual(await page.evaluate(logIn), ['shop', ''])
   // Both origins are allowed. The first is the same site as the broker, so the browser does send the cookie.
   assert.deepEqual(await useCookieFrom(shopUrl), [false, false, false])
@@ -143,7 +143,7 @@ async function tryTokens({ browser, cluster, asAdmin, shop, shopUrl }: Scene): P
   const seen = () => page.evaluate<unknown>('[bySession, byEvents]')
   const all = [upTo(RECORD_COUNT), upTo(RECORD_COUNT)]
   await eventually(async () => assert.deepEqual(await seen(), all), PATIENCE)
-  await asAdmin(`DELETE /v1/keys/${shop.id}`)
+  await asAdmin(`DELETE /v1/api-keys/${shop.id}`)
   await asAdmin('POST /v1/topics/inbox.ada/records', { n: 'too late' })
   await untilTrue(page, 'globalThis.closeCode === 4501')
   assert.deepEqual(await seen(), all)

@@ -16,7 +16,7 @@ export async function checkWithGitleaks(): Promise<CheckOutcome> {
   const folder = mkdtempSync(join(tmpdir(), 'synod-gitleaks-'))
   try {
     execFileSync('git', ['checkout-index', '--all', `--prefix=${folder}/tree/`], { cwd: ROOT })
-    const planted = `SYNOD_KEY=${generateKey().text}\nTOKEN=${clusterSecretToken(Buffer.alloc(32))}\n`
+    const planted = `SYNOD_API_KEY=${generateKey().text}\nTOKEN=${clusterSecretToken(Buffer.alloc(32))}\n`
     writeFileSync(join(folder, 'tree', 'planted.env'), planted)
     const args = ['dir', 'tree', '--config', join(ROOT, '.gitleaks.toml'), '--report-path', 'report.json']
     spawnSync(program, [...args, '--no-banner'], { cwd: folder, stdio: 'inherit' })

@@ -33,7 +33,7 @@ export function checkWithFranzGo(): Promise<CheckOutcome> {
       })
       const { body } = await call(
         scene.url,
-        '/v1/keys',
+        '/v1/api-keys',
         json('POST', { name: 'franz-go', grants: ['admin'] }),
       )
       for (const url of scene.cluster.urls)

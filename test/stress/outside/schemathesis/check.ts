@@ -25,8 +25,18 @@ export async function checkWithSchemathesis(): Promise<CheckOutcome> {
   try {
     const url = cluster.brokers()[0]!.url
     const configuration = ['--config-file', join(FOLDER, 'schemathesis.toml')]
-    const { body } = await call(url, '/v1/keys', json('POST', { name: 'schemathesis', grants: ['admin'] }))
-    const options = ['--url', url, '--header', `Authorization: Bearer ${String(body['key'])}`, '--no-color']
+    const { body } = await call(
+      url,
+      '/v1/api-keys',
+      json('POST', { name: 'schemathesis', grants: ['admin'] }),
+    )
+    const options = [
+      '--url',
+      url,
+      '--header',
+      `Authorization: Bearer ${String(body['secret'])}`,
+      '--no-color',
+    ]
     const args = [...configuration, 'run', closedDocument(folder), '--seed', String(SEED), ...options]
     // hooks.py keeps the cases away from this key.
     process.env['OWN_KEY_ID'] = String(body['id'])

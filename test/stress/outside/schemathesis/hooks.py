@@ -19,8 +19,8 @@ def lines_of_json(ctx, value):
 @schemathesis.hook
 def before_call(ctx, case, kwargs):
     """No case may revoke the key that all cases use, or open topics to requests without a key."""
-    if case.method != "GET" and (case.path_parameters or {}).get("key") in (os.environ["OWN_KEY_ID"], "anonymous"):
-        case.path_parameters["key"] = "A" * 12
+    if case.method != "GET" and (case.path_parameters or {}).get("apiKey") in (os.environ["OWN_KEY_ID"], "anonymous"):
+        case.path_parameters["apiKey"] = "A" * 12
 
 
 # A request that fits the schema is rightly rejected with one of these details.
@@ -74,7 +74,7 @@ RIGHT_REJECTIONS = re.compile(
 # The same, for details that are right only for one operation.
 RIGHT_REJECTIONS_BY_OPERATION = {
     # A schema cannot limit the bytes of a whole body. The operation's description has the limit.
-    "restoreKeys": "The body is larger than",
+    "restoreApiKeys": "The body is larger than",
     # Fields that need or exclude each other, and the syntax of cron expressions, time zones and header names.
     "putSchedule": "has both|has no record|has none of|Only 'cron'|Only a schedule with|cron expression|no time zone|valid header name|would be due",
     "moveSchedule": "has (both|neither) 'delay'|would be due",

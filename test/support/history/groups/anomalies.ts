@@ -9,7 +9,7 @@ export const GROUP_ANOMALIES = {
   'shared-partition': { rule: 'G3', about: 'two clients owned one partition at the same time' },
   'position-regressed': { rule: 'G4', about: 'a position moved back without a seek' },
   'skipped-record': { rule: 'G4', about: 'a position passed a record that no client had finished' },
-  'too-many-attempts': { rule: 'G5', about: 'a record was attempted more than attemptsMax times' },
+  'too-many-attempts': { rule: 'G5', about: 'a record was attempted more than maxAttempts times' },
   'early-retry': { rule: 'G5', about: 'a failed record was delivered before its delay had passed' },
   'key-overtaken': {
     rule: 'G6',

@@ -4,9 +4,9 @@ import { GroupHistoryChecker } from './check-groups.ts'
 import type { AlterOperation, CheckedGroup, GroupOperation, WorkOperation } from './operation.ts'
 import { test } from '../../runner/tiers.ts'
 
-const QUEUE: CheckedGroup = { mode: 'queue', attemptsMax: 2, order: 'none' }
+const QUEUE: CheckedGroup = { mode: 'queue', maxAttempts: 2, order: 'none' }
 const KEYED: CheckedGroup = { ...QUEUE, order: 'key' }
-const ORDERED: CheckedGroup = { mode: 'ordered', attemptsMax: null, order: 'none' }
+const ORDERED: CheckedGroup = { mode: 'ordered', maxAttempts: null, order: 'none' }
 const UNCONFIRMED = { confirmedMs: undefined }
 const FAILED = { result: 'failed' } as const
 

@@ -3,7 +3,7 @@ import type { GroupPosition, RecordId } from '../../../../src/services/groups/po
 import type { Outcome } from '../operation.ts'
 
 /** The settings of the group, which must not change during the history. */
-export interface CheckedGroup extends Pick<GroupConfig, 'attemptsMax' | 'order'> {
+export interface CheckedGroup extends Pick<GroupConfig, 'maxAttempts' | 'order'> {
   readonly mode: GroupMode
   /** The first offset of the group in each partition. Default: 0. */
   readonly starts?: readonly number[]

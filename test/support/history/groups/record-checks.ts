@@ -69,14 +69,14 @@ export class RecordChecks {
   }
 
   #checkCount(offset: number, attempts: readonly Attempt[]): void {
-    const { mode, attemptsMax } = this.#group
-    if (attemptsMax === null) return
+    const { mode, maxAttempts } = this.#group
+    if (maxAttempts === null) return
     // An ordered group cannot know which record a crashed client was working on.
     const counted = attempts.filter((attempt) =>
       mode === 'queue' ? attempt.result === 'done' || attempt.result === 'failed' : isCountedFailure(attempt),
     )
     const rounds = 1 + (this.#history.replays.get(offset) ?? 0)
-    if (counted.length > attemptsMax * rounds || attempts.some(({ number }) => number > attemptsMax))
+    if (counted.length > maxAttempts * rounds || attempts.some(({ number }) => number > maxAttempts))
       this.#findings.add(
         'too-many-attempts',
         `${this.#history.show(offset)} had the attempts ${attempts.map(({ number }) => number).join(', ')}.`,

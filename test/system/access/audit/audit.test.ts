@@ -18,7 +18,7 @@ const AUDIT = '/v1/topics/_synod.audit'
 
 test('the audit log of three brokers', async (t) => {
   const cluster = await startSecured(t)
-  const { as, createKey } = cluster
+  const { as, createApiKey } = cluster
   const admin = cluster.admin.key
   const { url } = cluster.broker('1')
   const event = (wanted: Partial<StoredEvent>) => awaitEvent(url, admin, wanted)
@@ -27,7 +27,7 @@ test('the audit log of three brokers', async (t) => {
   const metrics = async (broker: string) => String((await as(admin, 'GET /metrics', { broker })).body['text'])
 
   await t.test('the first key creates the topic, and is its first event', async () => {
-    const first = await event({ event: 'createKey', principal: 'anonymous' })
+    const first = await event({ event: 'createApiKey', principal: 'anonymous' })
     assert.deepEqual(first.changes, { name: 'ops', grants: ['admin'], keyId: cluster.admin.id })
     const { body } = await as(admin, `GET ${AUDIT}`)
     assert.equal((body['partitions'] as unknown[]).length, 1)
@@ -45,7 +45,7 @@ test('the audit log of three brokers', async (t) => {
       event: 'createTopic',
       outcome: 'done',
       target: '/v1/topics/orders',
-      principal: `key:${cluster.admin.id}`,
+      principal: `api-key:${cluster.admin.id}`,
       name: 'ops',
       address: '127.0.0.1',
       requestId,
@@ -75,11 +75,11 @@ test('the audit log of three brokers', async (t) => {
   })
 
   await t.test('records a topic that a produce creates, but no produces and reads', async () => {
-    const { id, key } = await createKey(['manage:auto', 'produce:auto', 'read:auto'])
+    const { id, key } = await createApiKey(['manage:auto', 'produce:auto', 'read:auto'])
     await as(key, 'POST /v1/topics/auto/records', { body: 1 })
     await as(key, 'POST /v1/topics/auto/records', { body: 2 })
     await as(key, 'GET /v1/topics/auto/records')
-    const events = matching(logged('1'), { principal: `key:${id}` })
+    const events = matching(logged('1'), { principal: `api-key:${id}` })
     assert.deepEqual(
       events.map((each) => [each.event, each.target, each.changes]),
       [['createTopic', '/v1/topics/auto', { autoCreated: true }]],
@@ -87,7 +87,7 @@ test('the audit log of three brokers', async (t) => {
   })
 
   await t.test('a worker cannot fill the topic through a field that is ignored', async () => {
-    const { key } = await createKey(['read:auto', 'join:g'])
+    const { key } = await createApiKey(['read:auto', 'join:g'])
     await as(key, 'PUT /v1/topics/auto/groups/g')
     const { headers } = await as(key, 'PUT /v1/topics/auto/groups/g', { body: { from: 'x'.repeat(60_000) } })
     const { changes } = await event({ requestId: headers.get('request-id')! })
@@ -97,14 +97,14 @@ test('the audit log of three brokers', async (t) => {
   await t.test(
     'records a group that its first use creates, over HTTP and both kinds of socket',
     async (each) => {
-      const { id, key } = await createKey(['read:auto', 'join:*'])
+      const { id, key } = await createApiKey(['read:auto', 'join:*'])
       await as(key, 'POST /v1/topics/auto/groups/http/next')
       await openSocket(each, `${url}/v1/topics/auto/subscribe?group=simple`, bearer(key))
       const session = await openSession(each, url, { credential: key })
       session.send(subscribeFrame('s', 'auto', { group: { name: 'session' } }))
       for (const group of ['http', 'simple', 'session'])
         await event({
-          principal: `key:${id}`,
+          principal: `api-key:${id}`,
           event: 'createGroup',
           target: `/v1/topics/auto/groups/${group}`,
         })
@@ -118,8 +118,8 @@ test('the audit log of three brokers', async (t) => {
         [`POST /v1/topics/${name}/records`, 1],
         [`PUT /v1/topics/auto/groups/${name}`],
         [`POST /v1/topics/auto/groups/${name}/next`],
-        ['POST /v1/keys', { name, grants: [] }],
-        ['POST /v1/keys', { name: 'plain', grants: [`read:${name}`] }],
+        ['POST /v1/api-keys', { name, grants: [] }],
+        ['POST /v1/api-keys', { name: 'plain', grants: [`read:${name}`] }],
       ] as const)
         assert.match(String((await as(admin, line, { body })).body['detail']), /looks like a key/, line)
 
@@ -131,7 +131,7 @@ test('the audit log of three brokers', async (t) => {
   await t.test(
     'a client that resets its connection at once is recorded with its address, or does nothing',
     async () => {
-      const { id, key } = await createKey(['manage:*'])
+      const { id, key } = await createApiKey(['manage:*'])
       const { port } = new URL(url)
       // The broker accepts the connection only after it has been reset.
       cluster.signal('1', 'SIGSTOP')
@@ -144,7 +144,7 @@ test('the audit log of three brokers', async (t) => {
         cluster.signal('1', 'SIGCONT')
       }
       await within(20_000, async () => assert.ok((await as(key, 'PUT /v1/topics/after-reset')).status < 300))
-      const events = matching(logged('1'), { principal: `key:${id}` })
+      const events = matching(logged('1'), { principal: `api-key:${id}` })
       assert.deepEqual(new Set(events.map(({ address }) => address)), new Set(['127.0.0.1']))
       const exists = (await as(key, 'GET /v1/topics/reset')).status === 200
       assert.equal(
@@ -155,23 +155,23 @@ test('the audit log of three brokers', async (t) => {
   )
 
   await t.test('records the cluster secret in a session that began as anonymous', async (each) => {
-    await as(admin, 'PATCH /v1/keys/anonymous', { body: { grants: ['read:auto'] } })
+    await as(admin, 'PATCH /v1/api-keys/anonymous', { body: { grants: ['read:auto'] } })
     const session = await openSession(each, url)
     session.send({ type: 'auth', id: '1', token: clusterSecretToken(devSecret(cluster.folder)) })
     await session.next('authenticated')
     session.send(subscribeFrame('s', 'auto'))
     await event({ principal: 'cluster-secret', event: 'frame:subscribe', target: '/v1/topics/auto' })
-    await as(admin, 'PATCH /v1/keys/anonymous', { body: { grants: [] } })
+    await as(admin, 'PATCH /v1/api-keys/anonymous', { body: { grants: [] } })
     await event({ principal: 'cluster-secret', event: 'frame:auth', outcome: 'done' })
   })
 
   await t.test('records every use of the cluster secret', async () => {
-    await as(clusterSecretToken(devSecret(cluster.folder)), 'GET /v1/keys')
-    await event({ principal: 'cluster-secret', event: 'listKeys', outcome: 'done' })
+    await as(clusterSecretToken(devSecret(cluster.folder)), 'GET /v1/api-keys')
+    await event({ principal: 'cluster-secret', event: 'listApiKeys', outcome: 'done' })
   })
 
   await t.test('records refused requests, handshakes and frames once, and counts them', async () => {
-    const { id, key } = await createKey(['read:news'])
+    const { id, key } = await createApiKey(['read:news'])
     const broker = '3'
     const third = cluster.broker(broker).url
     for (let count = 0; count < 5; count++) await as(key, 'DELETE /v1/topics/orders', { broker })
@@ -191,7 +191,7 @@ test('the audit log of three brokers', async (t) => {
     )
     await stranger.ended
 
-    const principal = `key:${id}`
+    const principal = `api-key:${id}`
     await event({
       principal,
       event: 'deleteTopic',
@@ -216,14 +216,17 @@ test('the audit log of three brokers', async (t) => {
   })
 
   await t.test('is readable in every way, but only with a grant that names it', async () => {
-    const { key } = await createKey(['read:_synod.audit'])
+    const { key } = await createApiKey(['read:_synod.audit'])
     for (const way of ['stream', 'events'])
-      await receives(openHttp(t, `GET ${url}${AUDIT}/${way}?from=earliest`, bearer(key)), '"createKey"')
-    await receives(await openSocket(t, `${url}${AUDIT}/subscribe?from=earliest`, bearer(key)), '"createKey"')
+      await receives(openHttp(t, `GET ${url}${AUDIT}/${way}?from=earliest`, bearer(key)), '"createApiKey"')
+    await receives(
+      await openSocket(t, `${url}${AUDIT}/subscribe?from=earliest`, bearer(key)),
+      '"createApiKey"',
+    )
     const session = await openSession(t, url, { credential: key })
     session.send(subscribeFrame('s', '_synod.audit'))
     await session.next('records')
-    const everything = await createKey(['read:*', 'observe'])
+    const everything = await createApiKey(['read:*', 'observe'])
     assert.equal((await as(everything.key, `GET ${AUDIT}/records`)).status, 403)
   })
 
@@ -261,8 +264,9 @@ test('the audit log of three brokers', async (t) => {
   })
 
   await t.test('lastUsedAt covers all brokers, tokens and open connections', async () => {
-    const { id, key } = await createKey(['read:orders'])
-    const usedAt = async () => Date.parse(String((await as(admin, `GET /v1/keys/${id}`)).body['lastUsedAt']))
+    const { id, key } = await createApiKey(['read:orders'])
+    const usedAt = async () =>
+      Date.parse(String((await as(admin, `GET /v1/api-keys/${id}`)).body['lastUsedAt']))
     assert.ok(Number.isNaN(await usedAt()))
     const token = String((await as(key, 'POST /v1/tokens', { broker: '2' })).body['token'])
     const first = await usedAt()
@@ -285,7 +289,7 @@ test('the audit log of three brokers', async (t) => {
       // This request times out at about the same time as the append of the event above.
       const failed = await as(admin, 'POST /v1/topics/orders/records', { body: 1 })
       assert.ok(failed.status >= 503)
-      assert.equal((await as(admin, 'GET /v1/keys')).status, 200)
+      assert.equal((await as(admin, 'GET /v1/api-keys')).status, 200)
       assert.match(await metrics('1'), /^synod_audit_buffered_events [1-9]/m)
       for (const broker of ['2', '3']) cluster.signal(broker, 'SIGCONT')
       await within(30_000, async () => assert.match(await metrics('1'), /^synod_audit_buffered_events 0$/m))

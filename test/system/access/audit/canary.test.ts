@@ -35,15 +35,18 @@ test('one broker with every kind of credential', async (t) => {
     return String(body[field])
   }
   const root = clusterSecretToken(secret)
-  const admin = await create('key', 'POST /v1/keys', bearer(root), { name: 'ops', grants: ['admin'] })
+  const admin = await create('secret', 'POST /v1/api-keys', bearer(root), { name: 'ops', grants: ['admin'] })
   const asAdmin = bearer(admin)
   const idOf = (key: string) => key.split('_')[2]!
 
   await t.test('no secret reaches a log, a metric, a problem, the audit topic or the disk', async () => {
     const { url } = broker!
-    const narrow = await create('key', 'POST /v1/keys', asAdmin, { name: 'app', grants: ['read:news'] })
-    const revoked = await create('key', 'POST /v1/keys', asAdmin, { name: 'old', grants: ['admin'] })
-    await send(`DELETE /v1/keys/${idOf(revoked)}`, asAdmin)
+    const narrow = await create('secret', 'POST /v1/api-keys', asAdmin, {
+      name: 'app',
+      grants: ['read:news'],
+    })
+    const revoked = await create('secret', 'POST /v1/api-keys', asAdmin, { name: 'old', grants: ['admin'] })
+    await send(`DELETE /v1/api-keys/${idOf(revoked)}`, asAdmin)
     const issuer = await TestIssuer.start(t)
     await create('name', 'PUT /v1/issuers/corp', asAdmin, issuer.spec())
     const privateJwk = issuer.keys[0]!.privateKey.export({ format: 'jwk' })
@@ -85,10 +88,10 @@ test('one broker with every kind of credential', async (t) => {
       await receives(session, '"error"')
       problems.push(session.text)
       // Clients also put credentials in the wrong places.
-      await send(`DELETE /v1/keys/${credential}`, asAdmin)
+      await send(`DELETE /v1/api-keys/${credential}`, asAdmin)
       await send(`GET /v1/topics/${credential}`, bearer(narrow))
       await send(`DELETE ${topic}?force=${credential}`, asAdmin)
-      await send('POST /v1/keys', asAdmin, { name: credential, grants: [credential], [credential]: 1 })
+      await send('POST /v1/api-keys', asAdmin, { name: credential, grants: [credential], [credential]: 1 })
       await send(`PATCH ${topic}/groups/g`, asAdmin, { config: { deadLetterTopic: credential } })
     }
     await send('GET /v1/topics', bearer(secret.toString('hex')))
@@ -111,7 +114,7 @@ test('one broker with every kind of credential', async (t) => {
       .map(({ parentPath, name }) => readFileSync(join(parentPath, name), 'latin1'))
       .join('\n')
     // These show that the search would find a secret.
-    assert.ok(disk.includes(hashKey(admin)) && disk.includes('"event":"createKey"'))
+    assert.ok(disk.includes(hashKey(admin)) && disk.includes('"event":"createApiKey"'))
     for (const text of [log, audit, problems.join()]) assert.match(text, /\(hidden\)/)
 
     const secrets = [...credentials, admin, secret.toString('hex'), secret.toString('latin1'), privateJwk.d!]
@@ -135,7 +138,7 @@ test('one broker with every kind of credential', async (t) => {
       const from = (address: string) => ({ 'x-forwarded-for': `6.6.6.6, ${address}, 10.1.2.3` })
       const limits = { requestsPerSecond: 1 }
       await send(
-        'PATCH /v1/keys/anonymous',
+        'PATCH /v1/api-keys/anonymous',
         { ...asAdmin, ...from('192.0.2.1') },
         { grants: ['read:last'], limits },
       )
@@ -148,7 +151,7 @@ test('one broker with every kind of credential', async (t) => {
       await send('DELETE /v1/topics/last', asAdmin)
       const { stderr } = await broker.stop()
       assert.equal(
-        matching(loggedEvents(stderr), { event: 'alterKey', address: '192.0.2.1', proxy: '127.0.0.1' })
+        matching(loggedEvents(stderr), { event: 'alterApiKey', address: '192.0.2.1', proxy: '127.0.0.1' })
           .length,
         1,
       )

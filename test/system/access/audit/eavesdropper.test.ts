@@ -131,7 +131,7 @@ test('brokers send no credentials to each other', async (t) => {
 
     // The audit events of a rejection and a revocation also travel between the brokers.
     assert.equal((await call(url, '/v1/topics', { headers: bearer(stranger) })).status, 401)
-    const revocation = await send(`DELETE /v1/keys/${key.split('_')[2]}`, bearer(root))
+    const revocation = await send(`DELETE /v1/api-keys/${key.split('_')[2]}`, bearer(root))
     await awaitEvent(url, root, { requestId: revocation.headers.get('request-id')! })
     planted.push(hashKey(key))
   }

@@ -62,7 +62,7 @@ test('a broker with an issuer, but no key', async (t) => {
   await t.test('a removed cluster secret ends the connections and tickets of its tokens', async (each) => {
     const post = async (path: string, credential: string, body = {}) =>
       (await call(url, path, json('POST', body, bearer(credential)))).body
-    const key = String((await post('/v1/keys', admin, { name: 'app', grants: ['admin'] }))['key'])
+    const key = String((await post('/v1/api-keys', admin, { name: 'app', grants: ['admin'] }))['secret'])
     const token = String((await post('/v1/tokens', key))['token'])
     const ticket = String((await post('/v1/tickets', token))['ticket'])
     const follow = (credential: string) =>

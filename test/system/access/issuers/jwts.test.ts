@@ -41,7 +41,7 @@ test('JWTs at real brokers', async (t) => {
       bearer_methods_supported: ['header'],
     })
     for (const credential of [undefined, 'eyJ', corp.jwt()]) {
-      const challenge = (await as(credential, 'GET /v1/keys')).headers.get('www-authenticate')!
+      const challenge = (await as(credential, 'GET /v1/api-keys')).headers.get('www-authenticate')!
       assert.ok(challenge.endsWith(`, resource_metadata="${url}${path}"`), challenge)
     }
   })
@@ -228,7 +228,7 @@ test('JWTs at real brokers', async (t) => {
 
   await t.test('the command sets an issuer from the file that it shows', async () => {
     const synod = (...args: string[]) =>
-      runSynod(['issuer', ...args], { SYNOD_URL: cluster.broker('1').url, SYNOD_KEY: admin.key })
+      runSynod(['issuer', ...args], { SYNOD_URL: cluster.broker('1').url, SYNOD_API_KEY: admin.key })
     const etag = async () => (await as(admin.key, 'GET /v1/issuers/inner')).headers.get('etag')
     const [file, before] = [join(cluster.folder, 'inner.yaml'), await etag()]
     writeFileSync(file, (await synod('show', 'inner')).out)
@@ -244,7 +244,7 @@ test('JWTs at real brokers', async (t) => {
       const backend = new SigningKey('backend')
       await put('backend', corp.spec({ issuer: 'shop', jwks: { keys: [backend.jwk] }, rules }))
       const operator = backend.sign(corp.claims({ iss: 'shop', groups: 'platform' }))
-      assert.equal((await as(operator, `DELETE /v1/keys/${admin.id}`)).status, 200)
+      assert.equal((await as(operator, `DELETE /v1/api-keys/${admin.id}`)).status, 200)
       corp.goDown()
       const { pid } = cluster.broker('3')
       cluster.kill('3')

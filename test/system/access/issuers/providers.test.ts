@@ -180,7 +180,7 @@ test('the JWTs of common providers', async (t) => {
     writeFileSync(file, 'kind: certificate\nrules:\n  - claim: cn\n    value: #ops\n    grants: [admin]\n')
     const { err } = await runSynod(['issuer', 'set', 'machines', file], {
       SYNOD_URL: url,
-      SYNOD_KEY: admin.key,
+      SYNOD_API_KEY: admin.key,
     })
     assert.match(err, /a `value` is empty/)
   })
@@ -193,7 +193,7 @@ test('the JWTs of common providers', async (t) => {
     ]
     await accept(corp.spec({ rules }))
     const jwt = corp.jwt({ realm_access: { roles: ['analyst'] }, groups: ['/platform'] })
-    const { out } = await runSynod(['whoami'], { SYNOD_URL: url, SYNOD_KEY: jwt })
+    const { out } = await runSynod(['whoami'], { SYNOD_URL: url, SYNOD_API_KEY: jwt })
     assert.ok(out.endsWith(/^The rules of your issuer:[^`]*/m.exec(MANUAL)![0]), out)
   })
 })

@@ -137,12 +137,12 @@ export async function testProducing(t: TestContext, shop: Shop): Promise<void> {
   })
 
   await t.test('an open ingest stops at the first key that its caller has lost', async () => {
-    const key = await shop.createKey(['produce:carts/eu.*'])
+    const key = await shop.createApiKey(['produce:carts/eu.*'])
     const headers = { ...bearer(key.key), 'content-type': 'application/x-ndjson' }
     const ingest = openHttp(t, `POST ${url}/v1/topics/carts/ingest`, headers)
     ingest.send('{"key":"eu.1","text":"x"}\n')
     await receives(ingest, '"offset"')
-    await as(admin.key, `PATCH /v1/keys/${key.id}`, { body: { grants: ['produce:carts/eu.2'] } })
+    await as(admin.key, `PATCH /v1/api-keys/${key.id}`, { body: { grants: ['produce:carts/eu.2'] } })
     ingest.send('{"key":"eu.1","text":"x"}\n')
     await receives(ingest, '"scope":"produce:carts/eu.1"')
   })

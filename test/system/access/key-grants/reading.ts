@@ -47,9 +47,9 @@ export async function testReading(t: TestContext, shop: Shop): Promise<void> {
   })
 
   await t.test('the table, latest values and conditions cover only the keys of the grants', async () => {
-    assert.deepEqual(await keysAt(ada, `${TOPIC}/keys`), ['ada', 'eu.1', 'eu.2'])
-    assert.deepEqual(await keysAt(ada, `${TOPIC}/keys?prefix=eu.1`), ['eu.1'])
-    const put = (key: string) => as(ada, `PUT ${TOPIC}/keys/${key}`, { headers: { 'if-none-match': '*' } })
+    assert.deepEqual(await keysAt(ada, `${TOPIC}/values`), ['ada', 'eu.1', 'eu.2'])
+    assert.deepEqual(await keysAt(ada, `${TOPIC}/values?keyPrefix=eu.1`), ['eu.1'])
+    const put = (key: string) => as(ada, `PUT ${TOPIC}/values/${key}`, { headers: { 'if-none-match': '*' } })
     for (const path of ['keys?prefix=a', 'keys/bob', 'keys/unused'])
       assert.equal((await as(ada, `GET ${TOPIC}/${path}`)).status, 403)
     for (const key of ['ada', 'unused']) assert.equal((await put(key)).status, 403)
@@ -76,7 +76,7 @@ export async function testReading(t: TestContext, shop: Shop): Promise<void> {
     await as(admin.key, 'PUT /v1/issuers/corp', { body })
     for (const sub of ['ada', 'eu*', 'a/b%']) assert.deepEqual(await keysAt(issuer.jwt({ sub }), PAGE), [sub])
 
-    await as(admin.key, 'PATCH /v1/keys/anonymous', { body: { grants: ['read:orders/ada'] } })
+    await as(admin.key, 'PATCH /v1/api-keys/anonymous', { body: { grants: ['read:orders/ada'] } })
     const { partition, offset } = places[0]!
     const open = await as(
       undefined,
@@ -84,12 +84,12 @@ export async function testReading(t: TestContext, shop: Shop): Promise<void> {
     )
     // Other callers get more records from this URL.
     assert.deepEqual([open.status, open.headers.get('cache-control')], [200, 'no-store'])
-    await as(admin.key, 'PATCH /v1/keys/anonymous', { body: { grants: [] } })
+    await as(admin.key, 'PATCH /v1/api-keys/anonymous', { body: { grants: [] } })
   })
 
   await t.test('a long read ends when it loses one of its keys, and only then', async () => {
-    const key = await shop.createKey(['read:orders/ada', 'read:orders/bob'])
-    const whole = await shop.createKey(['read:orders'])
+    const key = await shop.createApiKey(['read:orders/ada', 'read:orders/bob'])
+    const whole = await shop.createApiKey(['read:orders'])
     const open = async (credential: string, query: string, more: object) => {
       const headers = bearer(credential)
       const all = [
@@ -106,7 +106,7 @@ export async function testReading(t: TestContext, shop: Shop): Promise<void> {
     const losers = [poll, ...(await open(key.key, '', {})), ...(await open(whole.key, '', {}))]
     const keepers = await open(whole.key, '&key=ada', { selection: { keys: ['ada'] } })
     for (const { id } of [key, whole])
-      await as(admin.key, `PATCH /v1/keys/${id}`, { body: { grants: ['read:orders/ada'] } })
+      await as(admin.key, `PATCH /v1/api-keys/${id}`, { body: { grants: ['read:orders/ada'] } })
     const records = ['bob', 'ada'].map((each) => ({ key: each, text: `later ${each}` }))
     await as(admin.key, `POST ${TOPIC}/batches`, { body: { records } })
     for (const connection of keepers) await receives(connection, 'later ada')

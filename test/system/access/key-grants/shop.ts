@@ -22,7 +22,7 @@ export interface Place {
 
 export async function startShop(t: TestContext): Promise<Shop> {
   const cluster = await startSecured(t)
-  const backend = await cluster.createKey(['read:*', 'produce:*'])
+  const backend = await cluster.createApiKey(['read:*', 'produce:*'])
   const succeed = async <Body>(credential: string, request: string, body?: object) => {
     const answer = await cluster.as(credential, request, { body })
     assert.ok(answer.status < 300, `${request}: ${JSON.stringify(answer.body)}`)

@@ -164,7 +164,7 @@ export async function testEverything(t: TestContext, shop: Shop): Promise<void> 
       .filter(([, text]) => text.includes(OWN_TEXT))
       .map(([request]) => request.split('?')[0]!)
     const expected =
-      'records partitions/0/records partitions/0/records/0 stream events subscribe keys keys/ada'
+      'records partitions/0/records partitions/0/records/0 stream events subscribe values values/ada'
     for (const ending of expected.split(' '))
       assert.ok(readers.includes(`get /v1/topics/${TOPIC}/${ending}`), ending)
   })

@@ -61,11 +61,11 @@ export async function startMatrix(t: TestContext): Promise<{ url: string; caller
     }
     const { status, text, headers } = await tlsCall(`${url}${path}`, options)
     assert.ok(status < 300, `${request}: ${text}`)
-    const fields = JSON.parse(text || '{}') as Record<'id' | 'key' | 'token' | 'ticket', string>
+    const fields = JSON.parse(text || '{}') as Record<'id' | 'secret' | 'token' | 'ticket', string>
     return { ...fields, cookie: headers['set-cookie']?.[0]?.split(';')[0] ?? '' }
   }
-  const createKey = (grants: readonly string[], more = {}) =>
-    send('POST /v1/keys', { name: 'app', grants, ...more })
+  const createApiKey = (grants: readonly string[], more = {}) =>
+    send('POST /v1/api-keys', { name: 'app', grants, ...more })
 
   await send('PUT /v1/topics/orders')
   await send('POST /v1/topics/orders/records')
@@ -77,13 +77,13 @@ export async function startMatrix(t: TestContext): Promise<{ url: string; caller
     rules: [{ claim: 'cn', value: 'ada', grants: READ }],
   })
   const [reader, admin, revoked] = [
-    await createKey(READ),
-    await createKey(['admin']),
-    await createKey(['admin']),
+    await createApiKey(READ),
+    await createApiKey(['admin']),
+    await createApiKey(['admin']),
   ]
-  const revokedToken = (await send('POST /v1/tokens', {}, revoked.key)).token
-  await send(`DELETE /v1/keys/${revoked.id}`)
-  const { cookie } = await send('POST /v1/login', {}, reader.key)
+  const revokedToken = (await send('POST /v1/tokens', {}, revoked.secret)).token
+  await send(`DELETE /v1/api-keys/${revoked.id}`)
+  const { cookie } = await send('POST /v1/login', {}, reader.secret)
 
   const withHeaders = (about: string, headers: Record<string, string>, own = agent): MatrixCaller => ({
     about,
@@ -94,10 +94,10 @@ export async function startMatrix(t: TestContext): Promise<{ url: string; caller
   const callers = [
     withHeaders('no credentials', {}),
     withBearer('an unknown key', generateKey().text),
-    withBearer('a revoked admin key', revoked.key),
+    withBearer('a revoked admin key', revoked.secret),
     withBearer(
       'an expired admin key',
-      (await createKey(['admin'], { expiresAt: '2020-01-01T00:00:00Z' })).key,
+      (await createApiKey(['admin'], { expiresAt: '2020-01-01T00:00:00Z' })).secret,
     ),
     withBearer('a token of a revoked admin key', revokedToken),
     withBearer(
@@ -109,7 +109,7 @@ export async function startMatrix(t: TestContext): Promise<{ url: string; caller
   ]
   for (const grants of GRANT_SETS)
     callers.push(
-      withBearer(`a key with ${grants.join(' and ') || 'no grants'}`, (await createKey(grants)).key),
+      withBearer(`a key with ${grants.join(' and ') || 'no grants'}`, (await createApiKey(grants)).secret),
     )
   callers.push(
     {
@@ -119,7 +119,7 @@ export async function startMatrix(t: TestContext): Promise<{ url: string; caller
     },
     withBearer(
       'a token with read:orders, of an admin key',
-      (await send('POST /v1/tokens', { grants: READ }, admin.key)).token,
+      (await send('POST /v1/tokens', { grants: READ }, admin.secret)).token,
     ),
     withBearer('a JWT with read:orders', issuer.jwt()),
     withHeaders(
@@ -132,15 +132,15 @@ export async function startMatrix(t: TestContext): Promise<{ url: string; caller
       about: 'a ticket with read:orders (400: the operation takes no ticket)',
       isInUrl: true,
       agent,
-      credentials: () => send('POST /v1/tickets', {}, reader.key),
+      credentials: () => send('POST /v1/tickets', {}, reader.secret),
     },
     withBearer(
       'a token with read:orders/ada and join:mailer, of an admin key',
-      (await send('POST /v1/tokens', { grants: ['read:orders/ada', 'join:mailer'] }, admin.key)).token,
+      (await send('POST /v1/tokens', { grants: ['read:orders/ada', 'join:mailer'] }, admin.secret)).token,
     ),
     withBearer(
       'a token with produce:orders/ada, of an admin key',
-      (await send('POST /v1/tokens', { grants: ['produce:orders/ada'] }, admin.key)).token,
+      (await send('POST /v1/tokens', { grants: ['produce:orders/ada'] }, admin.secret)).token,
     ),
   )
   t.after(() => callers.forEach((caller) => caller.agent.destroy()))

@@ -23,8 +23,9 @@ const NAMES: Readonly<Record<string, string>> = {
   broker: '99',
   operation: 'op99',
   key: 'AAAAAAAAAAAA',
+  apiKey: 'AAAAAAAAAAAA',
   issuer: 'nonesuch',
-  owner: 'key:AAAAAAAAAAAA',
+  owner: 'api-key:AAAAAAAAAAAA',
   transaction: '1-1',
   code: 'forbidden',
 }
@@ -35,7 +36,7 @@ const { messages } = parse(readFileSync('openapi/asyncapi.yaml', 'utf8')).compon
 type Row = readonly [name: string, ask: (url: string, caller: MatrixCaller) => Promise<number>]
 
 function operationRow(name: string, method: string, template: string): Row {
-  const withRecordKey = template.replace('{topic}/keys/{key}', '{topic}/keys/ada')
+  const withRecordKey = template.replace('{topic}/values/{key}', '{topic}/values/ada')
   const path = withRecordKey.replaceAll(/\{(\w+)\}/g, (_, parameter: string) => NAMES[parameter]!)
   if (path.endsWith('/ws') || path.includes('/subscribe'))
     return [name, (url, caller) => askSocket(url + path, caller)]

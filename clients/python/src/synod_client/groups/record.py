@@ -72,7 +72,7 @@ class GroupRecord(Record):
     ) -> None:
         """
         Counts the attempt. The record is delivered again after `delay` seconds (at most 12 hours; default: the group's
-        backoff), or parked after the group's `attemptsMax` or with `park`. `reason` is cut to 200 bytes. An exception
+        backoff), or parked after the group's `maxAttempts` or with `park`. `reason` is cut to 200 bytes. An exception
         counts as if the handler had raised it.
         """
         park = park or (isinstance(reason, BaseException) and is_permanent(reason))

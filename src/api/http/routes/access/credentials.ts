@@ -35,7 +35,7 @@ const callerSchema = z
   .object({
     principal: z
       .string()
-      .openapi({ description: 'Identifies the caller in the audit log.', example: 'key:KijqdREQEUr1' }),
+      .openapi({ description: 'Identifies the caller in the audit log.', example: 'api-key:KijqdREQEUr1' }),
     name: z.string().describe('The name of the key, followed by the subject of a token.'),
     isOpen: z.boolean().describe('The cluster has no keys and asks for none.'),
     grants: grantsSchema('What the caller may do.'),

@@ -48,7 +48,7 @@ const keyId = z.string().regex(KEY_ID, 'expected the 12 characters after synod_k
   description: 'The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.',
   example: 'KijqdREQEUr1',
 })
-const keyParams = z.object({ key: keyId })
+const keyParams = z.object({ apiKey: keyId })
 const name = z.string().regex(KEY_NAME).describe('A label for people. It need not be unique.')
 const grants = grantsSchema('What the key allows.')
 
@@ -61,7 +61,7 @@ export const keySchema = z
     createdAt: time('When the key was created.').optional(),
     expiresAt: time('When the key expires.').optional(),
   })
-  .openapi('Key')
+  .openapi('ApiKey')
 const usedKeySchema = z
   .object({
     ...keySchema.shape,
@@ -69,13 +69,18 @@ const usedKeySchema = z
       'When the key or one of its tokens was last used, to within a second. Brokers forget it when they restart.',
     ).optional(),
   })
-  .openapi('KeyDetails')
+  .openapi('ApiKeyDetails')
 const changedKeySchema = z
   .object({ ...keySchema.shape, brokersBehind, ended: ownedWorkSchema.optional() })
-  .openapi('ChangedKey')
+  .openapi('ChangedApiKey')
 const createdKeySchema = z
-  .object({ ...changedKeySchema.shape, key: z.string().describe('The secret. It is shown only this once.') })
-  .openapi('CreatedKey')
+  .object({
+    ...changedKeySchema.shape,
+    secret: z
+      .string()
+      .describe('What a caller sends as `Authorization: Bearer`. It is shown only this once.'),
+  })
+  .openapi('CreatedApiKey')
 
 const keySpecSchema = z
   .strictObject({
@@ -84,7 +89,7 @@ const keySpecSchema = z
     limits: limitsSchema.optional(),
     expiresAt: givenTime('When the key expires. Default: never.').optional(),
   })
-  .openapi('KeySpec')
+  .openapi('ApiKeySpec')
 const keyChangeSchema = z
   .strictObject({
     name: name.optional(),
@@ -92,7 +97,7 @@ const keyChangeSchema = z
     limits: limitsChangeSchema.optional(),
     expiresAt: givenTime('When the key expires. `null` means never.').nullable().optional(),
   })
-  .openapi('KeyChange')
+  .openapi('ApiKeyChange')
 
 const { etagHeaders, ifMatch } = conditionalHeaders('key')
 const CHANGE_CODES = ['invalid-config', 'upgrade-unfinished', ...UNREACHABLE] as const
@@ -103,8 +108,8 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
   endpoint({
     route: {
       method: 'post',
-      path: '/v1/keys',
-      operationId: 'createKey',
+      path: '/v1/api-keys',
+      operationId: 'createApiKey',
       tags: ['access'],
       access: 'admin',
       summary: 'Create a key',
@@ -118,12 +123,12 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
       const { expiresAt, limits = {}, ...spec } = c.req.valid('json')
       const expiresAtMs = expiresAt === undefined ? undefined : parseTimestamp(expiresAt)
       const [created, ended] = await endingWork(c.env, undefined, () =>
-        c.env.direct.access.createKey({ ...spec, limits, expiresAtMs }, authorOf(c.env.principal)),
+        c.env.direct.access.createApiKey({ ...spec, limits, expiresAtMs }, authorOf(c.env.principal)),
       )
       c.env.changes?.set('keyId', created.value.id)
       c.header('ETag', etagOf(created.value))
       return c.json(
-        { key: created.text, ...changedKeyJson(created), ended: ended && ownedWorkJson(ended) },
+        { secret: created.text, ...changedKeyJson(created), ended: ended && ownedWorkJson(ended) },
         201,
       )
     },
@@ -131,14 +136,14 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
   endpoint({
     route: {
       method: 'get',
-      path: '/v1/keys',
-      operationId: 'listKeys',
+      path: '/v1/api-keys',
+      operationId: 'listApiKeys',
       tags: ['access'],
       access: 'admin',
       summary: 'List the keys, without their secrets',
       description: 'The entry `anonymous` comes first. The keys follow, sorted by id.',
       request: { query: pageQuery },
-      responses: { 200: jsonResponse('A page of keys.', listSchema(keySchema).openapi('KeyList')) },
+      responses: { 200: jsonResponse('A page of keys.', listSchema(keySchema).openapi('ApiKeyList')) },
       problems: ['invalid-cursor'],
     },
     handle: (c) => {
@@ -154,8 +159,8 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
   endpoint({
     route: {
       method: 'get',
-      path: '/v1/keys/{key}',
-      operationId: 'getKey',
+      path: '/v1/api-keys/{apiKey}',
+      operationId: 'getApiKey',
       tags: ['access'],
       access: 'admin',
       summary: 'Show a key, without its secret',
@@ -166,11 +171,11 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
       problems: ['not-found'],
     },
     handle: async (c) => {
-      const { key: id } = c.req.valid('param')
+      const { apiKey: id } = c.req.valid('param')
       const key = c.env.direct.access.key(id)
       if (key === undefined)
         throw new SynodError('not-found', `There is no key ${id}.`, {
-          hint: 'List the keys with GET /v1/keys.',
+          hint: 'List the keys with GET /v1/api-keys.',
         })
       c.header('ETag', etagOf(key))
       const usedAtMs = await c.env.direct.access.lastUsedAtMs(id)
@@ -183,8 +188,8 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
   endpoint({
     route: {
       method: 'patch',
-      path: '/v1/keys/{key}',
-      operationId: 'alterKey',
+      path: '/v1/api-keys/{apiKey}',
+      operationId: 'alterApiKey',
       tags: ['access'],
       access: 'admin',
       summary: 'Change the grants, limits, name or expiry of a key',
@@ -203,15 +208,15 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
       problems: ['not-found', 'etag-mismatch', ...INVALID_BODY, ...CHANGE_CODES],
     },
     handle: async (c) => {
-      const { key: id } = c.req.valid('param')
+      const { apiKey: id } = c.req.valid('param')
       const { expiresAt, ...change } = c.req.valid('json')
       const expiresAtMs = typeof expiresAt === 'string' ? parseTimestamp(expiresAt) : expiresAt
       const ifRevision = requiredRevision('key', id, c.req.header('if-match'))
       const by = authorOf(c.env.principal)
-      const owner = id === ANONYMOUS ? id : `key:${id}`
+      const owner = id === ANONYMOUS ? id : `api-key:${id}`
       const changesRights = change.grants !== undefined || typeof expiresAtMs === 'number'
       const [altered, ended] = await endingWork(c.env, changesRights ? owner : undefined, () =>
-        c.env.direct.access.alterKey(id, { ...change, expiresAtMs }, ifRevision, by),
+        c.env.direct.access.alterApiKey(id, { ...change, expiresAtMs }, ifRevision, by),
       )
       c.header('ETag', etagOf(altered.value))
       return c.json({ ...changedKeyJson(altered), ended: ended && ownedWorkJson(ended) }, 200)
@@ -220,8 +225,8 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
   endpoint({
     route: {
       method: 'delete',
-      path: '/v1/keys/{key}',
-      operationId: 'revokeKey',
+      path: '/v1/api-keys/{apiKey}',
+      operationId: 'revokeApiKey',
       tags: ['access'],
       access: 'admin',
       summary: 'Revoke a key and its tokens',
@@ -232,10 +237,10 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
       problems: ['not-found', 'etag-mismatch', ...CHANGE_CODES],
     },
     handle: async (c) => {
-      const { key: id } = c.req.valid('param')
+      const { apiKey: id } = c.req.valid('param')
       const ifRevision = requiredRevision('key', id, c.req.header('if-match'))
-      const [revoked, ended] = await endingWork(c.env, `key:${id}`, () =>
-        c.env.direct.access.revokeKey(id, ifRevision, authorOf(c.env.principal)),
+      const [revoked, ended] = await endingWork(c.env, `api-key:${id}`, () =>
+        c.env.direct.access.revokeApiKey(id, ifRevision, authorOf(c.env.principal)),
       )
       c.env.changes?.set('name', revoked.value.name).set('brokersBehind', revoked.brokersBehind)
       return c.json({ ...changedKeyJson(revoked), ended: ended && ownedWorkJson(ended) }, 200)

@@ -9,13 +9,13 @@ const params = z.object({
   owner: z
     .string()
     .regex(
-      /^(?:key:[\dA-Za-z]{12}|issuer:[\w.-]{1,64}|anonymous|cluster-secret)$/,
-      'expected key:ID, issuer:NAME, anonymous or cluster-secret',
+      /^(?:api-key:[\dA-Za-z]{12}|issuer:[\w.-]{1,64}|anonymous|cluster-secret)$/,
+      'expected api-key:ID, issuer:NAME, anonymous or cluster-secret',
     )
     .openapi({
       description:
-        '`key:ID` for a key and its tokens, `issuer:NAME` for all callers of an issuer, `anonymous` or `cluster-secret`. It need not exist.',
-      example: 'key:KijqdREQEUr1',
+        '`api-key:ID` for a key and its tokens, `issuer:NAME` for all callers of an issuer, `anonymous` or `cluster-secret`. It need not exist.',
+      example: 'api-key:KijqdREQEUr1',
     }),
 })
 
@@ -57,7 +57,7 @@ export const ownedWorkSchema = z
 
 const transferSchema = z
   .strictObject({
-    key: z
+    apiKeyId: z
       .string()
       .regex(/^[\dA-Za-z]{12}$/, 'expected the 12 characters after synod_key_')
       .describe('The id of the key that becomes the owner.'),
@@ -90,7 +90,10 @@ export const OWNER_ENDPOINTS: readonly Endpoint[] = [
       description:
         'Those that were stopped go on where they were, and records that are overdue are appended at once. The key needs the ' +
         'grants for all of them. The request is safe to repeat.',
-      request: { params, body: { content: json(transferSchema, { key: 'KijqdREQEUr1' }), required: true } },
+      request: {
+        params,
+        body: { content: json(transferSchema, { apiKeyId: 'KijqdREQEUr1' }), required: true },
+      },
       responses: { 200: jsonResponse('The work that the key has taken over.', ownedWorkSchema) },
       problems: [
         ...INVALID_BODY,
@@ -108,7 +111,7 @@ export const OWNER_ENDPOINTS: readonly Endpoint[] = [
     },
     handle: async (c) =>
       c.json(
-        ownedWorkJson(await transferWork(c.env, c.req.valid('param').owner, c.req.valid('json').key)),
+        ownedWorkJson(await transferWork(c.env, c.req.valid('param').owner, c.req.valid('json').apiKeyId)),
         200,
       ),
   }),

@@ -36,12 +36,12 @@ const keyCopySchema = z
         'The verifiers for Kafka’s clients. Their holder can pose as a broker towards this key’s clients.',
       ),
   })
-  .openapi('KeyCopy')
+  .openapi('ApiKeyCopy')
 type KeyCopy = z.infer<typeof keyCopySchema>
 
 const restoreSchema = z
   .strictObject({ items: bounded(z.array(keyCopySchema).max(KEYS_PER_RESTORE_MAX)).describe('The keys.') })
-  .openapi('KeyCopies')
+  .openapi('ApiKeyCopies')
 
 const restoredSchema = z
   .object({
@@ -50,7 +50,7 @@ const restoredSchema = z
     brokersBehind,
     ended: ownedWorkSchema.optional(),
   })
-  .openapi('RestoredKeys')
+  .openapi('RestoredApiKeys')
 
 const KEY_COPIES = {
   items: [
@@ -68,8 +68,8 @@ export const KEY_COPY_ENDPOINTS: readonly Endpoint[] = [
   endpoint({
     route: {
       method: 'get',
-      path: '/v1/copy/keys',
-      operationId: 'listKeyCopies',
+      path: '/v1/copy/api-keys',
+      operationId: 'listApiKeyCopies',
       tags: ['access'],
       access: 'admin',
       summary: 'Read the keys with their hashes, for a backup',
@@ -77,7 +77,9 @@ export const KEY_COPY_ENDPOINTS: readonly Endpoint[] = [
         'Sorted by id. It includes `anonymous` if that entry was changed. The audit log records each request. The items of ' +
         'one page fit into one restore.',
       request: { query: pageQuery.pick({ pageToken: true }) },
-      responses: { 200: jsonResponse('A page of keys.', listSchema(keyCopySchema).openapi('KeyCopyList')) },
+      responses: {
+        200: jsonResponse('A page of keys.', listSchema(keyCopySchema).openapi('ApiKeyCopyList')),
+      },
       problems: ['invalid-cursor', ...UNREACHABLE],
     },
     handle: async (c) => {
@@ -107,8 +109,8 @@ export const KEY_COPY_ENDPOINTS: readonly Endpoint[] = [
   endpoint({
     route: {
       method: 'post',
-      path: '/v1/copy/keys',
-      operationId: 'restoreKeys',
+      path: '/v1/copy/api-keys',
+      operationId: 'restoreApiKeys',
       tags: ['access'],
       access: 'admin',
       summary: 'Restore keys, so that their secrets work again',
@@ -125,7 +127,7 @@ export const KEY_COPY_ENDPOINTS: readonly Endpoint[] = [
       const shown = items.map(({ id, name, grants }) => ({ id, name, grants }))
       checkRecordable(shown)
       const [result, ended] = await endingWork(c.env, undefined, () =>
-        c.env.direct.access.restoreKeys(items.map(keyOf), authorOf(c.env.principal)),
+        c.env.direct.access.restoreApiKeys(items.map(keyOf), authorOf(c.env.principal)),
       )
       const restored = [...result.value]
       c.env.changes?.set(

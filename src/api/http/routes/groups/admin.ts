@@ -106,7 +106,7 @@ const { etagHeaders, ifMatch } = conditionalHeaders('group', 'Consuming does not
 export { etagHeaders }
 
 const GROUP_SPEC = { mode: 'queue', from: 'earliest', config: { leaseMs: 60_000 } }
-const GROUP_CHANGE = { config: { attemptsMax: 10 } }
+const GROUP_CHANGE = { config: { maxAttempts: 10 } }
 
 export const GROUP_ENDPOINTS: readonly Endpoint[] = [
   endpoint({

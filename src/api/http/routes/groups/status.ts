@@ -161,7 +161,7 @@ const groupStatusSchema = z
     ...definitionShape,
     ...progressShape,
     coordinator: brokerIdSchema('The broker that currently manages the group.'),
-    open: count('Records that count towards `openMax`: leased, waiting or parked.'),
+    open: count('Records that count towards `maxOpen`: leased, waiting or parked.'),
     lost: count(
       'Records that were trimmed before they were acknowledged, and waiting or parked ones that were erased or expired.',
     ),

@@ -169,7 +169,7 @@ export const WEBHOOK_ENDPOINTS: readonly Endpoint[] = [
       summary: 'Create or replace a webhook',
       description:
         'The brokers send each record to `url`, signed, and at least once. A webhook that exists keeps its secret, its position and the ' +
-        'omitted settings of `config`. A new one has `order: key`, `timeoutMs: 15000`, `concurrencyMax: 8` and `attemptsMax: 15`.',
+        'omitted settings of `config`. A new one has `order: key`, `timeoutMs: 15000`, `maxConcurrency: 8` and `maxAttempts: 15`.',
       request: {
         params,
         body: { content: json(specSchema, { url: 'http://localhost:3000/orders' }), required: true },

@@ -104,7 +104,7 @@ const leaseMs = count('The time that is left to settle the records or to extend 
 const why = z
   .enum(['no-records', 'paused', 'owned-by-members', 'open-full', 'limited', 'held-back'])
   .describe(
-    'The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back. `held-back`: an open transaction has sent offsets for their partitions.',
+    'The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `maxOpen`. `limited`: `maxConcurrency` or `ratePerSecond` holds the records back. `held-back`: an open transaction has sent offsets for their partitions.',
   )
 const lost = z
   .array(recordIdSchema)

@@ -246,7 +246,7 @@ const authenticated = z
   .strictObject({
     type: z.literal('authenticated'),
     id,
-    principal: z.string().openapi({ description: 'Identifies the caller.', example: 'key:KijqdREQEUr1' }),
+    principal: z.string().openapi({ description: 'Identifies the caller.', example: 'api-key:KijqdREQEUr1' }),
     expiresInMs: count('The time until the credentials expire. Omitted if they never do.').optional(),
   })
   .openapi('AuthenticatedFrame', { description: 'The session now uses the credentials of `auth`.' })

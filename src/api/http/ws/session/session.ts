@@ -139,7 +139,7 @@ export class Session implements ServedSocket, SessionControl {
         subscriptions: SUBSCRIPTIONS_MAX,
         frameBytes: options.sessionFrameBytesMax,
         serverFrameBytes: SERVER_FRAME_BYTES_MAX,
-        recordBytes: options.recordBytesMax,
+        recordBytes: options.maxRecordBytes,
       },
     })
   }

@@ -75,9 +75,9 @@ export interface Facts extends Omit<GroupSummary, 'verdict'> {
 type Rule = readonly [GroupState, applies: (facts: Facts) => boolean, text: (facts: Facts) => string]
 
 const BLOCKS = {
-  parked: 'Too many records are parked, so it starts no new ones. Replay or dismiss them, or raise openMax.',
-  waiting: 'Too many records wait for a retry, so it starts no new ones. Fix what fails, or raise openMax.',
-  key: 'Too many records wait for an earlier one with the same key, so it starts no new ones. Raise openMax.',
+  parked: 'Too many records are parked, so it starts no new ones. Replay or dismiss them, or raise maxOpen.',
+  waiting: 'Too many records wait for a retry, so it starts no new ones. Fix what fails, or raise maxOpen.',
+  key: 'Too many records wait for an earlier one with the same key, so it starts no new ones. Raise maxOpen.',
   shard: 'The groups in its shard have too many unfinished or parked records, so it starts no new ones.',
 }
 
@@ -255,7 +255,7 @@ function* transactionNotes(facts: Facts): Generator<string> {
 function isFailing({ failedInARow, retrying, rerunning, name, config }: Facts): boolean {
   if (failedInARow < FAILURES_MIN) return false
   if (retrying + rerunning > 0 || isWebhookGroup(name)) return true
-  return config.deadLetterTopic !== null && failedInARow > (config.attemptsMax ?? 0)
+  return config.deadLetterTopic !== null && failedInARow > (config.maxAttempts ?? 0)
 }
 
 /** Whether the group seems to have workers. Recent attempts count too, because an HTTP worker is invisible between requests. */
@@ -288,10 +288,10 @@ function limitText({
   heldByKey,
   backlogMs = 0,
 }: Facts): string | undefined {
-  const { concurrencyMax, ratePerSecond } = config
-  if (leased >= (concurrencyMax ?? Infinity))
-    return `concurrencyMax lets only ${plural(concurrencyMax!, 'record')} run at once.`
-  if (blockedBy === 'leased') return 'Its workers hold as many records as openMax allows.'
+  const { maxConcurrency, ratePerSecond } = config
+  if (leased >= (maxConcurrency ?? Infinity))
+    return `maxConcurrency lets only ${plural(maxConcurrency!, 'record')} run at once.`
+  if (blockedBy === 'leased') return 'Its workers hold as many records as maxOpen allows.'
   if (
     ratePerSecond !== null &&
     (idleFetches > 0 || (rates?.done ?? 0) >= ratePerSecond * (1 - 2 * RATE_NOISE))

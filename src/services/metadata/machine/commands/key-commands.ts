@@ -35,8 +35,8 @@ const storedKey = z.strictObject({
   createdAtMs: whole,
 })
 
-const createKey = defineCommand({
-  kind: 'createKey',
+const createApiKey = defineCommand({
+  kind: 'createApiKey',
   ...ACCESS_CHANGE,
   fields: { key: storedKey },
   apply({ key }, { access }) {
@@ -49,8 +49,8 @@ const createKey = defineCommand({
   },
 })
 
-const alterKey = defineCommand({
-  kind: 'alterKey',
+const alterApiKey = defineCommand({
+  kind: 'alterApiKey',
   ...ACCESS_CHANGE,
   fields: {
     id: keyId,
@@ -86,8 +86,8 @@ const alterKey = defineCommand({
   },
 })
 
-const revokeKey = defineCommand({
-  kind: 'revokeKey',
+const revokeApiKey = defineCommand({
+  kind: 'revokeApiKey',
   ...ACCESS_CHANGE,
   fields: { id: keyId, ifRevision: whole.optional() },
   apply({ id, ifRevision }, { access }) {
@@ -107,8 +107,8 @@ const revokeKey = defineCommand({
 })
 
 /** Restores a backup's keys in one command. A cluster requires credentials once it has a key, so it could refuse a second request. */
-const restoreKeys = defineCommand({
-  kind: 'restoreKeys',
+const restoreApiKeys = defineCommand({
+  kind: 'restoreApiKeys',
   ...ACCESS_CHANGE,
   fields: { keys: z.array(storedKey.extend({ hash: storedKey.shape.hash.or(z.literal('')) })).readonly() },
   apply({ keys }, { access }) {
@@ -141,7 +141,7 @@ const restoreKeys = defineCommand({
   },
 })
 
-export const KEY_COMMANDS = [createKey, alterKey, revokeKey, restoreKeys]
+export const KEY_COMMANDS = [createApiKey, alterApiKey, revokeApiKey, restoreApiKeys]
 
 function anonymousProblem({ name, grants = [], expiresAtMs }: KeyChange): CommandProblem | undefined {
   const isValid = grants.every((grant) => /^(?:read|produce):(?!_synod\.)/.test(grant))
@@ -162,7 +162,7 @@ function missing(id: string): MetadataApplied {
   return rejectWith({
     code: 'not-found',
     detail: `There is no key ${id}.`,
-    hint: 'List the keys with GET /v1/keys.',
+    hint: 'List the keys with GET /v1/api-keys.',
   })
 }
 

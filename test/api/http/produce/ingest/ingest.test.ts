@@ -95,7 +95,7 @@ test('a record has all that a record of a batch has: key, headers, time, form, t
 
 test('a bad line ends the ingest with its number, after the receipts of the lines before @long', async (t) => {
   const { url, ports } = await openGateway(t, QUICK)
-  await ports.topics.add('t', 2, { recordBytesMax: 50 })
+  await ports.topics.add('t', 2, { maxRecordBytes: 50 })
   const bad: readonly [string, string][] = [
     ['{"text":', 'malformed-json'],
     ['"hello"', 'invalid-field'],
@@ -261,11 +261,11 @@ test('a topic that is closed or deleted meanwhile takes no further line @long', 
 
 test('the first line after a change of the topic follows its new settings and partition count @long', async (t) => {
   const { url, ports } = await openWithTopic(t, QUICK)
-  await ports.topics.change('t', { recordBytesMax: 20 })
+  await ports.topics.change('t', { maxRecordBytes: 20 })
   const ingest = await openIngest(t, `${url}/v1/topics/t/ingest`)
   ingest.send('{"text":"a"}\n')
   await eventually(() => assert.equal(ingest.lines.length, 1))
-  await ports.topics.change('t', { recordBytesMax: 100 }, 7)
+  await ports.topics.change('t', { maxRecordBytes: 100 }, 7)
   ingest.send(`{"key":"123456789","text":"${'b'.repeat(50)}"}\n`)
   await eventually(() => assert.equal(ports.log.appends[1]?.partition, 0xcbf43926 % 7))
 })

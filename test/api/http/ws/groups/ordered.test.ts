@@ -196,7 +196,7 @@ describe('an ordered group in a session', { concurrency: 4 }, () => {
   })
 
   test('a record that kills its member is counted, delivered alone and parked, and no other record is @long', async (t) => {
-    const scene = await open(t, { partitions: 2, records: 3, config: { attemptsMax: 2, retryMs: 0 } })
+    const scene = await open(t, { partitions: 2, records: 3, config: { maxAttempts: 2, retryMs: 0 } })
     const done = new Set<string>()
     for (let run = 0; done.size < 5; run++) {
       assert.ok(run < 6)

@@ -130,7 +130,7 @@ describe('a queue in a session', { concurrency: 4 }, () => {
   })
 
   test('the backlog of one key keeps no other key waiting, and stays in order @long', async (t) => {
-    const scene = await open(t, { config: { order: 'key', openMax: 400 } })
+    const scene = await open(t, { config: { order: 'key', maxOpen: 400 } })
     const records = upTo(900).map((offset) => ({
       key: offset % 450 === 449 ? `small ${offset}` : 'big',
       text: '',
@@ -145,8 +145,8 @@ describe('a queue in a session', { concurrency: 4 }, () => {
     await scene.until(({ lag }) => lag, 880)
   })
 
-  test('concurrencyMax holds for all workers together, and a new time limit precedes the next records or extension @long', async (t) => {
-    const scene = await open(t, { records: 9, config: { concurrencyMax: 3 } })
+  test('maxConcurrency holds for all workers together, and a new time limit precedes the next records or extension @long', async (t) => {
+    const scene = await open(t, { records: 9, config: { maxConcurrency: 3 } })
     const first = await scene.join({ credit: 2 })
     await first.received(2)
     const second = await scene.join()

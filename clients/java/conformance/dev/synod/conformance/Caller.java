@@ -33,7 +33,7 @@ final class Caller {
   }
 
   private static Access access(Map<String, String> variables) {
-    Access access = variables.containsKey("TOKENS") ? Access.token(Caller::token) : Access.key(variables.get("KEY"));
+    Access access = variables.containsKey("TOKENS") ? Access.token(Caller::token) : Access.apiKey(variables.get("KEY"));
     access = access.withCaFile(pathOf(variables.get("CA_FILE")));
     Path certFile = pathOf(variables.get("CERT_FILE"));
     return certFile == null ? access : access.withCertificate(certFile, pathOf(variables.get("KEY_FILE")));

@@ -99,7 +99,7 @@ public final class GroupRecord {
   }
 
   /**
-   * Counts the attempt. The record is delivered again after the group's backoff, or parked after its {@code attemptsMax}.
+   * Counts the attempt. The record is delivered again after the group's backoff, or parked after its {@code maxAttempts}.
    *
    * @param reason shown for a record that is parked or holds up its partition. Only 200 bytes are kept
    */

@@ -9,23 +9,23 @@ public final class Access {
   /** No credentials, and the public CAs. */
   public static final Access ANONYMOUS = new Access(null, null, null, null, null);
 
-  final String key;
+  final String apiKey;
   final Callable<String> token;
   final Path caFile;
   final Path certFile;
   final Path keyFile;
 
-  private Access(String key, Callable<String> token, Path caFile, Path certFile, Path keyFile) {
-    this.key = key;
+  private Access(String apiKey, Callable<String> token, Path caFile, Path certFile, Path keyFile) {
+    this.apiKey = apiKey;
     this.token = token;
     this.caFile = caFile;
     this.certFile = certFile;
     this.keyFile = keyFile;
   }
 
-  /** Authenticates with a key, or with a token that is not renewed. Null means no credentials. */
-  public static Access key(String key) {
-    return new Access(key == null ? null : checked(key), null, null, null, null);
+  /** Authenticates with an API key, or with a token that is not renewed. Null means no credentials. */
+  public static Access apiKey(String apiKey) {
+    return new Access(apiKey == null ? null : checked(apiKey), null, null, null, null);
   }
 
   /**
@@ -38,7 +38,7 @@ public final class Access {
 
   /** Trusts the certificate of a private CA (PEM) instead of the public CAs. */
   public Access withCaFile(Path caFile) {
-    return new Access(key, token, caFile, certFile, keyFile);
+    return new Access(apiKey, token, caFile, certFile, keyFile);
   }
 
   /**
@@ -51,12 +51,12 @@ public final class Access {
     if (certFile == null || keyFile == null) {
       throw new IllegalArgumentException("A client certificate needs both its file and the file of its private key.");
     }
-    return new Access(key, token, caFile, certFile, keyFile);
+    return new Access(apiKey, token, caFile, certFile, keyFile);
   }
 
   static String checked(String credential) {
     if (credential == null || !credential.strip().matches("[!-~]+")) {
-      throw new IllegalArgumentException("A key or token must be one word of visible ASCII characters.");
+      throw new IllegalArgumentException("An API key or token must be one word of visible ASCII characters.");
     }
     return credential.strip();
   }

@@ -139,7 +139,7 @@ final class Brokers implements Interceptor {
         }
         long waitMs = Math.max(pauseMs(failures, failure), retryAfterMs(failure));
         boolean isOver =
-            failures >= options.triesMax() || System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(waitMs) - giveUpAt > 0;
+            failures >= options.maxTries() || System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(waitMs) - giveUpAt > 0;
         RetryCheck check = chain.request().tag(RetryCheck.class);
         if (isOver || !isWorthAnother || (check != null && !check.shouldRetry(failure))) {
           throw new IOException(mayHaveHappened && !isUnclear(failure) ? asUnclear(failure) : failure);

@@ -17,16 +17,16 @@ final class Credentials implements Interceptor {
 
   private Credentials(Access access) {
     this.ask = access.token;
-    this.current = access.key;
+    this.current = access.apiKey;
   }
 
   /** Returns an HTTP client that applies the access. */
   static OkHttpClient secure(OkHttpClient given, Access access) {
     OkHttpClient.Builder secured = given.newBuilder();
-    if (access.key != null || access.token != null) {
+    if (access.apiKey != null || access.token != null) {
       secured.addInterceptor(new Credentials(access));
     }
-    if (access.key != null || access.token != null || access.certFile != null) {
+    if (access.apiKey != null || access.token != null || access.certFile != null) {
       // A redirect could lead to plain HTTP, or to a host that is not a broker.
       secured.followRedirects(false);
     }

@@ -18,7 +18,7 @@ final class Ingest {
   private static final int BATCH_BYTES = 512 << 10;
   private static final int BUFFER_BYTES = 32 << 20;
 
-  private final String key;
+  private final String loadId;
   private final BiFunction<Headers, List<NewRecord>, List<Receipt>> postBatch;
   private long stored;
   private long duplicates;
@@ -31,11 +31,11 @@ final class Ingest {
     long bytes;
   }
 
-  Ingest(String key, BiFunction<Headers, List<NewRecord>, List<Receipt>> postBatch) {
-    if (!key.matches("[!-~]{1,60}")) {
-      throw new IllegalArgumentException("An ingest key must be 1 to 60 visible ASCII characters.");
+  Ingest(String loadId, BiFunction<Headers, List<NewRecord>, List<Receipt>> postBatch) {
+    if (!loadId.matches("[!-~]{1,60}")) {
+      throw new IllegalArgumentException("A load id must be 1 to 60 visible ASCII characters.");
     }
-    this.key = key;
+    this.loadId = loadId;
     this.postBatch = postBatch;
   }
 
@@ -57,7 +57,7 @@ final class Ingest {
   }
 
   private long hash(String partitioner, NewRecord record) {
-    byte[] bytes = Objects.requireNonNullElseGet(record.keyBytes(), () -> key.getBytes(StandardCharsets.UTF_8));
+    byte[] bytes = Objects.requireNonNullElseGet(record.keyBytes(), () -> loadId.getBytes(StandardCharsets.UTF_8));
     return switch (partitioner) {
       case "crc32" -> {
         CRC32 crc = new CRC32();
@@ -91,14 +91,14 @@ final class Ingest {
 
   private void flush(Pending batch) {
     Headers headers =
-        Headers.of("Producer-Id", key + "#" + batch.producer, "Producer-Epoch", "0", "Producer-Seq", Long.toString(batch.seq));
+        Headers.of("Producer-Id", loadId + "#" + batch.producer, "Producer-Epoch", "0", "Producer-Seq", Long.toString(batch.seq));
     try {
       long known = postBatch.apply(headers, batch.records).stream().filter(Receipt::duplicate).count();
       duplicates += known;
       stored += batch.records.size() - known;
     } catch (SynodProblem problem) {
       JsonElement expected = problem.members().get("expectedSeq");
-      throw expected != null && expected.getAsLong() > batch.seq ? SynodProblem.keyReused(key) : problem;
+      throw expected != null && expected.getAsLong() > batch.seq ? SynodProblem.keyReused(loadId) : problem;
     }
     batch.seq = batch.producer == 0 ? 0 : batch.seq + batch.records.size();
     batch.producer = 1;

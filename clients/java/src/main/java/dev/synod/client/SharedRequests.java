@@ -142,7 +142,7 @@ final class SharedRequests {
     }
     // This call has stored nothing, so it can go on with a key of its own.
     Duration left = kind.options.timeout().minusNanos(System.nanoTime() - startNs);
-    CallOptions options = new CallOptions(Duration.ofMillis(Math.max(1, left.toMillis())), kind.options.triesMax() - request.retryCount);
+    CallOptions options = new CallOptions(Duration.ofMillis(Math.max(1, left.toMillis())), kind.options.maxTries() - request.retryCount);
     return alone.apply(new Calls(calls.http(), options));
   }
 

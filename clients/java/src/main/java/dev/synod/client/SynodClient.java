@@ -49,7 +49,7 @@ public final class SynodClient implements AutoCloseable {
     this(urls, new OkHttpClient());
   }
 
-  /** Authenticates with a key or with tokens, and may trust a private CA. */
+  /** Authenticates with an API key or with tokens, and may trust a private CA. */
   public SynodClient(List<String> urls, Access access) {
     this(urls, new OkHttpClient(), access);
   }
@@ -158,18 +158,18 @@ public final class SynodClient implements AutoCloseable {
 
   /**
    * Loads a finite input of any size into an existing topic, reading it once and surviving broker failures. Running it again with
-   * the same key and the same records in the same order stores only what is missing; do that after any error. Records with
+   * the same load id and the same records in the same order stores only what is missing; do that after any error. Records with
    * neither key nor partition all go to one partition. The CallOptions apply to each request.
    *
    * @param records for a Stream, pass {@code stream::iterator}
-   * @param key names this input, in 1 to 60 visible ASCII characters. It has no time limit: a partition remembers its 10,000 most
+   * @param loadId names this input, in 1 to 60 visible ASCII characters. It has no time limit: a partition remembers its 10,000 most
    *     recent producers, and a load uses up to two
    * @throws SynodProblem {@code idempotency-key-reused} if it finds that the input has changed; the first batch and the last five
    *     of each partition are compared
    */
-  public IngestResult ingest(String topic, Iterable<NewRecord> records, String key) {
+  public IngestResult ingest(String topic, Iterable<NewRecord> records, String loadId) {
     HttpUrl url = path(topic, "batches").build();
-    Ingest ingest = new Ingest(key, (headers, batch) ->
+    Ingest ingest = new Ingest(loadId, (headers, batch) ->
         receiptsOf(calls.send(new Request.Builder().url(url).headers(headers).post(bodyOf(batch))), batch.size()));
     JsonObject found = calls.json(reading(path(topic).addQueryParameter("linearizable", "true"), List.of()));
     String partitioner = found.getAsJsonObject("config").get("partitioner").getAsString();
@@ -341,7 +341,7 @@ public final class SynodClient implements AutoCloseable {
   }
 
   /**
-   * Creates a short-lived token from the client's key, for a browser or an end user. Each argument may be null.
+   * Creates a short-lived token from the client's API key, for a browser or an end user. Each argument may be null.
    *
    * @param grants a subset of the key's grants, such as {@code read:orders}; by default all of them
    * @param subject names the token's user in the audit log

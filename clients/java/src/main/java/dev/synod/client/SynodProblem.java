@@ -140,9 +140,9 @@ public final class SynodProblem extends SynodException {
     JsonObject made = new JsonObject();
     made.addProperty("code", "idempotency-key-reused");
     made.addProperty("status", 422);
-    made.addProperty("title", "The key was used for different records");
-    made.addProperty("detail", "The ingest key '" + key + "' was already used for different records.");
-    made.addProperty("hint", "Repeat a load with exactly the same input; load new records under a new key.");
+    made.addProperty("title", "The load id was used for different records");
+    made.addProperty("detail", "The load id '" + key + "' was already used for different records.");
+    made.addProperty("hint", "Repeat a load with exactly the same input; load new records under a new id.");
     made.addProperty("retryable", false);
     made.addProperty("sideEffects", "possible");
     return new SynodProblem(made);

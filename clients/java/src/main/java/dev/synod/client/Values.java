@@ -102,7 +102,7 @@ public final class Values {
 
   /** Passes on the latest record of each key with this prefix, as of the start. Returns the cursor where later changes begin. */
   public String list(String keyPrefix, Consumer<SynodRecord> each) {
-    HttpUrl.Builder url = Calls.path(topic, "keys").addQueryParameter("limit", "1000").addQueryParameter("prefix", keyPrefix);
+    HttpUrl.Builder url = Calls.path(topic, "values").addQueryParameter("limit", "1000").addQueryParameter("keyPrefix", keyPrefix);
     while (true) {
       JsonObject page = calls.json(reading(url));
       page.getAsJsonArray("records").forEach(record -> each.accept(SynodRecord.of(record.getAsJsonObject())));
@@ -134,7 +134,7 @@ public final class Values {
       throw new IllegalArgumentException("The key is empty.");
     }
     String segment = Base64.getUrlEncoder().withoutPadding().encodeToString(key);
-    return Calls.path(topic, "keys", segment).addQueryParameter("keyEncoding", "base64url");
+    return Calls.path(topic, "values", segment).addQueryParameter("keyEncoding", "base64url");
   }
 
   private Request.Builder reading(HttpUrl.Builder url) {
