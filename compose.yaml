@@ -1,4 +1,4 @@
-# Three brokers with TLS, closed to clients without a key. docs/install.md#docker-compose has the details.
+# Three brokers with TLS, closed to clients without an API key. docs/install.md#docker-compose has the details.
 #
 #   docker compose run --rm first-key    builds the image, starts the cluster, and prints an admin key
 #   docker compose down                  stops it and keeps the data; with --volumes it deletes data and secrets
@@ -99,6 +99,6 @@ services:
     logging: { driver: none }
     environment: { <<: *settings, SYNOD_BROKER_ID: 1, SYNOD_PUBLIC_URL: 'https://localhost:8080' }
     volumes: ['secrets:/etc/synod:ro']
-    command: [key, create, ops, --grant, admin]
+    command: [api-key, create, ops, --grant, admin]
 
 volumes: { ca: {}, secrets: {}, data-1: {}, data-2: {}, data-3: {} }

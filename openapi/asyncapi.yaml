@@ -737,7 +737,7 @@ components:
         appendedAt:
           type: string
           format: date-time
-          description: The time of the append, which `from=time:` uses, if `timestamp` is another. Not sent to groups.
+          description: The time of the append, which a time in `from` uses, if `timestamp` is another. Not sent to groups.
         key:
           type: string
         keyBase64:

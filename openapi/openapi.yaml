@@ -19,16 +19,22 @@ tags:
     description: Topics and their partitions
   - name: records
     description: Producing and reading
+  - name: values
+    description: The latest value of each key
+  - name: transactions
+    description: Writes to several topics, all or nothing
+  - name: schedules
+    description: Records for later
   - name: groups
     description: "Consumer groups: workers that share the records of a topic"
+  - name: webhooks
+    description: Records that the brokers send to a URL
   - name: cluster
     description: The cluster and its brokers
   - name: operations
     description: Long-running changes to replica placement
   - name: access
-    description: Keys, tokens, and the identity of the caller
-  - name: management
-    description: Probes, metrics and this document
+    description: API keys, tokens, and the identity of the caller
 components:
   securitySchemes:
     bearer:
@@ -1864,7 +1870,7 @@ components:
         appendedAt:
           type: string
           format: date-time
-          description: The time of the append, which `from=time:` uses, if `timestamp` is another. Not sent to groups.
+          description: The time of the append, which a time in `from` uses, if `timestamp` is another. Not sent to groups.
         key:
           type: string
         keyBase64:
@@ -3256,17 +3262,6 @@ components:
         config:
           $ref: "#/components/schemas/TopicConfigChange"
       additionalProperties: false
-    NewTerm:
-      type: object
-      properties:
-        inherited:
-          type: array
-          items:
-            $ref: "#/components/schemas/Term"
-          minItems: 1
-          maxItems: 16
-          description: "For a topic that is being restored: the `terms` of the saved topic. Its records then keep their names. A repetition has no effect."
-      additionalProperties: false
     ScheduleReceipt:
       type: object
       properties:
@@ -3537,7 +3532,7 @@ components:
       properties:
         delay:
           type: string
-          pattern: ^(?:\d{1,12}(?:ms|s|m|h|d)){1,5}$
+          pattern: ^(?:0|(?:[0-9]{1,12}(?:ms|s|m|h|d)){1,5})$
           description: Append the record after this time, such as `30s`, `10m`, `1h30m` or `7d`.
         at:
           type: string
@@ -3706,7 +3701,7 @@ components:
       properties:
         delay:
           type: string
-          pattern: ^(?:\d{1,12}(?:ms|s|m|h|d)){1,5}$
+          pattern: ^(?:0|(?:[0-9]{1,12}(?:ms|s|m|h|d)){1,5})$
           description: Append the record after this time, such as `30s`, `10m`, `1h30m` or `7d`.
         at:
           type: string
@@ -3927,231 +3922,6 @@ components:
         - partition
         - earliest
         - latest
-    Paxos:
-      type: object
-      properties:
-        topic:
-          type: string
-          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-          description: The name of a topic.
-          example: orders
-        partition:
-          type: integer
-          minimum: 0
-          maximum: 99999
-          description: The partition number, starting at 0.
-          format: int64
-        answeredBy:
-          type: string
-          description: The broker that reported this state.
-          example: "1"
-        ballot:
-          type: string
-          description: The current ballot.
-        leader:
-          type: string
-          description: Omitted until the replicas elect a leader.
-          example: "1"
-        role:
-          type: string
-          enum:
-            - leader
-            - candidate
-            - follower
-            - retired
-        promised:
-          type: string
-          description: The highest ballot promised.
-        accepted:
-          type: string
-          description: The ballot of the last accepted entry.
-        acceptedSlot:
-          type: integer
-          minimum: 0
-          maximum: 9007199254740991
-          description: The last slot accepted.
-          format: int64
-        chosen:
-          type: integer
-          minimum: 0
-          maximum: 9007199254740991
-          description: The highest slot known to be chosen.
-          format: int64
-        highWatermark:
-          type: integer
-          minimum: 0
-          maximum: 9007199254740991
-          description: The first offset that is not yet readable.
-          format: int64
-        replicas:
-          type: array
-          items:
-            $ref: "#/components/schemas/Replica"
-        voters:
-          type: array
-          items:
-            type: string
-            description: A broker whose replica votes.
-            example: "1"
-          description: A majority of them decides.
-        inSyncNeeded:
-          type: integer
-          minimum: 0
-          maximum: 9007199254740991
-          description: "Writes need this many replicas in sync: a majority, or `minInSync` if that is higher."
-          format: int64
-        maxLagMs:
-          type: integer
-          minimum: 0
-          maximum: 9007199254740991
-          description: A replica that lags by more milliseconds is not in sync.
-          format: int64
-        maxLagSlots:
-          type: integer
-          minimum: 0
-          maximum: 9007199254740991
-          description: A replica that lags by more slots is not in sync.
-          format: int64
-        leaderships:
-          type: array
-          items:
-            $ref: "#/components/schemas/Leadership"
-          description: The last 16 elections that running brokers have seen, newest first.
-        logEnd:
-          type: array
-          items:
-            $ref: "#/components/schemas/SlotRun"
-          description: The proposers of the last 64 chosen slots, oldest first. It omits slots that are older than all running brokers.
-      required:
-        - topic
-        - partition
-        - answeredBy
-        - ballot
-        - role
-        - promised
-        - accepted
-        - acceptedSlot
-        - chosen
-        - highWatermark
-        - replicas
-        - voters
-        - inSyncNeeded
-        - maxLagMs
-        - maxLagSlots
-        - leaderships
-        - logEnd
-    Replica:
-      type: object
-      properties:
-        broker:
-          type: string
-          description: The broker that holds the replica.
-          example: "1"
-        acceptedSlot:
-          type: integer
-          minimum: 0
-          maximum: 9007199254740991
-          description: The last slot that the replica accepted.
-          format: int64
-        lagMs:
-          type: integer
-          minimum: 0
-          maximum: 9007199254740991
-          description: The lag behind the leader, in milliseconds.
-          format: int64
-        lagSlots:
-          type: integer
-          minimum: 0
-          maximum: 9007199254740991
-          description: The lag behind the leader, in log entries.
-          format: int64
-        inSync:
-          type: boolean
-        state:
-          type: string
-          enum:
-            - leader
-            - synced
-            - preparing
-            - syncing
-            - learner
-            - unreachable
-      required:
-        - broker
-        - acceptedSlot
-        - lagMs
-        - lagSlots
-        - inSync
-        - state
-    Leadership:
-      type: object
-      properties:
-        ballot:
-          type: string
-          description: The ballot of the new leader.
-          example: 1.2.3
-        leader:
-          type: string
-          description: The new leader.
-          example: "1"
-        previous:
-          type: string
-          description: The leader before it, if there was one.
-          example: "1"
-        reason:
-          type: string
-          enum:
-            - created
-            - failure
-            - shutdown
-            - transfer
-            - stepped-down
-            - reconfiguration
-            - restart
-          description: "`created`: the first election. `failure`: the previous leader died or was unreachable. `shutdown`: it was stopped in an orderly way. `transfer`: it handed over, on request or for balance. `stepped-down`: it lost its majority, or its disk stalled. `reconfiguration`: the replicas changed. `restart`: the new leader had just started, and found no leader."
-        leaderlessMs:
-          type: integer
-          minimum: 0
-          maximum: 9007199254740991
-          description: How long there was no leader, if that is known. After a failure, it counts from the last message of the previous leader.
-          format: int64
-        since:
-          type: string
-          format: date-time
-          description: When it was elected.
-          example: 2026-01-31T12:00:00.000Z
-      required:
-        - ballot
-        - leader
-        - reason
-        - since
-    SlotRun:
-      type: object
-      properties:
-        firstSlot:
-          type: integer
-          minimum: 0
-          maximum: 9007199254740991
-          description: The first of these slots.
-          format: int64
-        lastSlot:
-          type: integer
-          minimum: 0
-          maximum: 9007199254740991
-          description: The last of these slots.
-          format: int64
-        ballot:
-          type: string
-          description: The ballot in which they were proposed.
-        proposer:
-          type: string
-          description: The leader of that ballot.
-          example: "1"
-      required:
-        - firstSlot
-        - lastSlot
-        - ballot
-        - proposer
     LeaderMove:
       type: object
       properties:
@@ -4199,131 +3969,6 @@ components:
       required:
         - beforeOffset
       additionalProperties: false
-    CopyBounds:
-      type: object
-      properties:
-        logStart:
-          type: integer
-          minimum: 0
-          maximum: 9007199254740991
-          description: The first offset that can be read.
-          format: int64
-        end:
-          type: integer
-          minimum: 0
-          maximum: 9007199254740991
-          description: The high watermark.
-          format: int64
-        rewrite:
-          type: integer
-          minimum: 0
-          maximum: 9007199254740991
-          description: Grows whenever compaction or an erasure may have removed records. Copies from before that may have records that are gone.
-          format: int64
-        logEnd:
-          type: integer
-          minimum: 0
-          maximum: 9007199254740991
-          description: The offset that the next record gets. It lies beyond `end` while a transaction is open.
-          format: int64
-        open:
-          type: array
-          items:
-            type: object
-            properties:
-              producerId:
-                type: integer
-                minimum: 0
-                maximum: 9007199254740991
-                description: Its producer.
-                format: int64
-              serial:
-                type: integer
-                minimum: 0
-                maximum: 9007199254740991
-                description: Its number in its shard.
-                format: int64
-            required:
-              - producerId
-              - serial
-          description: The transactions that have records here, and whose outcome the partition does not know yet.
-        markedCount:
-          type: integer
-          minimum: 0
-          maximum: 9007199254740991
-          description: How many transactions have ended here.
-          format: int64
-        copiedBelow:
-          type: integer
-          minimum: 0
-          maximum: 9007199254740991
-          description: Compaction, an erasure or a restore has copied the records below this offset, so they no longer name their transactions.
-          format: int64
-        history:
-          type: string
-          description: Opaque. It names everything that the log has stored up to now.
-        hasHistory:
-          type: boolean
-          description: Whether the log has grown from the `history` of the request. Omitted if the log no longer reaches back that far.
-      required:
-        - logStart
-        - end
-        - rewrite
-        - logEnd
-        - open
-        - markedCount
-        - copiedBelow
-    CopyReceipt:
-      type: object
-      properties:
-        nextOffset:
-          type: integer
-          minimum: 0
-          maximum: 9007199254740991
-          description: The end of the partition.
-          format: int64
-        recordCount:
-          type: integer
-          minimum: 0
-          maximum: 9007199254740991
-          description: The records of the body that the partition has now, including those that it already had.
-          format: int64
-        isCut:
-          type: boolean
-          description: A record has reached `before`. Send no further segments.
-      required:
-        - nextOffset
-        - recordCount
-        - isCut
-    CopyCut:
-      type: object
-      properties:
-        shards:
-          type: array
-          items:
-            type: object
-            properties:
-              lastSerial:
-                type: integer
-                minimum: 0
-                maximum: 9007199254740991
-                description: The serial of the latest transaction that has begun.
-                format: int64
-              uncommitted:
-                type: array
-                items:
-                  type: integer
-                  minimum: 0
-                  maximum: 9007199254740991
-                  description: A serial.
-                  format: int64
-                description: The transactions up to `lastSerial` that are open, or are being aborted.
-            required:
-              - lastSerial
-              - uncommitted
-          description: A transaction belongs to the shard `producerId % 6`. Empty if there has never been a transaction.
-      required:
-        - shards
     Fetched:
       type: object
       properties:
@@ -5112,47 +4757,6 @@ components:
       required:
         - attempts
       description: The record at `nextOffset` keeps failing and holds up an ordered partition.
-    GroupLag:
-      type: object
-      properties:
-        intervalMs:
-          type: integer
-          minimum: 0
-          maximum: 9007199254740991
-          description: The usual time between two samples.
-          format: int64
-        samples:
-          type: array
-          items:
-            $ref: "#/components/schemas/GroupLagSample"
-          description: Oldest first.
-      required:
-        - intervalMs
-        - samples
-    GroupLagSample:
-      type: object
-      properties:
-        at:
-          type: string
-          format: date-time
-          description: When the sample was taken.
-          example: 2026-01-31T12:00:00.000Z
-        lag:
-          type: integer
-          minimum: 0
-          maximum: 9007199254740991
-          description: Retained records that were neither acknowledged nor parked.
-          format: int64
-        members:
-          type: integer
-          minimum: 0
-          maximum: 9007199254740991
-          description: The members of an ordered group.
-          format: int64
-      required:
-        - at
-        - lag
-        - members
     GroupInfo:
       type: object
       properties:
@@ -5356,7 +4960,7 @@ components:
       properties:
         to:
           type: string
-          description: "`earliest`, `latest`, `-N`, `time:RFC3339`, `cursor:…`, an offset (single partition only), or `0@17,1@12`, which moves only the partitions that it names."
+          description: "`earliest`, `latest`, `-N`, a time, an age such as `2h`, `cursor:…`, an offset (single partition only), or `0@17,1@12`, which moves only the partitions that it names."
         partitions:
           type: array
           items:
@@ -5574,71 +5178,6 @@ components:
           description: Only records whose last failure had this reason, or one that differs only in ids and numbers.
       required:
         - action
-      additionalProperties: false
-    GroupCopyList:
-      type: object
-      properties:
-        items:
-          type: array
-          items:
-            $ref: "#/components/schemas/GroupCopy"
-        nextPageToken:
-          type: string
-          description: The `pageToken` for the next page. Omitted on the last page.
-      required:
-        - items
-    GroupCopy:
-      type: object
-      properties:
-        name:
-          type: string
-          pattern: ^(?!\.\.?$|-)[^\x00-\x1f\x7f-\x9f]{1,255}$
-          description: The name in the source. A restore takes the one in its path.
-          example: mailer
-        mode:
-          $ref: "#/components/schemas/GroupMode"
-        selection:
-          $ref: "#/components/schemas/Selection"
-        config:
-          $ref: "#/components/schemas/GroupConfigChange"
-        paused:
-          type: boolean
-          description: Whether the group is paused.
-        positions:
-          type: array
-          items:
-            type: object
-            properties:
-              partition:
-                type: integer
-                minimum: 0
-                maximum: 99999
-                description: The partition number, starting at 0.
-                format: int64
-              nextOffset:
-                type: integer
-                minimum: 0
-                maximum: 999999999999999
-                description: The offset at which the group continues.
-                format: int64
-            required:
-              - partition
-              - nextOffset
-            additionalProperties: false
-          maxItems: 1000
-          description: Where the group continues. Other partitions begin at offset 0.
-        createdByKafka:
-          type: boolean
-          description: A Kafka consumer has created the group, and it expires when unused.
-        deadLettersStopped:
-          type: boolean
-          description: The caller that set `deadLetterTopic` has lost its rights. The restored group copies no dead letters until that is set again.
-        progress:
-          type: string
-          description: "Opaque: the unfinished and parked records below the positions, their attempts, and the metadata of Kafka’s offsets."
-      required:
-        - mode
-        - positions
       additionalProperties: false
     Webhook:
       type: object
@@ -5870,131 +5409,6 @@ components:
       required:
         - name
       additionalProperties: false
-    ClusterHealth:
-      type: object
-      properties:
-        broker:
-          type: string
-          description: The responding broker.
-          example: "1"
-        items:
-          type: array
-          items:
-            $ref: "#/components/schemas/BrokerHealth"
-      required:
-        - broker
-        - items
-    BrokerHealth:
-      type: object
-      properties:
-        id:
-          type: string
-          description: The broker’s id.
-          example: "1"
-        report:
-          $ref: "#/components/schemas/HealthReport"
-        failedProbes:
-          type: array
-          items:
-            $ref: "#/components/schemas/FailedProbe"
-          description: Its links that carry heartbeats, but not requests. Omitted if that is unknown.
-      required:
-        - id
-    HealthReport:
-      type: object
-      properties:
-        ready:
-          type: boolean
-          description: Whether its `/readyz` passes.
-        reason:
-          type: string
-          description: Why it is not ready.
-        controller:
-          type: string
-          description: Omitted if the broker reaches none.
-          example: "1"
-        unheard:
-          type: array
-          items:
-            type: string
-            description: A broker.
-            example: "1"
-          description: The members whose heartbeats do not arrive.
-        conditions:
-          type: array
-          items:
-            $ref: "#/components/schemas/HealthCondition"
-          description: Its unhealthy states, except those of peers and links.
-        fingerprints:
-          type: array
-          items:
-            type: string
-          description: Of its cluster secrets. It signs with the first.
-        kafkaSettings:
-          type: string
-          description: A checksum of its defaults and limits for Kafka clients, if it serves them.
-        encryption:
-          type: string
-          description: "How it connects to other brokers: `certificates`, `secret`, `plaintext` or `loopback`."
-        certificates:
-          type: array
-          items:
-            $ref: "#/components/schemas/HealthCertificate"
-          description: Of its ports that have TLS.
-      required:
-        - ready
-        - unheard
-        - conditions
-        - fingerprints
-        - encryption
-        - certificates
-    HealthCondition:
-      type: object
-      properties:
-        name:
-          type: string
-          description: Such as `disk-slow`. The manual’s page on monitoring lists the names.
-        message:
-          type: string
-          description: What the broker has found.
-        lastedMs:
-          type: integer
-          minimum: 0
-          maximum: 9007199254740991
-          description: For how long it has lasted.
-          format: int64
-      required:
-        - name
-        - message
-        - lastedMs
-    HealthCertificate:
-      type: object
-      properties:
-        listener:
-          type: string
-          description: "`public` or `internal`."
-        expiresInSeconds:
-          type: number
-          description: Negative after it has expired.
-      required:
-        - listener
-        - expiresInSeconds
-    FailedProbe:
-      type: object
-      properties:
-        peer:
-          type: string
-          description: The broker to which the requests were sent.
-          example: "1"
-        outcome:
-          type: string
-          enum:
-            - no-response
-            - drops-large
-          description: "`drops-large`: a small request passed, and one of 16 KiB did not."
-      required:
-        - peer
-        - outcome
     BrokerList:
       type: object
       properties:
@@ -6256,129 +5670,6 @@ components:
         - partition
         - impact
         - replicaCount
-    Health:
-      type: object
-      properties:
-        status:
-          type: string
-          enum:
-            - ok
-            - unavailable
-        reason:
-          type: string
-          description: Why the broker is unavailable.
-        clockWarning:
-          type: string
-          description: "Only from `/readyz`: a current or recent problem with the broker’s clock."
-      required:
-        - status
-    Rates:
-      type: object
-      properties:
-        from:
-          type: string
-          format: date-time
-          description: The start of the first step.
-          example: 2026-01-31T12:00:00.000Z
-        to:
-          type: string
-          format: date-time
-          description: The end of the last step, at most one step ago.
-          example: 2026-01-31T12:00:00.000Z
-        stepMs:
-          type: integer
-          minimum: 0
-          maximum: 9007199254740991
-          description: The length of a step.
-          format: int64
-        completeFrom:
-          type: string
-          format: date-time
-          description: Values before this time may be too low, because all replicas of a partition have restarted. Usually equal to `from`.
-          example: 2026-01-31T12:00:00.000Z
-        missingPartitions:
-          type: integer
-          minimum: 0
-          maximum: 9007199254740991
-          description: Partitions that are not counted, because none of their replicas responded.
-          format: int64
-        series:
-          type: array
-          items:
-            $ref: "#/components/schemas/RateSeries"
-      required:
-        - from
-        - to
-        - stepMs
-        - completeFrom
-        - missingPartitions
-        - series
-    RateSeries:
-      type: object
-      properties:
-        name:
-          type: string
-          description: The id of the broker, or the name of the topic.
-        current:
-          type: number
-          minimum: 0
-          description: Records stored per second, over the last 5 to 10 seconds.
-          format: double
-        values:
-          type: array
-          items:
-            type: number
-            minimum: 0
-            description: Records per second.
-            format: double
-          description: One value per complete step, oldest first.
-      required:
-        - name
-        - current
-        - values
-    Histogram:
-      type: object
-      properties:
-        from:
-          type: string
-          format: date-time
-          description: The start of the first bucket.
-          example: 2026-01-31T12:00:00.000Z
-        to:
-          type: string
-          format: date-time
-          description: The exclusive end of the last bucket, which may be shorter than the others.
-          example: 2026-01-31T12:00:00.000Z
-        bucketMs:
-          type: integer
-          minimum: 0
-          maximum: 9007199254740991
-          description: The length of a bucket.
-          format: int64
-        counts:
-          type: array
-          items:
-            type: integer
-            minimum: 0
-            maximum: 9007199254740991
-            description: The number of records.
-            format: int64
-          description: One count per bucket, oldest first.
-        missingPartitions:
-          type: array
-          items:
-            type: integer
-            minimum: 0
-            maximum: 99999
-            description: The partition number, starting at 0.
-            format: int64
-          description: Partitions that are not counted, because none of their replicas responded.
-      required:
-        - from
-        - to
-        - bucketMs
-        - counts
-        - missingPartitions
     Replicas:
       type: object
       properties:
@@ -7161,121 +6452,6 @@ components:
           format: int64
       additionalProperties: false
       description: Omitted limits are unchanged. `null` removes a limit.
-    ApiKeyCopyList:
-      type: object
-      properties:
-        items:
-          type: array
-          items:
-            $ref: "#/components/schemas/ApiKeyCopy"
-        nextPageToken:
-          type: string
-          description: The `pageToken` for the next page. Omitted on the last page.
-      required:
-        - items
-    ApiKeyCopy:
-      type: object
-      properties:
-        id:
-          type: string
-          pattern: ^(?:[0-9A-Za-z]{12}|anonymous)$
-          description: The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
-          example: KijqdREQEUr1
-        name:
-          type: string
-          pattern: ^[A-Za-z0-9][\w.@-]{0,63}$
-          description: A label for people. It need not be unique.
-        grants:
-          type: array
-          items:
-            type: string
-            pattern: ^(?:observe|operate|admin|(?:read|produce|manage):(?:[\w.-]{1,249}\*?|\*)|(?:join|transact):(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,255}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
-          maxItems: 100
-          description: What the key allows.
-          example:
-            - read:orders-*
-        limits:
-          $ref: "#/components/schemas/Limits"
-        createdAt:
-          type: string
-          format: date-time
-          description: When the key was created.
-          example: 2026-01-31T12:00:00.000Z
-        expiresAt:
-          type: string
-          format: date-time
-          description: When the key expires.
-          example: 2026-01-31T12:00:00.000Z
-        hash:
-          type: string
-          minLength: 43
-          maxLength: 43
-          pattern: ^[\w-]+$
-          description: The SHA-256 of the secret. Only `anonymous` has none.
-        scram:
-          type: object
-          properties:
-            sha256:
-              type: string
-              minLength: 86
-              maxLength: 86
-              pattern: ^[\w-]+$
-              description: For SCRAM-SHA-256.
-            sha512:
-              type: string
-              minLength: 171
-              maxLength: 171
-              pattern: ^[\w-]+$
-              description: For SCRAM-SHA-512.
-          required:
-            - sha256
-            - sha512
-          additionalProperties: false
-          description: The verifiers for Kafka’s clients. Their holder can pose as a broker towards this key’s clients.
-      required:
-        - id
-        - name
-        - grants
-        - limits
-      additionalProperties: false
-    RestoredApiKeys:
-      type: object
-      properties:
-        restored:
-          type: array
-          items:
-            type: string
-          description: The ids of the keys that work again from now on.
-        existing:
-          type: array
-          items:
-            type: string
-          description: The ids that the cluster already had. These keys are unchanged.
-        brokersBehind:
-          type: array
-          items:
-            type: string
-            description: The id of a broker.
-            example: "1"
-          description: The change holds at all brokers except these, which are down or did not confirm it in time.
-        ended:
-          $ref: "#/components/schemas/OwnedWork"
-      required:
-        - restored
-        - existing
-        - brokersBehind
-    ApiKeyCopies:
-      type: object
-      properties:
-        items:
-          type: array
-          items:
-            $ref: "#/components/schemas/ApiKeyCopy"
-          maxItems: 1000
-          description: The keys.
-      required:
-        - items
-      additionalProperties: false
     ChangedIssuer:
       type: object
       properties:
@@ -7625,25 +6801,6 @@ components:
       required:
         - count
       description: The issuer’s keys at the responding broker.
-    ProtectedResource:
-      type: object
-      properties:
-        resource:
-          type: string
-          description: The URL of this broker.
-        authorization_servers:
-          type: array
-          items:
-            type: string
-          description: The issuers that publish their keys.
-        bearer_methods_supported:
-          type: array
-          items:
-            type: string
-          description: Always `header`.
-      required:
-        - resource
-        - bearer_methods_supported
     WorkTransfer:
       type: object
       properties:
@@ -7665,6 +6822,18 @@ components:
       description: The name of a topic.
       name: topic
       in: path
+    redirect-query:
+      schema:
+        type: string
+        enum:
+          - "true"
+          - "false"
+        default: "false"
+        description: "`true` returns 307 if one other broker leads all partitions of the request."
+      required: false
+      description: "`true` returns 307 if one other broker leads all partitions of the request."
+      name: redirect
+      in: query
     group-path:
       schema:
         type: string
@@ -7683,42 +6852,6 @@ components:
       required: false
       description: The `nextPageToken` of the previous page.
       name: pageToken
-      in: query
-    redirect-query:
-      schema:
-        type: string
-        enum:
-          - "true"
-          - "false"
-        default: "false"
-        description: "`true` returns 307 if one other broker leads all partitions of the request."
-      required: false
-      description: "`true` returns 307 if one other broker leads all partitions of the request."
-      name: redirect
-      in: query
-    partition-path:
-      schema:
-        type: integer
-        format: int32
-        minimum: 0
-        maximum: 99999
-        description: The partition number, starting at 0.
-        example: 0
-      required: true
-      description: The partition number, starting at 0.
-      name: partition
-      in: path
-    limit-query:
-      schema:
-        type: integer
-        format: int64
-        minimum: 1
-        maximum: 1000
-        default: 100
-        description: The maximum number of items.
-      required: false
-      description: The maximum number of items.
-      name: limit
       in: query
     consistency-query:
       schema:
@@ -7742,6 +6875,30 @@ components:
       description: A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
       name: read-after
       in: header
+    limit-query:
+      schema:
+        type: integer
+        format: int64
+        minimum: 1
+        maximum: 1000
+        default: 100
+        description: The maximum number of items.
+      required: false
+      description: The maximum number of items.
+      name: limit
+      in: query
+    partition-path:
+      schema:
+        type: integer
+        format: int32
+        minimum: 0
+        maximum: 99999
+        description: The partition number, starting at 0.
+        example: 0
+      required: true
+      description: The partition number, starting at 0.
+      name: partition
+      in: path
     acks-query:
       schema:
         type: string
@@ -7754,16 +6911,6 @@ components:
       description: "`all` waits for every in-sync replica, in addition to a majority."
       name: acks
       in: query
-    broker-path:
-      schema:
-        type: string
-        pattern: ^\d{1,5}$
-        description: The id of a broker.
-        example: "1"
-      required: true
-      description: The id of a broker.
-      name: broker
-      in: path
     idempotency-key-header:
       schema:
         type: string
@@ -7816,10 +6963,10 @@ components:
       schema:
         type: string
         maxLength: 8200
-        description: "The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended)."
+        description: "The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), an RFC 3339 time or an age such as `2h` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended)."
         example: earliest
       required: false
-      description: "The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended)."
+      description: "The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), an RFC 3339 time or an age such as `2h` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended)."
       name: from
       in: query
     key-query:
@@ -7873,14 +7020,6 @@ components:
       description: The name of a schedule.
       name: schedule
       in: path
-    ticket-query:
-      schema:
-        type: string
-        description: From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected.
-      required: false
-      description: From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected.
-      name: ticket
-      in: query
     webhook-path:
       schema:
         type: string
@@ -7890,6 +7029,16 @@ components:
       required: true
       description: The name of a webhook.
       name: webhook
+      in: path
+    broker-path:
+      schema:
+        type: string
+        pattern: ^\d{1,5}$
+        description: The id of a broker.
+        example: "1"
+      required: true
+      description: The id of a broker.
+      name: broker
       in: path
     producer-gaps-header:
       schema:
@@ -7907,18 +7056,6 @@ components:
       required: false
       description: List only names with this prefix.
       name: prefix
-      in: query
-    linearizable-query:
-      schema:
-        type: string
-        enum:
-          - "true"
-          - "false"
-        default: "false"
-        description: "`true` checks with a majority first, so the result is at least as recent as every earlier response."
-      required: false
-      description: "`true` checks with a majority first, so the result is at least as recent as every earlier response."
-      name: linearizable
       in: query
     maxBytes-query:
       schema:
@@ -7971,6 +7108,14 @@ components:
       required: false
       description: Read only this partition.
       name: partition
+      in: query
+    ticket-query:
+      schema:
+        type: string
+        description: From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected.
+      required: false
+      description: From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected.
+      name: ticket
       in: query
     if-match-header:
       schema:
@@ -8033,7 +7178,7 @@ components:
       schema:
         type: string
         description: "How long to wait if no record is available: `20s`, `500ms`, or a number of seconds. At most `60s`."
-        pattern: ^[0-9]+(ms|s)?$
+        pattern: ^(?:0|(?:[0-9]{1,12}(?:ms|s|m|h|d)){1,5})$
         example: 20s
       required: false
       description: "How long to wait if no record is available: `20s`, `500ms`, or a number of seconds. At most `60s`."
@@ -8067,7 +7212,7 @@ components:
       schema:
         type: string
         description: "The time until the next attempt, at most 12 hours. Default: the group’s backoff for `failed`, and `1s` for `released`."
-        pattern: ^[0-9]+(ms|s)?$
+        pattern: ^(?:0|(?:[0-9]{1,12}(?:ms|s|m|h|d)){1,5})$
         example: 10s
       required: false
       description: "The time until the next attempt, at most 12 hours. Default: the group’s backoff for `failed`, and `1s` for `released`."
@@ -8176,12 +7321,6 @@ components:
         description: "`true` if an earlier request with this key was already stored."
       required: false
       description: "`true` if an earlier request with this key was already stored."
-    Synod-Cluster:
-      schema:
-        type: string
-        description: The id of the broker’s cluster. Empty until it has joined one.
-      required: true
-      description: The id of the broker’s cluster. Empty until it has joined one.
     Synod-Leader:
       schema:
         type: string
@@ -8197,9 +7336,9 @@ components:
     ETag:
       schema:
         type: string
-        description: Identifies this revision of the topic, for If-Match.
+        description: Identifies this revision of the group, for If-Match. Consuming does not change it.
       required: true
-      description: Identifies this revision of the topic, for If-Match.
+      description: Identifies this revision of the group, for If-Match. Consuming does not change it.
     Cache-Control:
       schema:
         type: string
@@ -8308,7 +7447,17 @@ paths:
           description: "`true` adds `stats` to each topic, and `totals` to the page."
           name: stats
           in: query
-        - $ref: "#/components/parameters/linearizable-query"
+        - schema:
+            type: string
+            enum:
+              - local
+              - linearizable
+            default: local
+            description: "`linearizable` checks with a majority first, so the result is at least as recent as every earlier response."
+          required: false
+          description: "`linearizable` checks with a majority first, so the result is at least as recent as every earlier response."
+          name: consistency
+          in: query
       responses:
         "200":
           description: A page of topics.
@@ -8357,7 +7506,11 @@ paths:
           description: A matching topic already exists.
           headers:
             ETag:
-              $ref: "#/components/headers/ETag"
+              schema:
+                type: string
+                description: Identifies this revision of the topic, for If-Match.
+              required: true
+              description: Identifies this revision of the topic, for If-Match.
           content:
             application/json:
               schema:
@@ -8366,7 +7519,11 @@ paths:
           description: Created.
           headers:
             ETag:
-              $ref: "#/components/headers/ETag"
+              schema:
+                type: string
+                description: Identifies this revision of the topic, for If-Match.
+              required: true
+              description: Identifies this revision of the topic, for If-Match.
           content:
             application/json:
               schema:
@@ -8378,7 +7535,7 @@ paths:
       tags:
         - topics
       summary: Show a topic with the live state of its partitions
-      description: The partition leaders report the live state; values that do not arrive in time are omitted. The topic and its settings come from this broker’s metadata, unless `linearizable` is set. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
+      description: The partition leaders report the live state; values that do not arrive in time are omitted. The topic and its settings come from this broker’s metadata, unless `consistency` is `linearizable`. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
       x-problems:
         - topic-not-found
         - topic-deleted
@@ -8386,13 +7543,27 @@ paths:
         - no-quorum
       parameters:
         - $ref: "#/components/parameters/topic-path"
-        - $ref: "#/components/parameters/linearizable-query"
+        - schema:
+            type: string
+            enum:
+              - local
+              - linearizable
+            default: local
+            description: "`linearizable` checks with a majority first, so the result is at least as recent as every earlier response."
+          required: false
+          description: "`linearizable` checks with a majority first, so the result is at least as recent as every earlier response."
+          name: consistency
+          in: query
       responses:
         "200":
           description: The topic.
           headers:
             ETag:
-              $ref: "#/components/headers/ETag"
+              schema:
+                type: string
+                description: Identifies this revision of the topic, for If-Match.
+              required: true
+              description: Identifies this revision of the topic, for If-Match.
           content:
             application/json:
               schema:
@@ -8445,7 +7616,11 @@ paths:
           description: Changed.
           headers:
             ETag:
-              $ref: "#/components/headers/ETag"
+              schema:
+                type: string
+                description: Identifies this revision of the topic, for If-Match.
+              required: true
+              description: Identifies this revision of the topic, for If-Match.
           content:
             application/json:
               schema:
@@ -8478,48 +7653,6 @@ paths:
       responses:
         "204":
           description: Deleted. Disk space is reclaimed in the background.
-        default:
-          $ref: "#/components/responses/Problem"
-  /v1/topics/{topic}/terms:
-    post:
-      operationId: openTerm
-      tags:
-        - topics
-      summary: Begin a new term at the present end of each partition
-      description: Use it after the topic was set back in time, before clients return. Cursors and ETags of the lost records are then refused, and new records get new names. Recoveries and `synod backup restore` do this by themselves. Without `inherited`, it also needs the grant `operate`. Needs `manage:{topic}`.
-      x-problems:
-        - topic-not-found
-        - topic-deleted
-        - malformed-json
-        - unknown-field
-        - invalid-field
-        - batch-too-large
-        - unsupported-media-type
-        - topic-not-restoring
-        - replica-behind
-        - no-leader
-        - no-quorum
-        - partition-stopped
-        - outcome-unknown
-      parameters:
-        - $ref: "#/components/parameters/topic-path"
-      requestBody:
-        required: false
-        content:
-          application/json:
-            example: {}
-            schema:
-              $ref: "#/components/schemas/NewTerm"
-      responses:
-        "200":
-          description: The topic with its terms.
-          headers:
-            ETag:
-              $ref: "#/components/headers/ETag"
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/Topic"
         default:
           $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/records:
@@ -8584,7 +7717,7 @@ paths:
           in: query
         - schema:
             type: string
-            pattern: ^(?:\d{1,12}(?:ms|s|m|h|d)){1,5}$
+            pattern: ^(?:0|(?:[0-9]{1,12}(?:ms|s|m|h|d)){1,5})$
             description: Append the record after this time, such as `30s`, `10m`, `1h30m` or `7d`.
           required: false
           description: Append the record after this time, such as `30s`, `10m`, `1h30m` or `7d`.
@@ -8663,7 +7796,7 @@ paths:
       tags:
         - records
       summary: Read a page of records from all partitions
-      description: Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the returned cursor to get the next page. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+      description: Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the returned cursor as `from=cursor:…` to get the next page. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
       x-problems:
         - topic-not-found
         - topic-deleted
@@ -8682,14 +7815,6 @@ paths:
       parameters:
         - $ref: "#/components/parameters/topic-path"
         - $ref: "#/components/parameters/from-query"
-        - schema:
-            type: string
-            maxLength: 8192
-            description: The cursor of the previous page. Use it instead of `from`.
-          required: false
-          description: The cursor of the previous page. Use it instead of `from`.
-          name: cursor
-          in: query
         - $ref: "#/components/parameters/consistency-query"
         - $ref: "#/components/parameters/redirect-query"
         - $ref: "#/components/parameters/key-query"
@@ -8989,7 +8114,7 @@ paths:
     post:
       operationId: runTransaction
       tags:
-        - records
+        - transactions
       summary: Append to several topics and acknowledge their input, all or nothing
       description: Stores up to 1,000 records in up to 100 partitions, and acknowledges records of consumer groups. No reader gets a record before the commit. After any error but `outcome-unknown`, nothing has taken effect. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys, for each topic, and `read:{topic}` and `join:{group}` for each group.
       x-problems:
@@ -9063,7 +8188,7 @@ paths:
     get:
       operationId: listTransactions
       tags:
-        - records
+        - transactions
       summary: List the transactions that have not ended
       description: They hold back the readers of their partitions. A caller sees its own, those of the ids that it has `transact` for, and those in the topics that it may manage. With `observe` it sees all. Needs credentials, but no particular grant.
       x-problems:
@@ -9097,7 +8222,7 @@ paths:
     post:
       operationId: abortTransaction
       tags:
-        - records
+        - transactions
       summary: Abort an open transaction
       description: No reader gets its records, and the readers behind it go on. Its producer gets the same error as after a timeout. The caller must own it, or have `transact` for its id, `manage` for one of its topics, or `operate`. Needs credentials, but no particular grant.
       x-problems:
@@ -9130,7 +8255,7 @@ paths:
     put:
       operationId: putSchedule
       tags:
-        - records
+        - schedules
       summary: Create or replace a named schedule
       description: The record is checked now, and is appended exactly once when it is due, or at each turn of `cron`. After an outage, a recurring schedule makes up for one turn only. Replacing a schedule before it is due postpones it. Needs `produce:{topic}`.
       x-problems:
@@ -9203,7 +8328,7 @@ paths:
     get:
       operationId: getSchedule
       tags:
-        - records
+        - schedules
       summary: Show a schedule
       description: A schedule without `cron` is gone once its record is appended. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
       x-problems:
@@ -9229,7 +8354,7 @@ paths:
     patch:
       operationId: moveSchedule
       tags:
-        - records
+        - schedules
       summary: Change when a schedule is due
       description: It keeps its record. A recurring schedule has its next turn at that time, and then follows `cron` again. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
       x-problems:
@@ -9273,7 +8398,7 @@ paths:
     delete:
       operationId: cancelSchedule
       tags:
-        - records
+        - schedules
       summary: Cancel a schedule
       description: After `cancelled`, the schedule appends no further record. The cluster remembers for 10 minutes how a schedule has ended, so the request is safe to repeat. After that it is not found. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
       x-problems:
@@ -9304,7 +8429,7 @@ paths:
     get:
       operationId: listSchedules
       tags:
-        - records
+        - schedules
       summary: List the schedules of a topic by due time
       description: "A page may be short: only a missing `nextPageToken` marks the end. A schedule whose time changes between two pages moves in the list, so it may appear twice, or without `complete` not at all. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`."
       x-problems:
@@ -9346,7 +8471,7 @@ paths:
     post:
       operationId: runSchedule
       tags:
-        - records
+        - schedules
       summary: Make a schedule due now
       description: Its record is appended at once. A recurring schedule then continues with its next turn. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
       x-problems:
@@ -9574,7 +8699,7 @@ paths:
     get:
       operationId: listValues
       tags:
-        - records
+        - values
       summary: List the latest record of each key
       description: "All pages show the topic as it was at the first page, in the order of partitions and offsets. Deleted keys are left out. A page may be short or empty: only a missing `nextPageToken` marks the end. The topic needs `keyIndex`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys."
       x-problems:
@@ -9603,14 +8728,14 @@ paths:
             description: List only keys with this prefix.
           required: false
           description: List only keys with this prefix.
-          name: prefix
+          name: keyPrefix
           in: query
         - schema:
             type: string
             maxLength: 8224
-            description: The `nextPageToken` of the previous page. Repeat `prefix` with it.
+            description: The `nextPageToken` of the previous page. Repeat `keyPrefix` with it.
           required: false
-          description: The `nextPageToken` of the previous page. Repeat `prefix` with it.
+          description: The `nextPageToken` of the previous page. Repeat `keyPrefix` with it.
           name: pageToken
           in: query
         - schema:
@@ -9640,7 +8765,7 @@ paths:
     get:
       operationId: getValue
       tags:
-        - records
+        - values
       summary: Read the latest value of a key
       description: Responds as the read of one record does. After a tombstone, the key has no value. The topic needs `keyIndex`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
       x-problems:
@@ -9705,7 +8830,7 @@ paths:
     put:
       operationId: putValue
       tags:
-        - records
+        - values
       summary: "Set the value of a key: the body is the value"
       description: Appends a record, as a produce does. The topic needs `keyIndex`. If a condition does not hold, the response is 412, with the current ETag if the key has a value. A retry with the same Idempotency-Key gets the first receipt. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
       x-problems:
@@ -9822,7 +8947,7 @@ paths:
     delete:
       operationId: deleteValue
       tags:
-        - records
+        - values
       summary: Delete the value of a key
       description: Appends a tombstone. The key’s earlier records stay until they are compacted, trimmed or erased. If a condition does not hold, the response is 412, with the current ETag if the key has a value. A retry with the same Idempotency-Key gets the first receipt. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
       x-problems:
@@ -10152,7 +9277,7 @@ paths:
       tags:
         - topics
       summary: Show the offset range of a partition, and resolve a position
-      description: Both ends can change at any time. A replica responds with the offsets that it knows are committed, unless `linearizable` is set. Needs `read:{topic}`.
+      description: Both ends can change at any time. A replica responds with the offsets that it knows are committed, unless `consistency` is `linearizable`. Needs `read:{topic}`.
       x-problems:
         - topic-not-found
         - topic-deleted
@@ -10168,13 +9293,23 @@ paths:
         - schema:
             type: string
             maxLength: 8200
-            description: "The position to resolve: `earliest`, `latest`, an offset, `-N` (the last N records), `time:RFC3339` (the first record appended at or after that time), or `cursor:…`."
-            example: time:2026-01-31T12:00:00Z
+            description: "The position to resolve: `earliest`, `latest`, an offset, `-N` (the last N records), a time, an age such as `2h` (the first record appended at or after that time), or `cursor:…`."
+            example: 2026-01-31T12:00:00Z
           required: false
-          description: "The position to resolve: `earliest`, `latest`, an offset, `-N` (the last N records), `time:RFC3339` (the first record appended at or after that time), or `cursor:…`."
+          description: "The position to resolve: `earliest`, `latest`, an offset, `-N` (the last N records), a time, an age such as `2h` (the first record appended at or after that time), or `cursor:…`."
           name: at
           in: query
-        - $ref: "#/components/parameters/linearizable-query"
+        - schema:
+            type: string
+            enum:
+              - local
+              - linearizable
+            default: local
+            description: "`linearizable` checks with a majority first, so the result is at least as recent as every earlier response."
+          required: false
+          description: "`linearizable` checks with a majority first, so the result is at least as recent as every earlier response."
+          name: consistency
+          in: query
         - $ref: "#/components/parameters/redirect-query"
       responses:
         "200":
@@ -10188,65 +9323,6 @@ paths:
           headers:
             Location:
               $ref: "#/components/headers/Location"
-        default:
-          $ref: "#/components/responses/Problem"
-  /v1/topics/{topic}/partitions/{partition}/paxos:
-    get:
-      operationId: getPaxos
-      tags:
-        - topics
-      summary: Show the live Paxos state of a partition
-      description: Returns the leader’s view, or the responding broker’s view if the leader is unreachable. Needs `observe`.
-      x-problems:
-        - topic-not-found
-        - topic-deleted
-        - partition-not-found
-        - no-leader
-      parameters:
-        - $ref: "#/components/parameters/topic-path"
-        - $ref: "#/components/parameters/partition-path"
-      responses:
-        "200":
-          description: The state of the Paxos group.
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/Paxos"
-        default:
-          $ref: "#/components/responses/Problem"
-  /v1/topics/{topic}/partitions/{partition}/paxos/events:
-    get:
-      operationId: followPaxos
-      tags:
-        - topics
-      summary: Follow the Paxos messages of a partition, as server-sent events
-      description: Each `PaxosEvent` has the messages and disk writes of all replicas for one election, one catch-up or one slot, on one clock. The stream starts with what the brokers have kept. Then it adds each election and catch-up, and about one slot per second. It never contains the contents of records. Each event is one JSON object with a `type` and a `time`. The broker sends a comment every 15 seconds. A failure ends the stream with a `problem` event. Sessions get the same events with a `watch` frame. Needs `observe`.
-      x-problems:
-        - topic-not-found
-        - topic-deleted
-        - partition-not-found
-        - no-leader
-      parameters:
-        - $ref: "#/components/parameters/topic-path"
-        - $ref: "#/components/parameters/partition-path"
-        - schema:
-            type: integer
-            format: int64
-            minimum: 1
-            maximum: 999999999999999
-            description: Asks the `paxos` feed for the path of this slot, such as the `Record-Slot` of a receipt.
-          required: false
-          description: Asks the `paxos` feed for the path of this slot, such as the `Record-Slot` of a receipt.
-          name: slot
-          in: query
-        - $ref: "#/components/parameters/ticket-query"
-      responses:
-        "200":
-          description: The events.
-          content:
-            text/event-stream:
-              schema:
-                type: string
         default:
           $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/partitions/{partition}/leader:
@@ -10334,199 +9410,6 @@ paths:
                 $ref: "#/components/schemas/Trimmed"
         default:
           $ref: "#/components/responses/Problem"
-  /v1/topics/{topic}/partitions/{partition}/copy/bounds:
-    get:
-      operationId: getCopyBounds
-      tags:
-        - records
-      summary: Show which offsets a backup of a partition must cover
-      description: Linearizable. During a restore, `end` is the offset at which it continues. Needs `read:{topic}`.
-      x-problems:
-        - topic-not-found
-        - topic-deleted
-        - partition-not-found
-        - upgrade-unfinished
-        - replica-damaged
-        - no-leader
-        - no-quorum
-        - partition-stopped
-        - outcome-unknown
-      parameters:
-        - $ref: "#/components/parameters/topic-path"
-        - $ref: "#/components/parameters/partition-path"
-        - schema:
-            type: string
-            pattern: ^[1-9]\d{0,14}-\d{1,10}$
-            description: The `history` of earlier bounds.
-          required: false
-          description: The `history` of earlier bounds.
-          name: history
-          in: query
-      responses:
-        "200":
-          description: The bounds.
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/CopyBounds"
-        default:
-          $ref: "#/components/responses/Problem"
-  /v1/topics/{topic}/partitions/{partition}/copy:
-    get:
-      operationId: readCopy
-      tags:
-        - records
-      summary: Read records in their stored form, for a backup
-      description: Returns about 1 MiB of binary segments, which cover the offsets from `from` up to `Copy-Next`, gaps included. Repeat it from there until it reaches `until`. The bodies can be concatenated. The read is linearizable, and never shows the records of an aborted transaction. Needs `read:{topic}`.
-      x-problems:
-        - topic-not-found
-        - topic-deleted
-        - partition-not-found
-        - upgrade-unfinished
-        - replica-damaged
-        - no-leader
-        - no-quorum
-        - partition-stopped
-        - outcome-unknown
-        - offset-trimmed
-        - offset-out-of-range
-        - replica-behind
-      parameters:
-        - $ref: "#/components/parameters/topic-path"
-        - $ref: "#/components/parameters/partition-path"
-        - schema:
-            type: integer
-            format: int64
-            minimum: 0
-            maximum: 9007199254740991
-            description: "The first offset. Default: the start of the log."
-          required: false
-          description: "The first offset. Default: the start of the log."
-          name: from
-          in: query
-        - schema:
-            type: integer
-            format: int64
-            minimum: 0
-            maximum: 9007199254740991
-            description: "The end (exclusive). Default: the high watermark."
-          required: false
-          description: "The end (exclusive). Default: the high watermark."
-          name: until
-          in: query
-        - schema:
-            type: boolean
-            description: "`true` reads up to `logEnd`, including the records of open transactions. The body then begins with a JSON array, which has `[from, next, producerId, serial]` for each range of offsets that a transaction has written."
-          required: false
-          description: "`true` reads up to `logEnd`, including the records of open transactions. The body then begins with a JSON array, which has `[from, next, producerId, serial]` for each range of offsets that a transaction has written."
-          name: transactions
-          in: query
-      responses:
-        "200":
-          description: The segments.
-          headers:
-            Copy-Next:
-              schema:
-                type: string
-                description: The offset at which the next read begins.
-              required: true
-              description: The offset at which the next read begins.
-            Copy-Segments-At:
-              schema:
-                type: string
-                description: The byte of the body at which the segments begin.
-              required: true
-              description: The byte of the body at which the segments begin.
-          content:
-            application/vnd.synod.copy:
-              schema:
-                type: string
-                format: binary
-        default:
-          $ref: "#/components/responses/Problem"
-    post:
-      operationId: appendCopy
-      tags:
-        - records
-      summary: Restore records with their offsets and times
-      description: "Only for a topic with the setting `origin`. The body has consecutive segments from a read of a copy: at most 4096, in 16 MiB. The partition skips what it already has, so a retry is always safe. A body that begins beyond its end gets `offset-mismatch`. After an error, it may have a part of the body. Needs `manage:{topic}`."
-      x-problems:
-        - topic-not-found
-        - topic-deleted
-        - partition-not-found
-        - upgrade-unfinished
-        - replica-damaged
-        - no-leader
-        - no-quorum
-        - partition-stopped
-        - outcome-unknown
-        - invalid-copy
-        - batch-too-large
-        - unsupported-media-type
-        - topic-not-restoring
-        - offset-mismatch
-        - not-enough-in-sync
-        - disk-full
-      parameters:
-        - $ref: "#/components/parameters/topic-path"
-        - $ref: "#/components/parameters/partition-path"
-        - schema:
-            type: integer
-            format: int64
-            minimum: 0
-            maximum: 140737488355328
-            description: The `logStart` of the source. The partition is trimmed to this offset, which may lie beyond its end.
-          required: false
-          description: The `logStart` of the source. The partition is trimmed to this offset, which may lie beyond its end.
-          name: start
-          in: query
-        - schema:
-            type: string
-            format: date-time
-            description: The restore ends at the first record that was appended at or after this time.
-            example: 2026-01-31T12:00:00.000Z
-          required: false
-          description: The restore ends at the first record that was appended at or after this time.
-          name: before
-          in: query
-      requestBody:
-        required: false
-        content:
-          application/vnd.synod.copy:
-            example: ""
-            schema:
-              type: string
-              format: binary
-      responses:
-        "200":
-          description: A majority of the replicas has the records.
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/CopyReceipt"
-        default:
-          $ref: "#/components/responses/Problem"
-  /v1/copy/transactions:
-    get:
-      operationId: getCopyCut
-      tags:
-        - records
-      summary: Show which transactions a backup must hold
-      description: Linearizable. A backup holds all records of the transactions that were committed at this moment, and none of the others. The response has only numbers, and names no topic and no caller. Needs credentials, but no particular grant.
-      x-problems:
-        - no-leader
-        - no-quorum
-        - partition-stopped
-        - outcome-unknown
-      responses:
-        "200":
-          description: The state of each shard of transactions.
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/CopyCut"
-        default:
-          $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/groups/{group}/next:
     post:
       operationId: fetchNext
@@ -10567,7 +9450,7 @@ paths:
         - schema:
             type: string
             description: "How long to wait for a record. Default: `20s`. At most `60s`."
-            pattern: ^[0-9]+(ms|s)?$
+            pattern: ^(?:0|(?:[0-9]{1,12}(?:ms|s|m|h|d)){1,5})$
             example: 20s
           required: false
           description: "How long to wait for a record. Default: `20s`. At most `60s`."
@@ -10733,7 +9616,7 @@ paths:
         - schema:
             type: string
             description: "How long to wait for a record. Default: `20s`. At most `60s`."
-            pattern: ^[0-9]+(ms|s)?$
+            pattern: ^(?:0|(?:[0-9]{1,12}(?:ms|s|m|h|d)){1,5})$
             example: 20s
           required: false
           description: "How long to wait for a record. Default: `20s`. At most `60s`."
@@ -10943,11 +9826,7 @@ paths:
           description: The group.
           headers:
             ETag:
-              schema:
-                type: string
-                description: Identifies this revision of the group, for If-Match. Consuming does not change it.
-              required: true
-              description: Identifies this revision of the group, for If-Match. Consuming does not change it.
+              $ref: "#/components/headers/ETag"
           content:
             application/json:
               schema:
@@ -11005,11 +9884,7 @@ paths:
           description: A matching group already exists.
           headers:
             ETag:
-              schema:
-                type: string
-                description: Identifies this revision of the group, for If-Match. Consuming does not change it.
-              required: true
-              description: Identifies this revision of the group, for If-Match. Consuming does not change it.
+              $ref: "#/components/headers/ETag"
           content:
             application/json:
               schema:
@@ -11018,11 +9893,7 @@ paths:
           description: Created.
           headers:
             ETag:
-              schema:
-                type: string
-                description: Identifies this revision of the group, for If-Match. Consuming does not change it.
-              required: true
-              description: Identifies this revision of the group, for If-Match. Consuming does not change it.
+              $ref: "#/components/headers/ETag"
           content:
             application/json:
               schema:
@@ -11069,11 +9940,7 @@ paths:
           description: Changed.
           headers:
             ETag:
-              schema:
-                type: string
-                description: Identifies this revision of the group, for If-Match. Consuming does not change it.
-              required: true
-              description: Identifies this revision of the group, for If-Match. Consuming does not change it.
+              $ref: "#/components/headers/ETag"
           content:
             application/json:
               schema:
@@ -11103,34 +9970,6 @@ paths:
       responses:
         "204":
           description: Deleted.
-        default:
-          $ref: "#/components/responses/Problem"
-  /v1/topics/{topic}/groups/{group}/lag:
-    get:
-      operationId: getGroupLag
-      tags:
-        - groups
-      summary: Show the lag of a consumer group over the last 15 minutes
-      description: The coordinator samples active groups and keeps the samples in memory. The history is therefore shorter if the group was idle or the coordinator has changed. This call starts the sampling of an idle group. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
-      x-problems:
-        - topic-not-found
-        - topic-deleted
-        - group-not-found
-        - not-enough-in-sync
-        - no-leader
-        - no-quorum
-        - partition-stopped
-        - outcome-unknown
-      parameters:
-        - $ref: "#/components/parameters/topic-path"
-        - $ref: "#/components/parameters/group-path"
-      responses:
-        "200":
-          description: The samples.
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/GroupLag"
         default:
           $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/groups/{group}/members/{member}:
@@ -11216,11 +10055,7 @@ paths:
           description: The old and new positions.
           headers:
             ETag:
-              schema:
-                type: string
-                description: Identifies this revision of the group, for If-Match. Consuming does not change it.
-              required: true
-              description: Identifies this revision of the group, for If-Match. Consuming does not change it.
+              $ref: "#/components/headers/ETag"
           content:
             application/json:
               schema:
@@ -11310,39 +10145,6 @@ paths:
                 $ref: "#/components/schemas/RecordsChanged"
         default:
           $ref: "#/components/responses/Problem"
-  /v1/topics/{topic}/groups/{group}/parked:
-    get:
-      operationId: listParkedRecords
-      tags:
-        - groups
-      summary: List the parked records
-      description: Short for `records?state=parked`. Needs `read:{topic}` and `join:{group}`, or `read:{topic}` and `manage:{topic}`.
-      x-problems:
-        - topic-not-found
-        - topic-deleted
-        - group-not-found
-        - not-enough-in-sync
-        - no-leader
-        - no-quorum
-        - partition-stopped
-        - outcome-unknown
-        - invalid-cursor
-        - replica-behind
-        - replica-damaged
-      parameters:
-        - $ref: "#/components/parameters/topic-path"
-        - $ref: "#/components/parameters/group-path"
-        - $ref: "#/components/parameters/limit-query"
-        - $ref: "#/components/parameters/pageToken-query"
-      responses:
-        "200":
-          description: A page of records.
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/UnfinishedRecordList"
-        default:
-          $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/groups/{group}/errors:
     get:
       operationId: listGroupErrors
@@ -11372,101 +10174,11 @@ paths:
                 $ref: "#/components/schemas/GroupErrorList"
         default:
           $ref: "#/components/responses/Problem"
-  /v1/topics/{topic}/copy/groups:
-    get:
-      operationId: listGroupCopies
-      tags:
-        - groups
-      summary: Read the consumer groups of a topic, for a backup
-      description: Sorted by name, including the groups of Kafka’s consumers. Each copy shows its group at one moment, with leased records as waiting. Read the groups before the bounds of any partition, so that the backup has all that they have done. Needs `read:{topic}` and `observe`, or `read:{topic}` and `manage:{topic}`.
-      x-problems:
-        - topic-not-found
-        - topic-deleted
-        - group-not-found
-        - not-enough-in-sync
-        - no-leader
-        - no-quorum
-        - partition-stopped
-        - outcome-unknown
-        - invalid-cursor
-        - upgrade-unfinished
-      parameters:
-        - $ref: "#/components/parameters/topic-path"
-        - $ref: "#/components/parameters/pageToken-query"
-      responses:
-        "200":
-          description: A page of groups.
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/GroupCopyList"
-        default:
-          $ref: "#/components/responses/Problem"
-  /v1/topics/{topic}/copy/groups/{group}:
-    put:
-      operationId: restoreGroup
-      tags:
-        - groups
-      summary: Restore a consumer group
-      description: "Only for a topic with the setting `origin`. It replaces a group of that name. Restore the records first: a position beyond the end of its partition moves back to that end. Needs `manage:{topic}`."
-      x-problems:
-        - topic-not-found
-        - topic-deleted
-        - group-not-found
-        - not-enough-in-sync
-        - no-leader
-        - no-quorum
-        - partition-stopped
-        - outcome-unknown
-        - malformed-json
-        - unknown-field
-        - invalid-field
-        - batch-too-large
-        - unsupported-media-type
-        - invalid-offset
-        - invalid-cursor
-        - offset-trimmed
-        - offset-out-of-range
-        - history-lost
-        - replica-behind
-        - replica-damaged
-        - topic-restoring
-        - group-config-differs
-        - too-many-groups
-        - upgrade-unfinished
-        - invalid-config
-        - partition-not-found
-        - topic-not-restoring
-      parameters:
-        - $ref: "#/components/parameters/topic-path"
-        - $ref: "#/components/parameters/group-path"
-      requestBody:
-        required: true
-        content:
-          application/json:
-            example:
-              mode: queue
-              config:
-                leaseMs: 60000
-              positions:
-                - partition: 0
-                  nextOffset: 17
-            schema:
-              $ref: "#/components/schemas/GroupCopy"
-      responses:
-        "200":
-          description: Restored.
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/GroupInfo"
-        default:
-          $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/webhooks/{webhook}:
     put:
       operationId: putWebhook
       tags:
-        - groups
+        - webhooks
       summary: Create or replace a webhook
       description: "The brokers send each record to `url`, signed, and at least once. A webhook that exists keeps its secret, its position and the omitted settings of `config`. A new one has `order: key`, `timeoutMs: 15000`, `maxConcurrency: 8` and `maxAttempts: 15`. Needs `read:{topic}` and `manage:{topic}`."
       x-problems:
@@ -11525,7 +10237,7 @@ paths:
     get:
       operationId: getWebhook
       tags:
-        - groups
+        - webhooks
       summary: Show a webhook and its state
       description: "`verdict` says whether it needs attention. Its secret and the values of its headers are never shown. Needs `manage:{topic}`."
       x-problems:
@@ -11552,7 +10264,7 @@ paths:
     delete:
       operationId: deleteWebhook
       tags:
-        - groups
+        - webhooks
       summary: Delete a webhook and its consumer group
       description: Running requests are cancelled. The topic keeps its records. Needs `manage:{topic}`.
       x-problems:
@@ -11577,7 +10289,7 @@ paths:
     get:
       operationId: listWebhooks
       tags:
-        - groups
+        - webhooks
       summary: List the webhooks of all topics
       description: Lists those of the topics that the caller may manage, sorted by topic, then by name. Needs credentials, but no particular grant.
       x-problems:
@@ -11613,7 +10325,7 @@ paths:
     get:
       operationId: listTopicWebhooks
       tags:
-        - groups
+        - webhooks
       summary: List the webhooks of a topic
       description: Sorted by name. Needs `manage:{topic}`.
       x-problems:
@@ -11652,7 +10364,7 @@ paths:
     post:
       operationId: testWebhook
       tags:
-        - groups
+        - webhooks
       summary: Send a test request to the receiver of a webhook
       description: "The request is signed like any other, has `ce-type: synod.test`, and carries no record. Its outcome changes nothing. Needs `read:{topic}` and `manage:{topic}`."
       x-problems:
@@ -11680,7 +10392,7 @@ paths:
     post:
       operationId: rotateWebhookSecret
       tags:
-        - groups
+        - webhooks
       summary: Give a webhook a new secret
       description: For `graceMs`, each request also has a signature of each former secret, of which there are at most four. Needs `read:{topic}` and `manage:{topic}`.
       x-problems:
@@ -11766,57 +10478,6 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/Cluster"
-        default:
-          $ref: "#/components/responses/Problem"
-  /v1/cluster/health:
-    get:
-      operationId: getClusterHealth
-      tags:
-        - cluster
-      summary: Show what each broker knows about its health
-      description: Asks every member for its own view, over the internal port, and has it probe its links. `report` is omitted if a broker does not respond, so its health is unknown. With broken links, the call can take 25 seconds. `synod doctor` compares and explains the views. Needs `observe`.
-      responses:
-        "200":
-          description: One entry per member.
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/ClusterHealth"
-        default:
-          $ref: "#/components/responses/Problem"
-  /v1/cluster/events:
-    get:
-      operationId: followCluster
-      tags:
-        - cluster
-      summary: Follow what happens in the cluster, as server-sent events
-      description: Starts with a `SnapshotEvent` and the recent history. Then come `BrokerEvent`, `LeaderEvent`, `ControllerEvent`, `ReplicaEvent`, `TopicEvent` and `OperationEvent`, and a new snapshot whenever the state changes. It covers only the topics that the caller may see, and also works without a majority. Each event is one JSON object with a `type` and a `time`. The broker sends a comment every 15 seconds. A failure ends the stream with a `problem` event. Sessions get the same events with a `watch` frame. Needs credentials, but no particular grant.
-      x-problems:
-        - no-leader
-      parameters:
-        - schema:
-            type: string
-            maxLength: 1024
-            description: The last id received, to continue after it.
-          required: false
-          description: The last id received, to continue after it.
-          name: after
-          in: query
-        - $ref: "#/components/parameters/ticket-query"
-        - schema:
-            type: string
-            description: The last id received. Overrides `after`.
-          required: false
-          description: The last id received. Overrides `after`.
-          name: last-event-id
-          in: header
-      responses:
-        "200":
-          description: The events.
-          content:
-            text/event-stream:
-              schema:
-                type: string
         default:
           $ref: "#/components/responses/Problem"
   /v1/cluster/upgrade:
@@ -11937,22 +10598,6 @@ paths:
                 $ref: "#/components/schemas/StopCheck"
         default:
           $ref: "#/components/responses/Problem"
-  /v1/brokers/{broker}/kill:
-    post:
-      operationId: killBroker
-      tags:
-        - cluster
-      summary: Kill a broker of a development cluster
-      description: Sends SIGKILL to the broker’s process, so that you can watch a failover. This exists only under `synod dev`, which starts the broker again after 5 seconds. `GET /v1/cluster` then has the field `dev`. Needs `operate`.
-      x-problems:
-        - not-found
-      parameters:
-        - $ref: "#/components/parameters/broker-path"
-      responses:
-        "202":
-          description: The broker is about to be killed.
-        default:
-          $ref: "#/components/responses/Problem"
   /v1/brokers/{broker}/drain:
     post:
       operationId: drainBroker
@@ -12006,253 +10651,6 @@ paths:
       responses:
         "204":
           description: The broker can hold replicas again.
-        default:
-          $ref: "#/components/responses/Problem"
-  /livez:
-    get:
-      operationId: getLive
-      summary: Check whether the broker is alive
-      description: The liveness probe. A slow or isolated broker still counts as alive.
-      tags:
-        - management
-      security: []
-      responses:
-        "200":
-          description: The check passed.
-          headers:
-            Synod-Cluster:
-              $ref: "#/components/headers/Synod-Cluster"
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/Health"
-        "503":
-          description: The check failed. See `reason`.
-          headers:
-            Synod-Cluster:
-              $ref: "#/components/headers/Synod-Cluster"
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/Health"
-        default:
-          $ref: "#/components/responses/Problem"
-  /readyz:
-    get:
-      operationId: getReady
-      summary: Check whether the broker accepts requests
-      description: The readiness probe. It passes if the broker has recovered, has reached a controller, and is not shutting down. It still passes without a majority, because reads continue. On a port that several processes share, it passes only if all of them are ready.
-      tags:
-        - management
-      security: []
-      responses:
-        "200":
-          description: The check passed.
-          headers:
-            Synod-Cluster:
-              $ref: "#/components/headers/Synod-Cluster"
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/Health"
-        "503":
-          description: The check failed. See `reason`.
-          headers:
-            Synod-Cluster:
-              $ref: "#/components/headers/Synod-Cluster"
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/Health"
-        default:
-          $ref: "#/components/responses/Problem"
-  /writez:
-    get:
-      operationId: getWritable
-      summary: Check whether the broker can store records
-      description: The probe for load balancers. It passes if the broker is ready, has working links to a majority whose disks respond, and reaches a disk that is not full. A single partition may still lack its own majority.
-      tags:
-        - management
-      security: []
-      responses:
-        "200":
-          description: The check passed.
-          headers:
-            Synod-Cluster:
-              $ref: "#/components/headers/Synod-Cluster"
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/Health"
-        "503":
-          description: The check failed. See `reason`.
-          headers:
-            Synod-Cluster:
-              $ref: "#/components/headers/Synod-Cluster"
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/Health"
-        default:
-          $ref: "#/components/responses/Problem"
-  /startupz:
-    get:
-      operationId: getStarted
-      summary: Check whether the broker has started
-      description: The startup probe. It fails while the broker recovers its data from disk, which can take a while.
-      tags:
-        - management
-      security: []
-      responses:
-        "200":
-          description: The check passed.
-          headers:
-            Synod-Cluster:
-              $ref: "#/components/headers/Synod-Cluster"
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/Health"
-        "503":
-          description: The check failed. See `reason`.
-          headers:
-            Synod-Cluster:
-              $ref: "#/components/headers/Synod-Cluster"
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/Health"
-        default:
-          $ref: "#/components/responses/Problem"
-  /metrics:
-    get:
-      operationId: getMetrics
-      tags:
-        - management
-      summary: Show metrics in the Prometheus text format
-      description: Returns the counters, gauges and histograms of this broker only. A port that several processes share has no metrics. Needs `observe`.
-      x-problems:
-        - not-found
-      responses:
-        "200":
-          description: The metrics.
-          content:
-            text/plain:
-              schema:
-                type: string
-        default:
-          $ref: "#/components/responses/Problem"
-  /v1/rates:
-    get:
-      operationId: getRates
-      tags:
-        - cluster
-      summary: Show the records stored per second in the last minutes
-      description: Counts only the topics that the caller may see. Every replica keeps the history of its partition in memory, so the history survives as long as one replica keeps running. Needs credentials, but no particular grant.
-      parameters:
-        - schema:
-            type: string
-            enum:
-              - broker
-              - topic
-            default: broker
-            description: "`broker`: one series per broker, with the records that it stored as the leader. `topic`: one series per topic in `topics`, or else for the 100 most active topics."
-          required: false
-          description: "`broker`: one series per broker, with the records that it stored as the leader. `topic`: one series per topic in `topics`, or else for the 100 most active topics."
-          name: by
-          in: query
-        - schema:
-            type: string
-            pattern: ^[\w.-]{1,249}(,[\w.-]{1,249}){0,99}$
-            description: "Count only these topics: up to 100 names, separated by commas. Unknown names are ignored."
-            example: orders,payments
-          required: false
-          description: "Count only these topics: up to 100 names, separated by commas. Unknown names are ignored."
-          name: topics
-          in: query
-        - schema:
-            type: integer
-            format: int64
-            minimum: 1
-            maximum: 15
-            default: 15
-            description: How far back the series reach.
-          required: false
-          description: How far back the series reach.
-          name: minutes
-          in: query
-      responses:
-        "200":
-          description: The rates.
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/Rates"
-        default:
-          $ref: "#/components/responses/Problem"
-  /v1/topics/{topic}/histogram:
-    get:
-      operationId: getHistogram
-      tags:
-        - topics
-      summary: Count the records of a topic over time
-      description: Counts the retained records by the time at which they were appended. The counts are exact, and come from the index without reading any record. An empty range has no buckets. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
-      x-problems:
-        - topic-not-found
-        - topic-deleted
-        - partition-not-found
-        - no-leader
-        - no-quorum
-      parameters:
-        - $ref: "#/components/parameters/topic-path"
-        - schema:
-            type: string
-            maxLength: 40
-            format: date-time
-            description: "The start of the range. Default: the time of the first record, rounded down to a round bucket length."
-            example: 2026-01-31T12:00:00Z
-          required: false
-          description: "The start of the range. Default: the time of the first record, rounded down to a round bucket length."
-          name: from
-          in: query
-        - schema:
-            type: string
-            maxLength: 40
-            format: date-time
-            description: "The exclusive end of the range. Default: just after the last record."
-            example: 2026-01-31T13:00:00Z
-          required: false
-          description: "The exclusive end of the range. Default: just after the last record."
-          name: to
-          in: query
-        - schema:
-            type: integer
-            format: int64
-            minimum: 1
-            maximum: 1000
-            default: 100
-            description: The maximum number of buckets. It is lowered if buckets times partitions would exceed 10,000.
-          required: false
-          description: The maximum number of buckets. It is lowered if buckets times partitions would exceed 10,000.
-          name: buckets
-          in: query
-        - schema:
-            type: integer
-            format: int64
-            minimum: 0
-            maximum: 99999
-            description: Count only this partition.
-          required: false
-          description: Count only this partition.
-          name: partition
-          in: query
-      responses:
-        "200":
-          description: The counts.
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/Histogram"
         default:
           $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/partitions/{partition}/replicas:
@@ -12847,71 +11245,6 @@ paths:
                 $ref: "#/components/schemas/ChangedApiKey"
         default:
           $ref: "#/components/responses/Problem"
-  /v1/copy/api-keys:
-    get:
-      operationId: listApiKeyCopies
-      tags:
-        - access
-      summary: Read the keys with their hashes, for a backup
-      description: Sorted by id. It includes `anonymous` if that entry was changed. The audit log records each request. The items of one page fit into one restore. Needs `admin`.
-      x-problems:
-        - invalid-cursor
-        - no-leader
-        - no-quorum
-        - partition-stopped
-        - outcome-unknown
-      parameters:
-        - $ref: "#/components/parameters/pageToken-query"
-      responses:
-        "200":
-          description: A page of keys.
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/ApiKeyCopyList"
-        default:
-          $ref: "#/components/responses/Problem"
-    post:
-      operationId: restoreApiKeys
-      tags:
-        - access
-      summary: Restore keys, so that their secrets work again
-      description: Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. A body can have 64 KiB. If further requests follow, create an admin key for them first. Needs `admin`.
-      x-problems:
-        - malformed-json
-        - unknown-field
-        - invalid-field
-        - batch-too-large
-        - unsupported-media-type
-        - invalid-config
-        - upgrade-unfinished
-        - no-leader
-        - no-quorum
-        - partition-stopped
-        - outcome-unknown
-      requestBody:
-        required: true
-        content:
-          application/json:
-            example:
-              items:
-                - id: KijqdREQEUr1
-                  name: shop
-                  grants:
-                    - produce:orders
-                  limits: {}
-                  hash: n4bQgYhMfWWaL-qgxVrQFaO_TxsrC4Is0V1sFbDwCgg
-            schema:
-              $ref: "#/components/schemas/ApiKeyCopies"
-      responses:
-        "200":
-          description: Restored.
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/RestoredApiKeys"
-        default:
-          $ref: "#/components/responses/Problem"
   /v1/issuers/{issuer}:
     put:
       operationId: putIssuer
@@ -13063,25 +11396,6 @@ paths:
                 $ref: "#/components/schemas/IssuerList"
         default:
           $ref: "#/components/responses/Problem"
-  /.well-known/oauth-protected-resource:
-    get:
-      operationId: getProtectedResource
-      tags:
-        - access
-      summary: Show where OAuth clients can get a token
-      description: Protected resource metadata (RFC 9728). It exists only while the cluster accepts JWTs.
-      x-problems:
-        - not-found
-      security: []
-      responses:
-        "200":
-          description: The metadata.
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/ProtectedResource"
-        default:
-          $ref: "#/components/responses/Problem"
   /v1/owners/{owner}:
     get:
       operationId: getOwnedWork
@@ -13143,59 +11457,6 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/OwnedWork"
-        default:
-          $ref: "#/components/responses/Problem"
-  /openapi.json:
-    get:
-      operationId: getOpenapiJson
-      tags:
-        - management
-      summary: Show this document as JSON
-      description: For tools that read JSON.
-      security: []
-      responses:
-        "200":
-          description: The document.
-          content:
-            application/json:
-              schema:
-                type: object
-                additionalProperties: {}
-        default:
-          $ref: "#/components/responses/Problem"
-  /openapi.yaml:
-    get:
-      operationId: getOpenapiYaml
-      tags:
-        - management
-      summary: Show this document as YAML
-      description: For tools and people that read YAML.
-      security: []
-      responses:
-        "200":
-          description: The document.
-          content:
-            application/yaml:
-              schema:
-                type: string
-        default:
-          $ref: "#/components/responses/Problem"
-  /asyncapi.json:
-    get:
-      operationId: getAsyncapiJson
-      tags:
-        - management
-      summary: Show the AsyncAPI document of WebSocket sessions
-      description: Describes the frames of `/v1/ws`.
-      security: []
-      responses:
-        "200":
-          description: The document.
-          content:
-            application/json:
-              schema:
-                type: object
-                additionalProperties: {}
         default:
           $ref: "#/components/responses/Problem"
 webhooks: {}

@@ -85,7 +85,7 @@ export class JobWorkers {
   }
 
   async #parked(group: string): Promise<number[]> {
-    const { body } = await call(this.#urls[0]!, `${this.#pathOf(group)}/parked?limit=1000`)
+    const { body } = await call(this.#urls[0]!, `${this.#pathOf(group)}/records?state=parked&limit=1000`)
     return (body['items'] as { text: string }[]).map(({ text }) => Number(text))
   }
 

@@ -17,7 +17,7 @@ type Batch struct {
 
 // BatchOptions are all optional.
 type BatchOptions struct {
-	// From: "earliest" (also if empty), "latest", "-10", "time:2026-01-31T12:00:00Z", "0@17,1@12".
+	// From: "earliest" (also if empty), "latest", "-10", "2026-01-31T12:00:00Z", "0@17,1@12".
 	From string
 	// Cursor is that of a Batch or Page to resume after. It takes precedence over From.
 	Cursor string

@@ -132,13 +132,9 @@ func (b *brokers) Do(request *http.Request) (*http.Response, error) {
 	}
 }
 
-// waitOf parses the long poll time of a request: wait=20s, wait=500ms, or a number of seconds.
+// waitOf parses the long poll time of a request: a duration such as wait=20s or wait=1m.
 func waitOf(asked *url.URL) time.Duration {
-	text := asked.Query().Get("wait")
-	if !strings.HasSuffix(text, "s") {
-		text += "s"
-	}
-	wait, err := time.ParseDuration(text)
+	wait, err := time.ParseDuration(asked.Query().Get("wait"))
 	if err != nil {
 		return 0
 	}

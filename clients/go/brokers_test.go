@@ -194,7 +194,7 @@ func TestTheTimeThatABrokerIsAskedToWaitIsKnown(t *testing.T) {
 		"":                      0,
 		"?wait=20s":             20 * time.Second,
 		"?limit=1&wait=500ms":   500 * time.Millisecond,
-		"?wait=7":               7 * time.Second,
+		"?wait=0m7s":            7 * time.Second,
 		"?wait=3600s&from=late": waitMax,
 		"?wait=soon":            0,
 	} {

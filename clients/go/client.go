@@ -238,8 +238,11 @@ type PageOptions struct {
 
 // ReadPage reads one page from all partitions.
 func (c *Client) ReadPage(ctx context.Context, topic string, options PageOptions) (Page, error) {
+	if options.Cursor != "" {
+		options.From = "cursor:" + options.Cursor
+	}
 	params := &generated.ReadTopicParams{
-		From: given(options.From), Cursor: given(options.Cursor), ReadAfter: placesOf(options.ReadAfter),
+		From: given(options.From), ReadAfter: placesOf(options.ReadAfter),
 	}
 	if limit := int64(options.Limit); limit != 0 {
 		params.Limit = &limit

@@ -29,7 +29,7 @@ type ConsumeOptions struct {
 	Group string
 	// Mode defaults to the group's mode, or to Ordered for a new group. A mismatch fails with group-config-differs.
 	Mode GroupMode
-	// From is where a new group begins: "earliest" (also if empty), "latest", "-10", "time:2026-01-31T12:00:00Z".
+	// From is where a new group begins: "earliest" (also if empty), "latest", "-10", "2026-01-31T12:00:00Z".
 	From string
 	// Member names this process. In ordered mode, it keeps its partitions if it restarts under that name after a crash. In a
 	// queue, it is only a label.

@@ -46,8 +46,8 @@ func (c *Client) Ingest(ctx context.Context, topic string, records iter.Seq2[New
 	if !loadIDPattern.MatchString(loadID) {
 		return IngestResult{}, errors.New("a load id must be 1 to 60 visible ASCII characters")
 	}
-	linearizable := generated.GetTopicParamsLinearizable("true")
-	response, err := c.api.GetTopic(ctx, topic, &generated.GetTopicParams{Linearizable: &linearizable})
+	linearizable := generated.GetTopicParamsConsistency("linearizable")
+	response, err := c.api.GetTopic(ctx, topic, &generated.GetTopicParams{Consistency: &linearizable})
 	var found generated.Topic
 	if err := decode(response, err, &found); err != nil {
 		return IngestResult{}, err

@@ -13,7 +13,7 @@ const creditRecordsMax = 1 << 16
 
 // SubscribeOptions are all optional.
 type SubscribeOptions struct {
-	// From: "earliest" (also if empty), "latest", "-10", "time:2026-01-31T12:00:00Z".
+	// From: "earliest" (also if empty), "latest", "-10", "2026-01-31T12:00:00Z".
 	From string
 	// Positions resumes at the next offsets of an earlier Subscription. It takes precedence over From.
 	Positions map[int]int64

@@ -1,6 +1,6 @@
 import { signal } from '@preact/signals'
 import createClient from 'openapi-fetch'
-import type { paths } from 'synod-client/api'
+import type { AllPaths } from 'synod-client/internal/tools-api'
 import { isUnreachable, problemOf, SynodProblem } from 'synod-client/internal/problem'
 import { WEBHOOK_GROUP_CONFIG } from '../../src/services/webhooks/port/webhooks.ts'
 import { currentBroker, findBroker, HOME, isOffline } from './connection.ts'
@@ -20,7 +20,7 @@ export const token = signal<string | undefined>(undefined)
 export const rejections = signal(0)
 
 /** Every operation of the API, typed. A call that fails throws; `problemIn` explains the error. */
-export const api = createClient<paths>({ baseUrl: HOME.url, fetch: send })
+export const api = createClient<AllPaths>({ baseUrl: HOME.url, fetch: send })
 
 /** The body of a response: `await body(api.GET('/v1/brokers'))`. */
 export async function body<Data>(call: Promise<{ data?: Data }>): Promise<Data> {

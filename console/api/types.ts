@@ -1,5 +1,3 @@
-import type { components } from 'synod-client/api'
-
 /** The schemas of the OpenAPI document, such as `Schemas['Topic']`. */
-export type Schemas = components['schemas']
+export type { Schemas } from 'synod-client/internal/tools-api'
 export type { Problem } from 'synod-client'

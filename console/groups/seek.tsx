@@ -43,7 +43,7 @@ export function Seek({ group, offsets: given, onResult, onClose }: SeekProps) {
   const to = {
     earliest: 'earliest',
     latest: 'latest',
-    time: Number.isNaN(timeMs) ? undefined : `time:${new Date(timeMs).toISOString()}`,
+    time: Number.isNaN(timeMs) ? undefined : new Date(timeMs).toISOString(),
     offsets: OFFSETS.test(list) ? list : undefined,
   }[target]
 

@@ -1,9 +1,9 @@
-import type { components } from 'synod-client/api'
 import type { TraceEvent } from '../../src/consensus/trace/event.ts'
 import { majority } from '../../src/base/majority.ts'
+import type { Schemas } from '../api/types.ts'
 
-export type Paxos = components['schemas']['Paxos']
-export type PaxosEvent = components['schemas']['PaxosEvent']
+export type Paxos = Schemas['Paxos']
+export type PaxosEvent = Schemas['PaxosEvent']
 export type Leadership = Paxos['leaderships'][number]
 export type StoryType = PaxosEvent['type']
 

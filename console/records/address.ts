@@ -55,7 +55,7 @@ export function positionText({ partition, offset }: RecordPosition): string {
 }
 
 export function timePosition(timeMs: number): string {
-  return `time:${new Date(timeMs).toISOString()}`
+  return new Date(timeMs).toISOString()
 }
 
 export function isOffset(position: string | undefined): boolean {

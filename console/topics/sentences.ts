@@ -75,7 +75,7 @@ function limitsWarning(before: TopicConfig, after: TopicConfig): string | undefi
   return `Records ${deleted.join(' or ')} will be deleted. This cannot be undone.`
 }
 
-/** Describes a topic's size, such as "25,473 records in 6 partitions, 2.7 MB". */
+/** Describes a topic's size, such as "25,473 records in 6 partitions, 2.7 MiB". */
 function contentsText({ partitions }: Schemas['Topic']): string {
   const where = plural(partitions.length, 'partition')
   if (partitions.some((partition) => recordsIn(partition) === undefined)) return where

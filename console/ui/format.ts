@@ -1,9 +1,9 @@
 import { listText, withCommas } from '../../src/base/display/words.ts'
+import { bytesText as plainBytesText } from '../../src/base/sizes.ts'
 
 /** Shown for a value that was not measured. */
 export const UNKNOWN = '–'
 
-const BYTE_UNITS = ['B', 'kB', 'MB', 'GB', 'TB', 'PB']
 const TIME_UNITS = [
   [2 * 86_400_000, 86_400_000, 'days'],
   [2 * 3_600_000, 3_600_000, 'h'],
@@ -26,12 +26,9 @@ export function decimalText(value: number | undefined): string {
   return value < 0.05 ? '<0.1' : value.toFixed(1)
 }
 
-/** Formats a size with a non-breaking space, such as "88 B" or "2.7 MB". */
+/** Formats a size with a non-breaking space, such as "88 B" or "2.7 MiB". */
 export function bytesText(bytes: number | undefined): string {
-  if (bytes === undefined) return UNKNOWN
-  let unit = 0
-  while (bytes >= 999.5 * 1_000 ** unit && unit < BYTE_UNITS.length - 1) unit++
-  return `${unit === 0 ? bytes : decimalText(bytes / 1_000 ** unit)}\u00a0${BYTE_UNITS[unit]}`
+  return bytes === undefined ? UNKNOWN : plainBytesText(bytes).replace(' ', '\u00a0')
 }
 
 /** Formats a duration, such as "9.1 ms", "2.5 s", "3 min" or "7 days". */

@@ -58,7 +58,7 @@ export const REQUEST_ERRORS = {
     title: 'The position is not valid',
     cause:
       'The value of `from`, `until` or `at` is not a position. A guess could silently skip or repeat records.',
-    hint: 'Use an offset (single partition only), 0@17,1@12, earliest, latest, -10, time:RFC3339 or cursor:….',
+    hint: 'Use an offset (single partition only), 0@17,1@12, earliest, latest, -10, a time, an age such as 2h, or cursor:….',
   }),
   'invalid-cursor': permanent({
     title: 'The cursor is not valid',

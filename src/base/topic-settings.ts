@@ -137,7 +137,7 @@ export const TOPIC_SETTINGS = {
   // Fixed at creation: a change would move keys to other partitions, which breaks their order and the detection of retries.
   partitioner: {
     kind: 'word',
-    default: 'crc32',
+    default: 'murmur2',
     words: ['crc32', 'murmur2'],
     isFixed: true,
     doc: 'The hash that maps a key to a partition. `crc32` matches librdkafka, and `murmur2` matches Kafka’s Java client.',

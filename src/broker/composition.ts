@@ -399,7 +399,7 @@ function buildMonitors(
   return {
     disk: new DiskMonitor({ ...parts, fullDisk }),
     fullDisk,
-    damage: new DamageMonitor({ ...parts, scrubIntervalMs: config.scrubIntervalHours * 3_600_000 }),
+    damage: new DamageMonitor({ ...parts, scrubIntervalMs: config.scrubIntervalMs }),
     clock: new ClockMonitor(parts),
     health: new HealthMonitor(node),
     seeds: new SeedMonitor(parts),

@@ -129,7 +129,7 @@ test('a long poll extends the timeout of its call', async (t) => {
     ['', 10_000],
     ['&wait=500ms', 10_500],
     ['&wait=20s', 30_000],
-    ['&wait=60', 70_000],
+    ['&wait=1m', 70_000],
   ] as const) {
     const tries: (AbortSignal | null | undefined)[] = []
     const answers: ((response: Response) => void)[] = []

@@ -4,10 +4,10 @@ import fc from 'fast-check'
 import { bytesText, decimalText, durationText } from '../../console/ui/format.ts'
 import { fragmentOf } from '../../console/ui/links.ts'
 
-test('a number changes its unit before it would round to 1,000', () => {
+test('a number is shown in a unit that suits it', () => {
   assert.deepEqual(
-    [0, 999, 1_000, 999_499, 999_500, 83e9].map((bytes) => bytesText(bytes).replace('\u00a0', ' ')),
-    ['0 B', '999 B', '1.0 kB', '999 kB', '1.0 MB', '83 GB'],
+    [0, 999, 1_024, 2 ** 20, 83e9].map((bytes) => bytesText(bytes).replace('\u00a0', ' ')),
+    ['0 B', '999 B', '1.0 KiB', '1.0 MiB', '77.3 GiB'],
   )
   assert.deepEqual([9.14, 381, 999.6, 2_500, 40_000, 900_000, 7 * 86_400_000].map(durationText), [
     '9.1 ms',

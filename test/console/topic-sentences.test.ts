@@ -33,7 +33,7 @@ test('a number outside its bounds is explained in the same units', () => {
 
 test('the summary names only limits that delete records, and no sum that is unknown', () => {
   const kept = (change: Partial<TopicConfig>) => summaryOf(topicOf([{}], change))
-  assert.equal(summaryOf(topicOf([LED, LED])), '2,000 records in 2 partitions, 3.0\u00a0kB, kept forever.')
+  assert.equal(summaryOf(topicOf([LED, LED])), '2,000 records in 2 partitions, 2.9\u00a0KiB, kept forever.')
   assert.equal(summaryOf(topicOf([LED, {}])), '2 partitions, kept forever.')
   assert.equal(
     kept({ retentionMs: WEEK_MS, retentionBytes: 1e9 }),
@@ -49,7 +49,7 @@ test('a compacted topic says what it keeps, and a change to compaction or the in
     summaryOf(topicOf([{ ...LED, hasGaps: true }], { cleanup, retentionMs: WEEK_MS }))
   assert.equal(
     summary('compact'),
-    'Up to 1,000 records in 1 partition, 1.5\u00a0kB. The latest record of each key is kept forever.',
+    'Up to 1,000 records in 1 partition, 1.5\u00a0KiB. The latest record of each key is kept forever.',
   )
   assert.match(summary('compact-delete'), /of each key is kept for 7 days\.$/)
   const [plain, compacted, indexed] = [

@@ -1,7 +1,8 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
-import { bytesOfSize, DEFAULT_MEMORY } from '../../src/broker/config/memory.ts'
+import { parseSize } from '../../src/base/sizes.ts'
+import { DEFAULT_MEMORY } from '../../src/broker/config/memory.ts'
 import { brokerProcess } from '../../src/cli/process/broker-process.ts'
 import { MAIN } from './dev-cluster.ts'
 
@@ -27,7 +28,7 @@ export interface ServedBroker {
 /** The flags of Node and the variables with which `synod serve ARGS` would restart itself. On Node 20 it cannot. */
 export function processOptionsFor(args: readonly string[]): ReturnType<typeof brokerProcess> {
   const memory = args.find((_, at) => args[at - 1] === '--memory') ?? DEFAULT_MEMORY
-  return brokerProcess({ execArgv: [], env: {} }, bytesOfSize(memory)!)
+  return brokerProcess({ execArgv: [], env: {} }, parseSize(memory)!)
 }
 
 /** Starts a broker on free ports with this data folder. The caller must stop it. */

@@ -245,7 +245,7 @@ export function testConfig(id: number, seeds: readonly number[]): BrokerConfig {
     produceTimeoutMs: 10_000,
     heartbeatMs: 100,
     suspectMs: 1_000,
-    scrubIntervalHours: 24,
+    scrubIntervalMs: 86_400_000,
     // Balancing would undo the leader moves that tests make.
     leaderBalance: 'off',
     replaceAfterMs: undefined,

@@ -24,7 +24,7 @@ export class Backups {
     const cluster = new ClusterClient(urls, { key: () => key, tls: () => undefined })
     this.#run = run
     this.#job = {
-      cluster: cluster.with({ retry: { seconds: 120, note() {} }, isRepeatable: true, tryMs: 5_000 }),
+      cluster: cluster.with({ retry: { forMs: 120_000, note() {} }, isRepeatable: true, tryMs: 5_000 }),
       store: memoryStore(),
       reporter: { begin() {}, advance() {}, warn() {} },
     }

@@ -164,7 +164,7 @@ export class Stage {
   draft(fields: Partial<Entry> = {}): Entry {
     const id = `r${++this.run.recordCount}`
     const { topic = this.anyTopic(), key = fields.job === undefined ? this.anyKey() : id } = fields
-    const partition = hashPartition('crc32', key, this.partitionCounts.get(topic)!)
+    const partition = hashPartition('murmur2', key, this.partitionCounts.get(topic)!)
     const sentAtMs = performance.now()
     const times = { sentAtMs, settledAtMs: Infinity, showsFromMs: sentAtMs }
     return this.model.add({

@@ -184,7 +184,7 @@ export class Workload implements Run {
     for (const url of this.target.urls) {
       const client = stage.connect({ urls: [url] })
       for (const topic of this.topics) {
-        const found = await stage.must(() => client.get(`/v1/topics/${topic}?linearizable=true`))
+        const found = await stage.must(() => client.get(`/v1/topics/${topic}?consistency=linearizable`))
         stage.partitionCounts.set(topic, (found as { partitions: unknown[] }).partitions.length)
       }
     }

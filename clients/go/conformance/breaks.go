@@ -44,8 +44,8 @@ func resume(ctx context.Context, client *synod.Client) {
 		check(record.Decode(&value))
 		same([]int{int(record.Offset), value}, []int{index, index})
 	}
-	linearizable := generated.GetOffsetsParamsLinearizable("true")
-	params := &generated.GetOffsetsParams{Linearizable: &linearizable}
+	linearizable := generated.GetOffsetsParamsConsistency("linearizable")
+	params := &generated.GetOffsetsParams{Consistency: &linearizable}
 	end := must(client.API().GetOffsetsWithResponse(ctx, resumedTopic, 0, params)).JSON200
 	same(end.Latest, int64(resumedCount))
 }

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"strings"
 
@@ -12,11 +11,8 @@ import (
 // generatedAPI calls the operations that only the generated API has, and whose bodies are not plain JSON.
 func generatedAPI(ctx context.Context, client *synod.Client, stubURL string) {
 	api := client.API()
-	origin, host, hour := "a test", "/host", "1h"
-	spec := partitions(1)
-	check(client.CreateTopic(ctx, "logs", spec))
-	spec.Config = &generated.TopicConfigChange{Origin: &origin}
-	check(client.CreateTopic(ctx, "logs-copy", spec))
+	host, hour := "/host", "1h"
+	check(client.CreateTopic(ctx, "logs", partitions(1)))
 
 	body := strings.NewReader("{\"host\":\"a\"}\n{\"host\":\"é\"}\n")
 	lines := must(api.ProduceLinesWithBodyWithResponse(ctx, "logs", &generated.ProduceLinesParams{Key: &host}, "application/x-ndjson", body))
@@ -26,10 +22,6 @@ func generatedAPI(ctx context.Context, client *synod.Client, stubURL string) {
 	delayed := &generated.ProduceRecordParams{Delay: &hour}
 	later := must(api.ProduceRecordWithBodyWithResponse(ctx, "logs", delayed, "text/plain", strings.NewReader("a")))
 	assert(later.JSON202.Schedule != "", "The schedule has no name.")
-
-	segments := bytes.NewReader(must(api.ReadCopyWithResponse(ctx, "logs", 0, nil)).Body)
-	copied := must(api.AppendCopyWithBodyWithResponse(ctx, "logs-copy", 0, nil, "application/vnd.synod.copy", segments))
-	same(copied.JSON200.NextOffset, int64(3))
 
 	webhook := must(api.PutWebhookWithResponse(ctx, "logs", "shop", generated.WebhookSpec{Url: stubURL + "/hook"}))
 	contains(*webhook.JSON201.Secret, "whsec_")

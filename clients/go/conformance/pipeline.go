@@ -20,7 +20,7 @@ func oddText(ctx context.Context, client *synod.Client) {
 	check(client.CreateTopic(ctx, "odd", partitions(1)))
 	receipt := must(client.ProduceBytes(ctx, "odd", []byte(text), synod.BytesOptions{Key: &key, ContentType: "text/plain"}))
 	var seen []string
-	options := synod.StreamOptions{From: "time:2001-01-01T00:00:00+02:00", ReadAfter: []synod.Receipt{receipt}}
+	options := synod.StreamOptions{From: "2001-01-01T00:00:00+02:00", ReadAfter: []synod.Receipt{receipt}}
 	for record, err := range client.Stream(ctx, "odd", options) {
 		check(err)
 		seen = append(seen, *record.Key, string(record.Value))

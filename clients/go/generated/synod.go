@@ -341,24 +341,6 @@ func (e ErrorCode) Valid() bool {
 	}
 }
 
-// Defines values for FailedProbeOutcome.
-const (
-	DropsLarge FailedProbeOutcome = "drops-large"
-	NoResponse FailedProbeOutcome = "no-response"
-)
-
-// Valid indicates whether the value is a known member of the FailedProbeOutcome enum.
-func (e FailedProbeOutcome) Valid() bool {
-	switch e {
-	case DropsLarge:
-		return true
-	case NoResponse:
-		return true
-	default:
-		return false
-	}
-}
-
 // Defines values for FetchedWhy.
 const (
 	FetchedWhyHeldBack       FetchedWhy = "held-back"
@@ -584,24 +566,6 @@ func (e GroupVerdictState) Valid() bool {
 	}
 }
 
-// Defines values for HealthStatus.
-const (
-	HealthStatusOk          HealthStatus = "ok"
-	HealthStatusUnavailable HealthStatus = "unavailable"
-)
-
-// Valid indicates whether the value is a known member of the HealthStatus enum.
-func (e HealthStatus) Valid() bool {
-	switch e {
-	case HealthStatusOk:
-		return true
-	case HealthStatusUnavailable:
-		return true
-	default:
-		return false
-	}
-}
-
 // Defines values for IssuerKind.
 const (
 	Certificate IssuerKind = "certificate"
@@ -659,39 +623,6 @@ func (e JwtAlgorithm) Valid() bool {
 	case RS384:
 		return true
 	case RS512:
-		return true
-	default:
-		return false
-	}
-}
-
-// Defines values for LeadershipReason.
-const (
-	Created         LeadershipReason = "created"
-	Failure         LeadershipReason = "failure"
-	Reconfiguration LeadershipReason = "reconfiguration"
-	Restart         LeadershipReason = "restart"
-	Shutdown        LeadershipReason = "shutdown"
-	SteppedDown     LeadershipReason = "stepped-down"
-	Transfer        LeadershipReason = "transfer"
-)
-
-// Valid indicates whether the value is a known member of the LeadershipReason enum.
-func (e LeadershipReason) Valid() bool {
-	switch e {
-	case Created:
-		return true
-	case Failure:
-		return true
-	case Reconfiguration:
-		return true
-	case Restart:
-		return true
-	case Shutdown:
-		return true
-	case SteppedDown:
-		return true
-	case Transfer:
 		return true
 	default:
 		return false
@@ -776,30 +707,6 @@ func (e OperationState) Valid() bool {
 	case OperationStateFailed:
 		return true
 	case OperationStateRunning:
-		return true
-	default:
-		return false
-	}
-}
-
-// Defines values for PaxosRole.
-const (
-	PaxosRoleCandidate PaxosRole = "candidate"
-	PaxosRoleFollower  PaxosRole = "follower"
-	PaxosRoleLeader    PaxosRole = "leader"
-	PaxosRoleRetired   PaxosRole = "retired"
-)
-
-// Valid indicates whether the value is a known member of the PaxosRole enum.
-func (e PaxosRole) Valid() bool {
-	switch e {
-	case PaxosRoleCandidate:
-		return true
-	case PaxosRoleFollower:
-		return true
-	case PaxosRoleLeader:
-		return true
-	case PaxosRoleRetired:
 		return true
 	default:
 		return false
@@ -905,36 +812,6 @@ func (e RecoveryPartitionsCopy) Valid() bool {
 	case RecoveryPartitionsCopyKept:
 		return true
 	case RecoveryPartitionsCopyNone:
-		return true
-	default:
-		return false
-	}
-}
-
-// Defines values for ReplicaState.
-const (
-	ReplicaStateLeader      ReplicaState = "leader"
-	ReplicaStateLearner     ReplicaState = "learner"
-	ReplicaStatePreparing   ReplicaState = "preparing"
-	ReplicaStateSynced      ReplicaState = "synced"
-	ReplicaStateSyncing     ReplicaState = "syncing"
-	ReplicaStateUnreachable ReplicaState = "unreachable"
-)
-
-// Valid indicates whether the value is a known member of the ReplicaState enum.
-func (e ReplicaState) Valid() bool {
-	switch e {
-	case ReplicaStateLeader:
-		return true
-	case ReplicaStateLearner:
-		return true
-	case ReplicaStatePreparing:
-		return true
-	case ReplicaStateSynced:
-		return true
-	case ReplicaStateSyncing:
-		return true
-	case ReplicaStateUnreachable:
 		return true
 	default:
 		return false
@@ -1346,24 +1223,6 @@ func (e KeyEncodingQuery) Valid() bool {
 	}
 }
 
-// Defines values for LinearizableQuery.
-const (
-	LinearizableQueryFalse LinearizableQuery = "false"
-	LinearizableQueryTrue  LinearizableQuery = "true"
-)
-
-// Valid indicates whether the value is a known member of the LinearizableQuery enum.
-func (e LinearizableQuery) Valid() bool {
-	switch e {
-	case LinearizableQueryFalse:
-		return true
-	case LinearizableQueryTrue:
-		return true
-	default:
-		return false
-	}
-}
-
 // Defines values for ModeQuery.
 const (
 	ModeQueryOrdered ModeQuery = "ordered"
@@ -1493,24 +1352,6 @@ func (e ListGroupsParamsSort) Valid() bool {
 	}
 }
 
-// Defines values for GetRatesParamsBy.
-const (
-	GetRatesParamsByBroker GetRatesParamsBy = "broker"
-	GetRatesParamsByTopic  GetRatesParamsBy = "topic"
-)
-
-// Valid indicates whether the value is a known member of the GetRatesParamsBy enum.
-func (e GetRatesParamsBy) Valid() bool {
-	switch e {
-	case GetRatesParamsByBroker:
-		return true
-	case GetRatesParamsByTopic:
-		return true
-	default:
-		return false
-	}
-}
-
 // Defines values for ListTopicsParamsSort.
 const (
 	ListTopicsParamsSortActivity ListTopicsParamsSort = "activity"
@@ -1553,36 +1394,36 @@ func (e ListTopicsParamsStats) Valid() bool {
 	}
 }
 
-// Defines values for ListTopicsParamsLinearizable.
+// Defines values for ListTopicsParamsConsistency.
 const (
-	ListTopicsParamsLinearizableFalse ListTopicsParamsLinearizable = "false"
-	ListTopicsParamsLinearizableTrue  ListTopicsParamsLinearizable = "true"
+	ListTopicsParamsConsistencyLinearizable ListTopicsParamsConsistency = "linearizable"
+	ListTopicsParamsConsistencyLocal        ListTopicsParamsConsistency = "local"
 )
 
-// Valid indicates whether the value is a known member of the ListTopicsParamsLinearizable enum.
-func (e ListTopicsParamsLinearizable) Valid() bool {
+// Valid indicates whether the value is a known member of the ListTopicsParamsConsistency enum.
+func (e ListTopicsParamsConsistency) Valid() bool {
 	switch e {
-	case ListTopicsParamsLinearizableFalse:
+	case ListTopicsParamsConsistencyLinearizable:
 		return true
-	case ListTopicsParamsLinearizableTrue:
+	case ListTopicsParamsConsistencyLocal:
 		return true
 	default:
 		return false
 	}
 }
 
-// Defines values for GetTopicParamsLinearizable.
+// Defines values for GetTopicParamsConsistency.
 const (
-	GetTopicParamsLinearizableFalse GetTopicParamsLinearizable = "false"
-	GetTopicParamsLinearizableTrue  GetTopicParamsLinearizable = "true"
+	GetTopicParamsConsistencyLinearizable GetTopicParamsConsistency = "linearizable"
+	GetTopicParamsConsistencyLocal        GetTopicParamsConsistency = "local"
 )
 
-// Valid indicates whether the value is a known member of the GetTopicParamsLinearizable enum.
-func (e GetTopicParamsLinearizable) Valid() bool {
+// Valid indicates whether the value is a known member of the GetTopicParamsConsistency enum.
+func (e GetTopicParamsConsistency) Valid() bool {
 	switch e {
-	case GetTopicParamsLinearizableFalse:
+	case GetTopicParamsConsistencyLinearizable:
 		return true
-	case GetTopicParamsLinearizableTrue:
+	case GetTopicParamsConsistencyLocal:
 		return true
 	default:
 		return false
@@ -1832,18 +1673,18 @@ func (e ProduceLinesParamsAcks) Valid() bool {
 	}
 }
 
-// Defines values for GetOffsetsParamsLinearizable.
+// Defines values for GetOffsetsParamsConsistency.
 const (
-	GetOffsetsParamsLinearizableFalse GetOffsetsParamsLinearizable = "false"
-	GetOffsetsParamsLinearizableTrue  GetOffsetsParamsLinearizable = "true"
+	GetOffsetsParamsConsistencyLinearizable GetOffsetsParamsConsistency = "linearizable"
+	GetOffsetsParamsConsistencyLocal        GetOffsetsParamsConsistency = "local"
 )
 
-// Valid indicates whether the value is a known member of the GetOffsetsParamsLinearizable enum.
-func (e GetOffsetsParamsLinearizable) Valid() bool {
+// Valid indicates whether the value is a known member of the GetOffsetsParamsConsistency enum.
+func (e GetOffsetsParamsConsistency) Valid() bool {
 	switch e {
-	case GetOffsetsParamsLinearizableFalse:
+	case GetOffsetsParamsConsistencyLinearizable:
 		return true
-	case GetOffsetsParamsLinearizableTrue:
+	case GetOffsetsParamsConsistencyLocal:
 		return true
 	default:
 		return false
@@ -2348,53 +2189,6 @@ type ApiKeyChange struct {
 	Name *string `json:"name,omitempty"`
 }
 
-// ApiKeyCopies defines model for ApiKeyCopies.
-type ApiKeyCopies struct {
-	// Items The keys.
-	Items []ApiKeyCopy `json:"items"`
-}
-
-// ApiKeyCopy defines model for ApiKeyCopy.
-type ApiKeyCopy struct {
-	// CreatedAt When the key was created.
-	CreatedAt *time.Time `json:"createdAt,omitempty"`
-
-	// ExpiresAt When the key expires.
-	ExpiresAt *time.Time `json:"expiresAt,omitempty"`
-
-	// Grants What the key allows.
-	Grants []string `json:"grants"`
-
-	// Hash The SHA-256 of the secret. Only `anonymous` has none.
-	Hash *string `json:"hash,omitempty"`
-
-	// Id The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
-	Id string `json:"id"`
-
-	// Limits An omitted limit means unlimited.
-	Limits Limits `json:"limits"`
-
-	// Name A label for people. It need not be unique.
-	Name string `json:"name"`
-
-	// Scram The verifiers for Kafka’s clients. Their holder can pose as a broker towards this key’s clients.
-	Scram *struct {
-		// Sha256 For SCRAM-SHA-256.
-		Sha256 string `json:"sha256"`
-
-		// Sha512 For SCRAM-SHA-512.
-		Sha512 string `json:"sha512"`
-	} `json:"scram,omitempty"`
-}
-
-// ApiKeyCopyList defines model for ApiKeyCopyList.
-type ApiKeyCopyList struct {
-	Items []ApiKeyCopy `json:"items"`
-
-	// NextPageToken The `pageToken` for the next page. Omitted on the last page.
-	NextPageToken *string `json:"nextPageToken,omitempty"`
-}
-
 // ApiKeyDetails defines model for ApiKeyDetails.
 type ApiKeyDetails struct {
 	// CreatedAt When the key was created.
@@ -2531,16 +2325,6 @@ type BrokerMembership string
 
 // BrokerState `fenced`: reachable, but excluded from voting because its store lost data or was replaced.
 type BrokerState string
-
-// BrokerHealth defines model for BrokerHealth.
-type BrokerHealth struct {
-	// FailedProbes Its links that carry heartbeats, but not requests. Omitted if that is unknown.
-	FailedProbes *[]FailedProbe `json:"failedProbes,omitempty"`
-
-	// Id The broker’s id.
-	Id     string        `json:"id"`
-	Report *HealthReport `json:"report,omitempty"`
-}
 
 // BrokerList defines model for BrokerList.
 type BrokerList struct {
@@ -2694,73 +2478,6 @@ type ClusterChange struct {
 	Name string `json:"name"`
 }
 
-// ClusterHealth defines model for ClusterHealth.
-type ClusterHealth struct {
-	// Broker The responding broker.
-	Broker string         `json:"broker"`
-	Items  []BrokerHealth `json:"items"`
-}
-
-// CopyBounds defines model for CopyBounds.
-type CopyBounds struct {
-	// CopiedBelow Compaction, an erasure or a restore has copied the records below this offset, so they no longer name their transactions.
-	CopiedBelow int64 `json:"copiedBelow"`
-
-	// End The high watermark.
-	End int64 `json:"end"`
-
-	// HasHistory Whether the log has grown from the `history` of the request. Omitted if the log no longer reaches back that far.
-	HasHistory *bool `json:"hasHistory,omitempty"`
-
-	// History Opaque. It names everything that the log has stored up to now.
-	History *string `json:"history,omitempty"`
-
-	// LogEnd The offset that the next record gets. It lies beyond `end` while a transaction is open.
-	LogEnd int64 `json:"logEnd"`
-
-	// LogStart The first offset that can be read.
-	LogStart int64 `json:"logStart"`
-
-	// MarkedCount How many transactions have ended here.
-	MarkedCount int64 `json:"markedCount"`
-
-	// Open The transactions that have records here, and whose outcome the partition does not know yet.
-	Open []struct {
-		// ProducerId Its producer.
-		ProducerId int64 `json:"producerId"`
-
-		// Serial Its number in its shard.
-		Serial int64 `json:"serial"`
-	} `json:"open"`
-
-	// Rewrite Grows whenever compaction or an erasure may have removed records. Copies from before that may have records that are gone.
-	Rewrite int64 `json:"rewrite"`
-}
-
-// CopyCut defines model for CopyCut.
-type CopyCut struct {
-	// Shards A transaction belongs to the shard `producerId % 6`. Empty if there has never been a transaction.
-	Shards []struct {
-		// LastSerial The serial of the latest transaction that has begun.
-		LastSerial int64 `json:"lastSerial"`
-
-		// Uncommitted The transactions up to `lastSerial` that are open, or are being aborted.
-		Uncommitted []int64 `json:"uncommitted"`
-	} `json:"shards"`
-}
-
-// CopyReceipt defines model for CopyReceipt.
-type CopyReceipt struct {
-	// IsCut A record has reached `before`. Send no further segments.
-	IsCut bool `json:"isCut"`
-
-	// NextOffset The end of the partition.
-	NextOffset int64 `json:"nextOffset"`
-
-	// RecordCount The records of the body that the partition has now, including those that it already had.
-	RecordCount int64 `json:"recordCount"`
-}
-
 // CreatedApiKey defines model for CreatedApiKey.
 type CreatedApiKey struct {
 	// BrokersBehind The change holds at all brokers except these, which are down or did not confirm it in time.
@@ -2802,18 +2519,6 @@ type Erasure struct {
 
 // ErrorCode The machine-readable error code.
 type ErrorCode string
-
-// FailedProbe defines model for FailedProbe.
-type FailedProbe struct {
-	// Outcome `drops-large`: a small request passed, and one of 16 KiB did not.
-	Outcome FailedProbeOutcome `json:"outcome"`
-
-	// Peer The broker to which the requests were sent.
-	Peer string `json:"peer"`
-}
-
-// FailedProbeOutcome `drops-large`: a small request passed, and one of 16 KiB did not.
-type FailedProbeOutcome string
 
 // Fetched defines model for Fetched.
 type Fetched struct {
@@ -2918,50 +2623,6 @@ type GroupConfigChange struct {
 // GroupConfigChangeOrder `key` makes a queue deliver the records of each key one at a time, in order. Cannot be changed once the group exists.
 type GroupConfigChangeOrder string
 
-// GroupCopy defines model for GroupCopy.
-type GroupCopy struct {
-	// Config Omitted settings keep their values, or get their defaults in a new group.
-	Config *GroupConfigChange `json:"config,omitempty"`
-
-	// CreatedByKafka A Kafka consumer has created the group, and it expires when unused.
-	CreatedByKafka *bool `json:"createdByKafka,omitempty"`
-
-	// DeadLettersStopped The caller that set `deadLetterTopic` has lost its rights. The restored group copies no dead letters until that is set again.
-	DeadLettersStopped *bool `json:"deadLettersStopped,omitempty"`
-
-	// Mode `ordered`: each partition has one owner at a time. `queue`: each record is leased to one worker at a time.
-	Mode GroupMode `json:"mode"`
-
-	// Name The name in the source. A restore takes the one in its path.
-	Name *string `json:"name,omitempty"`
-
-	// Paused Whether the group is paused.
-	Paused *bool `json:"paused,omitempty"`
-
-	// Positions Where the group continues. Other partitions begin at offset 0.
-	Positions []struct {
-		// NextOffset The offset at which the group continues.
-		NextOffset int64 `json:"nextOffset"`
-
-		// Partition The partition number, starting at 0.
-		Partition int64 `json:"partition"`
-	} `json:"positions"`
-
-	// Progress Opaque: the unfinished and parked records below the positions, their attempts, and the metadata of Kafka’s offsets.
-	Progress *string `json:"progress,omitempty"`
-
-	// Selection Selects records. Without keys and prefixes, only the filter decides.
-	Selection *Selection `json:"selection,omitempty"`
-}
-
-// GroupCopyList defines model for GroupCopyList.
-type GroupCopyList struct {
-	Items []GroupCopy `json:"items"`
-
-	// NextPageToken The `pageToken` for the next page. Omitted on the last page.
-	NextPageToken *string `json:"nextPageToken,omitempty"`
-}
-
 // GroupError defines model for GroupError.
 type GroupError struct {
 	// Count The records with this error.
@@ -3007,27 +2668,6 @@ type GroupInfo struct {
 
 	// Topic The name of a topic.
 	Topic string `json:"topic"`
-}
-
-// GroupLag defines model for GroupLag.
-type GroupLag struct {
-	// IntervalMs The usual time between two samples.
-	IntervalMs int64 `json:"intervalMs"`
-
-	// Samples Oldest first.
-	Samples []GroupLagSample `json:"samples"`
-}
-
-// GroupLagSample defines model for GroupLagSample.
-type GroupLagSample struct {
-	// At When the sample was taken.
-	At time.Time `json:"at"`
-
-	// Lag Retained records that were neither acknowledged nor parked.
-	Lag int64 `json:"lag"`
-
-	// Members The members of an ordered group.
-	Members int64 `json:"members"`
 }
 
 // GroupList defines model for GroupList.
@@ -3123,7 +2763,7 @@ type GroupSeek struct {
 	// Partitions Move only these partitions.
 	Partitions *[]int64 `json:"partitions,omitempty"`
 
-	// To `earliest`, `latest`, `-N`, `time:RFC3339`, `cursor:…`, an offset (single partition only), or `0@17,1@12`, which moves only the partitions that it names.
+	// To `earliest`, `latest`, `-N`, a time, an age such as `2h`, `cursor:…`, an offset (single partition only), or `0@17,1@12`, which moves only the partitions that it names.
 	To string `json:"to"`
 }
 
@@ -3326,70 +2966,6 @@ type GroupVerdictLevel string
 // GroupVerdictState The manual explains each state. Later versions may add others.
 type GroupVerdictState string
 
-// Health defines model for Health.
-type Health struct {
-	// ClockWarning Only from `/readyz`: a current or recent problem with the broker’s clock.
-	ClockWarning *string `json:"clockWarning,omitempty"`
-
-	// Reason Why the broker is unavailable.
-	Reason *string      `json:"reason,omitempty"`
-	Status HealthStatus `json:"status"`
-}
-
-// HealthStatus defines model for Health.Status.
-type HealthStatus string
-
-// HealthCertificate defines model for HealthCertificate.
-type HealthCertificate struct {
-	// ExpiresInSeconds Negative after it has expired.
-	ExpiresInSeconds float32 `json:"expiresInSeconds"`
-
-	// Listener `public` or `internal`.
-	Listener string `json:"listener"`
-}
-
-// HealthCondition defines model for HealthCondition.
-type HealthCondition struct {
-	// LastedMs For how long it has lasted.
-	LastedMs int64 `json:"lastedMs"`
-
-	// Message What the broker has found.
-	Message string `json:"message"`
-
-	// Name Such as `disk-slow`. The manual’s page on monitoring lists the names.
-	Name string `json:"name"`
-}
-
-// HealthReport defines model for HealthReport.
-type HealthReport struct {
-	// Certificates Of its ports that have TLS.
-	Certificates []HealthCertificate `json:"certificates"`
-
-	// Conditions Its unhealthy states, except those of peers and links.
-	Conditions []HealthCondition `json:"conditions"`
-
-	// Controller Omitted if the broker reaches none.
-	Controller *string `json:"controller,omitempty"`
-
-	// Encryption How it connects to other brokers: `certificates`, `secret`, `plaintext` or `loopback`.
-	Encryption string `json:"encryption"`
-
-	// Fingerprints Of its cluster secrets. It signs with the first.
-	Fingerprints []string `json:"fingerprints"`
-
-	// KafkaSettings A checksum of its defaults and limits for Kafka clients, if it serves them.
-	KafkaSettings *string `json:"kafkaSettings,omitempty"`
-
-	// Ready Whether its `/readyz` passes.
-	Ready bool `json:"ready"`
-
-	// Reason Why it is not ready.
-	Reason *string `json:"reason,omitempty"`
-
-	// Unheard The members whose heartbeats do not arrive.
-	Unheard []string `json:"unheard"`
-}
-
 // HeldBack Present while open transactions keep records from readers.
 type HeldBack struct {
 	// Count The offsets from `highWatermark` to the end of the log.
@@ -3400,24 +2976,6 @@ type HeldBack struct {
 
 	// Transaction The name of the oldest one, as in `GET /v1/transactions`.
 	Transaction string `json:"transaction"`
-}
-
-// Histogram defines model for Histogram.
-type Histogram struct {
-	// BucketMs The length of a bucket.
-	BucketMs int64 `json:"bucketMs"`
-
-	// Counts One count per bucket, oldest first.
-	Counts []int64 `json:"counts"`
-
-	// From The start of the first bucket.
-	From time.Time `json:"from"`
-
-	// MissingPartitions Partitions that are not counted, because none of their replicas responded.
-	MissingPartitions []int64 `json:"missingPartitions"`
-
-	// To The exclusive end of the last bucket, which may be shorter than the others.
-	To time.Time `json:"to"`
 }
 
 // Issuer defines model for Issuer.
@@ -3596,30 +3154,6 @@ type LeaderMove struct {
 	Broker string `json:"broker"`
 }
 
-// Leadership defines model for Leadership.
-type Leadership struct {
-	// Ballot The ballot of the new leader.
-	Ballot string `json:"ballot"`
-
-	// Leader The new leader.
-	Leader string `json:"leader"`
-
-	// LeaderlessMs How long there was no leader, if that is known. After a failure, it counts from the last message of the previous leader.
-	LeaderlessMs *int64 `json:"leaderlessMs,omitempty"`
-
-	// Previous The leader before it, if there was one.
-	Previous *string `json:"previous,omitempty"`
-
-	// Reason `created`: the first election. `failure`: the previous leader died or was unreachable. `shutdown`: it was stopped in an orderly way. `transfer`: it handed over, on request or for balance. `stepped-down`: it lost its majority, or its disk stalled. `reconfiguration`: the replicas changed. `restart`: the new leader had just started, and found no leader.
-	Reason LeadershipReason `json:"reason"`
-
-	// Since When it was elected.
-	Since time.Time `json:"since"`
-}
-
-// LeadershipReason `created`: the first election. `failure`: the previous leader died or was unreachable. `shutdown`: it was stopped in an orderly way. `transfer`: it handed over, on request or for balance. `stepped-down`: it lost its majority, or its disk stalled. `reconfiguration`: the replicas changed. `restart`: the new leader had just started, and found no leader.
-type LeadershipReason string
-
 // LeasedRecord defines model for LeasedRecord.
 type LeasedRecord struct {
 	// AppendedAt Only with `order=newest`: the time of the append, if `timestamp` is another.
@@ -3718,12 +3252,6 @@ type LinesReceipt struct {
 
 	// Stored The number of records.
 	Stored int `json:"stored"`
-}
-
-// NewTerm defines model for NewTerm.
-type NewTerm struct {
-	// Inherited For a topic that is being restored: the `terms` of the saved topic. Its records then keep their names. A repetition has no effect.
-	Inherited *[]Term `json:"inherited,omitempty"`
 }
 
 // Offsets defines model for Offsets.
@@ -3939,62 +3467,6 @@ type Partition struct {
 	SizeBytes *int64 `json:"sizeBytes,omitempty"`
 }
 
-// Paxos defines model for Paxos.
-type Paxos struct {
-	// Accepted The ballot of the last accepted entry.
-	Accepted string `json:"accepted"`
-
-	// AcceptedSlot The last slot accepted.
-	AcceptedSlot int64 `json:"acceptedSlot"`
-
-	// AnsweredBy The broker that reported this state.
-	AnsweredBy string `json:"answeredBy"`
-
-	// Ballot The current ballot.
-	Ballot string `json:"ballot"`
-
-	// Chosen The highest slot known to be chosen.
-	Chosen int64 `json:"chosen"`
-
-	// HighWatermark The first offset that is not yet readable.
-	HighWatermark int64 `json:"highWatermark"`
-
-	// InSyncNeeded Writes need this many replicas in sync: a majority, or `minInSync` if that is higher.
-	InSyncNeeded int64 `json:"inSyncNeeded"`
-
-	// Leader Omitted until the replicas elect a leader.
-	Leader *string `json:"leader,omitempty"`
-
-	// Leaderships The last 16 elections that running brokers have seen, newest first.
-	Leaderships []Leadership `json:"leaderships"`
-
-	// LogEnd The proposers of the last 64 chosen slots, oldest first. It omits slots that are older than all running brokers.
-	LogEnd []SlotRun `json:"logEnd"`
-
-	// MaxLagMs A replica that lags by more milliseconds is not in sync.
-	MaxLagMs int64 `json:"maxLagMs"`
-
-	// MaxLagSlots A replica that lags by more slots is not in sync.
-	MaxLagSlots int64 `json:"maxLagSlots"`
-
-	// Partition The partition number, starting at 0.
-	Partition int64 `json:"partition"`
-
-	// Promised The highest ballot promised.
-	Promised string    `json:"promised"`
-	Replicas []Replica `json:"replicas"`
-	Role     PaxosRole `json:"role"`
-
-	// Topic The name of a topic.
-	Topic string `json:"topic"`
-
-	// Voters A majority of them decides.
-	Voters []string `json:"voters"`
-}
-
-// PaxosRole defines model for Paxos.Role.
-type PaxosRole string
-
 // Problem An error (RFC 9457). Some codes add fields, such as `highWatermark`.
 type Problem struct {
 	// Code The machine-readable error code.
@@ -4041,49 +3513,6 @@ type Problem struct {
 
 // ProblemSideEffects Whether something may have been stored or changed.
 type ProblemSideEffects string
-
-// ProtectedResource defines model for ProtectedResource.
-type ProtectedResource struct {
-	// AuthorizationServers The issuers that publish their keys.
-	AuthorizationServers *[]string `json:"authorization_servers,omitempty"`
-
-	// BearerMethodsSupported Always `header`.
-	BearerMethodsSupported []string `json:"bearer_methods_supported"`
-
-	// Resource The URL of this broker.
-	Resource string `json:"resource"`
-}
-
-// RateSeries defines model for RateSeries.
-type RateSeries struct {
-	// Current Records stored per second, over the last 5 to 10 seconds.
-	Current float64 `json:"current"`
-
-	// Name The id of the broker, or the name of the topic.
-	Name string `json:"name"`
-
-	// Values One value per complete step, oldest first.
-	Values []float64 `json:"values"`
-}
-
-// Rates defines model for Rates.
-type Rates struct {
-	// CompleteFrom Values before this time may be too low, because all replicas of a partition have restarted. Usually equal to `from`.
-	CompleteFrom time.Time `json:"completeFrom"`
-
-	// From The start of the first step.
-	From time.Time `json:"from"`
-
-	// MissingPartitions Partitions that are not counted, because none of their replicas responded.
-	MissingPartitions int64        `json:"missingPartitions"`
-	Series            []RateSeries `json:"series"`
-
-	// StepMs The length of a step.
-	StepMs int64 `json:"stepMs"`
-
-	// To The end of the last step, at most one step ago.
-	To time.Time `json:"to"`
-}
 
 // RebalancePlan defines model for RebalancePlan.
 type RebalancePlan struct {
@@ -4273,45 +3702,10 @@ type Remaining struct {
 	Streams *int64 `json:"streams,omitempty"`
 }
 
-// Replica defines model for Replica.
-type Replica struct {
-	// AcceptedSlot The last slot that the replica accepted.
-	AcceptedSlot int64 `json:"acceptedSlot"`
-
-	// Broker The broker that holds the replica.
-	Broker string `json:"broker"`
-	InSync bool   `json:"inSync"`
-
-	// LagMs The lag behind the leader, in milliseconds.
-	LagMs int64 `json:"lagMs"`
-
-	// LagSlots The lag behind the leader, in log entries.
-	LagSlots int64        `json:"lagSlots"`
-	State    ReplicaState `json:"state"`
-}
-
-// ReplicaState defines model for Replica.State.
-type ReplicaState string
-
 // Replicas defines model for Replicas.
 type Replicas struct {
 	// Brokers The brokers that should hold the partition, preferred leader first.
 	Brokers []string `json:"brokers"`
-}
-
-// RestoredApiKeys defines model for RestoredApiKeys.
-type RestoredApiKeys struct {
-	// BrokersBehind The change holds at all brokers except these, which are down or did not confirm it in time.
-	BrokersBehind []string `json:"brokersBehind"`
-
-	// Ended When an owner loses its rights, its open transactions are aborted. Its schedules, webhooks and the copying of its dead letters stop, and keep their data. A change of credentials has this as `ended`, unless it ends nothing.
-	Ended *OwnedWork `json:"ended,omitempty"`
-
-	// Existing The ids that the cluster already had. These keys are unchanged.
-	Existing []string `json:"existing"`
-
-	// Restored The ids of the keys that work again from now on.
-	Restored []string `json:"restored"`
 }
 
 // RuleOutcome defines model for RuleOutcome.
@@ -4569,21 +3963,6 @@ type SettlementFailure struct {
 
 	// Record A record, as partition@offset.
 	Record string `json:"record"`
-}
-
-// SlotRun defines model for SlotRun.
-type SlotRun struct {
-	// Ballot The ballot in which they were proposed.
-	Ballot string `json:"ballot"`
-
-	// FirstSlot The first of these slots.
-	FirstSlot int64 `json:"firstSlot"`
-
-	// LastSlot The last of these slots.
-	LastSlot int64 `json:"lastSlot"`
-
-	// Proposer The leader of that ballot.
-	Proposer string `json:"proposer"`
 }
 
 // StageLatencies The latency of each stage over the last 30 to 60 seconds. Stages that did not run are omitted. `replication` is the time that this broker takes to store a batch on a majority.
@@ -5383,7 +4762,7 @@ type FailedQuery = string
 // FilterQuery Only records that meet all terms of this filter, such as `delay>60 -origin:LAX`.
 type FilterQuery = string
 
-// FromQuery The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended).
+// FromQuery The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), an RFC 3339 time or an age such as `2h` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended).
 type FromQuery = string
 
 // GroupPath The name of a consumer group, with at most 255 bytes.
@@ -5418,9 +4797,6 @@ type KeyPrefixQuery = []string
 
 // LimitQuery The maximum number of items.
 type LimitQuery = int64
-
-// LinearizableQuery `true` checks with a majority first, so the result is at least as recent as every earlier response.
-type LinearizableQuery string
 
 // MaxBytesQuery The maximum size of the records. The first record is returned even if it is larger.
 type MaxBytesQuery = int64
@@ -5536,24 +4912,6 @@ type RemoveBrokerParams struct {
 // RemoveBrokerParamsForce defines parameters for RemoveBroker.
 type RemoveBrokerParamsForce string
 
-// FollowClusterParams defines parameters for FollowCluster.
-type FollowClusterParams struct {
-	// After The last id received, to continue after it.
-	After *string `form:"after,omitempty" json:"after,omitempty"`
-
-	// Ticket From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected.
-	Ticket *TicketQuery `form:"ticket,omitempty" json:"ticket,omitempty"`
-
-	// LastEventId The last id received. Overrides `after`.
-	LastEventId *string `json:"last-event-id,omitempty"`
-}
-
-// ListApiKeyCopiesParams defines parameters for ListApiKeyCopies.
-type ListApiKeyCopiesParams struct {
-	// PageToken The `nextPageToken` of the previous page.
-	PageToken *PageTokenQuery `form:"pageToken,omitempty" json:"pageToken,omitempty"`
-}
-
 // ListGroupsParams defines parameters for ListGroups.
 type ListGroupsParams struct {
 	// Prefix List only names with this prefix.
@@ -5590,21 +4948,6 @@ type ListOperationsParams struct {
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
 }
 
-// GetRatesParams defines parameters for GetRates.
-type GetRatesParams struct {
-	// By `broker`: one series per broker, with the records that it stored as the leader. `topic`: one series per topic in `topics`, or else for the 100 most active topics.
-	By *GetRatesParamsBy `form:"by,omitempty" json:"by,omitempty"`
-
-	// Topics Count only these topics: up to 100 names, separated by commas. Unknown names are ignored.
-	Topics *string `form:"topics,omitempty" json:"topics,omitempty"`
-
-	// Minutes How far back the series reach.
-	Minutes *int64 `form:"minutes,omitempty" json:"minutes,omitempty"`
-}
-
-// GetRatesParamsBy defines parameters for GetRates.
-type GetRatesParamsBy string
-
 // ListTopicsParams defines parameters for ListTopics.
 type ListTopicsParams struct {
 	// Prefix List only names with this prefix.
@@ -5625,8 +4968,8 @@ type ListTopicsParams struct {
 	// Stats `true` adds `stats` to each topic, and `totals` to the page.
 	Stats *ListTopicsParamsStats `form:"stats,omitempty" json:"stats,omitempty"`
 
-	// Linearizable `true` checks with a majority first, so the result is at least as recent as every earlier response.
-	Linearizable *ListTopicsParamsLinearizable `form:"linearizable,omitempty" json:"linearizable,omitempty"`
+	// Consistency `linearizable` checks with a majority first, so the result is at least as recent as every earlier response.
+	Consistency *ListTopicsParamsConsistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 }
 
 // ListTopicsParamsSort defines parameters for ListTopics.
@@ -5635,8 +4978,8 @@ type ListTopicsParamsSort string
 // ListTopicsParamsStats defines parameters for ListTopics.
 type ListTopicsParamsStats string
 
-// ListTopicsParamsLinearizable defines parameters for ListTopics.
-type ListTopicsParamsLinearizable string
+// ListTopicsParamsConsistency defines parameters for ListTopics.
+type ListTopicsParamsConsistency string
 
 // DeleteTopicParams defines parameters for DeleteTopic.
 type DeleteTopicParams struct {
@@ -5646,12 +4989,12 @@ type DeleteTopicParams struct {
 
 // GetTopicParams defines parameters for GetTopic.
 type GetTopicParams struct {
-	// Linearizable `true` checks with a majority first, so the result is at least as recent as every earlier response.
-	Linearizable *GetTopicParamsLinearizable `form:"linearizable,omitempty" json:"linearizable,omitempty"`
+	// Consistency `linearizable` checks with a majority first, so the result is at least as recent as every earlier response.
+	Consistency *GetTopicParamsConsistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 }
 
-// GetTopicParamsLinearizable defines parameters for GetTopic.
-type GetTopicParamsLinearizable string
+// GetTopicParamsConsistency defines parameters for GetTopic.
+type GetTopicParamsConsistency string
 
 // AlterTopicParams defines parameters for AlterTopic.
 type AlterTopicParams struct {
@@ -5692,15 +5035,9 @@ type ProduceBatchParamsAcks string
 // ProduceBatchParamsRedirect defines parameters for ProduceBatch.
 type ProduceBatchParamsRedirect string
 
-// ListGroupCopiesParams defines parameters for ListGroupCopies.
-type ListGroupCopiesParams struct {
-	// PageToken The `nextPageToken` of the previous page.
-	PageToken *PageTokenQuery `form:"pageToken,omitempty" json:"pageToken,omitempty"`
-}
-
 // FollowEventsParams defines parameters for FollowEvents.
 type FollowEventsParams struct {
-	// From The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended).
+	// From The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), an RFC 3339 time or an age such as `2h` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended).
 	From *FromQuery `form:"from,omitempty" json:"from,omitempty"`
 
 	// Partition Read only this partition.
@@ -5872,15 +5209,6 @@ type FetchNextParams struct {
 // FetchNextParamsMode defines parameters for FetchNext.
 type FetchNextParamsMode string
 
-// ListParkedRecordsParams defines parameters for ListParkedRecords.
-type ListParkedRecordsParams struct {
-	// Limit The maximum number of items.
-	Limit *LimitQuery `form:"limit,omitempty" json:"limit,omitempty"`
-
-	// PageToken The `nextPageToken` of the previous page.
-	PageToken *PageTokenQuery `form:"pageToken,omitempty" json:"pageToken,omitempty"`
-}
-
 // ListGroupRecordsParams defines parameters for ListGroupRecords.
 type ListGroupRecordsParams struct {
 	// Limit The maximum number of items.
@@ -5903,21 +5231,6 @@ type ListGroupRecordsParamsState string
 type SeekGroupParams struct {
 	// IfMatch Apply the request only if the group still has this ETag.
 	IfMatch *IfMatchHeader `json:"if-match,omitempty"`
-}
-
-// GetHistogramParams defines parameters for GetHistogram.
-type GetHistogramParams struct {
-	// From The start of the range. Default: the time of the first record, rounded down to a round bucket length.
-	From *time.Time `form:"from,omitempty" json:"from,omitempty"`
-
-	// To The exclusive end of the range. Default: just after the last record.
-	To *time.Time `form:"to,omitempty" json:"to,omitempty"`
-
-	// Buckets The maximum number of buckets. It is lowered if buckets times partitions would exceed 10,000.
-	Buckets *int64 `form:"buckets,omitempty" json:"buckets,omitempty"`
-
-	// Partition Count only this partition.
-	Partition *int64 `form:"partition,omitempty" json:"partition,omitempty"`
 }
 
 // IngestRecordsParams defines parameters for IngestRecords.
@@ -5974,63 +5287,27 @@ type ProduceLinesParams struct {
 // ProduceLinesParamsAcks defines parameters for ProduceLines.
 type ProduceLinesParamsAcks string
 
-// ReadCopyParams defines parameters for ReadCopy.
-type ReadCopyParams struct {
-	// From The first offset. Default: the start of the log.
-	From *int64 `form:"from,omitempty" json:"from,omitempty"`
-
-	// Until The end (exclusive). Default: the high watermark.
-	Until *int64 `form:"until,omitempty" json:"until,omitempty"`
-
-	// Transactions `true` reads up to `logEnd`, including the records of open transactions. The body then begins with a JSON array, which has `[from, next, producerId, serial]` for each range of offsets that a transaction has written.
-	Transactions *bool `form:"transactions,omitempty" json:"transactions,omitempty"`
-}
-
-// AppendCopyParams defines parameters for AppendCopy.
-type AppendCopyParams struct {
-	// Start The `logStart` of the source. The partition is trimmed to this offset, which may lie beyond its end.
-	Start *int64 `form:"start,omitempty" json:"start,omitempty"`
-
-	// Before The restore ends at the first record that was appended at or after this time.
-	Before *time.Time `form:"before,omitempty" json:"before,omitempty"`
-}
-
-// GetCopyBoundsParams defines parameters for GetCopyBounds.
-type GetCopyBoundsParams struct {
-	// History The `history` of earlier bounds.
-	History *string `form:"history,omitempty" json:"history,omitempty"`
-}
-
 // GetOffsetsParams defines parameters for GetOffsets.
 type GetOffsetsParams struct {
-	// At The position to resolve: `earliest`, `latest`, an offset, `-N` (the last N records), `time:RFC3339` (the first record appended at or after that time), or `cursor:…`.
+	// At The position to resolve: `earliest`, `latest`, an offset, `-N` (the last N records), a time, an age such as `2h` (the first record appended at or after that time), or `cursor:…`.
 	At *string `form:"at,omitempty" json:"at,omitempty"`
 
-	// Linearizable `true` checks with a majority first, so the result is at least as recent as every earlier response.
-	Linearizable *GetOffsetsParamsLinearizable `form:"linearizable,omitempty" json:"linearizable,omitempty"`
+	// Consistency `linearizable` checks with a majority first, so the result is at least as recent as every earlier response.
+	Consistency *GetOffsetsParamsConsistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
 	// Redirect `true` returns 307 if one other broker leads all partitions of the request.
 	Redirect *GetOffsetsParamsRedirect `form:"redirect,omitempty" json:"redirect,omitempty"`
 }
 
-// GetOffsetsParamsLinearizable defines parameters for GetOffsets.
-type GetOffsetsParamsLinearizable string
+// GetOffsetsParamsConsistency defines parameters for GetOffsets.
+type GetOffsetsParamsConsistency string
 
 // GetOffsetsParamsRedirect defines parameters for GetOffsets.
 type GetOffsetsParamsRedirect string
 
-// FollowPaxosParams defines parameters for FollowPaxos.
-type FollowPaxosParams struct {
-	// Slot Asks the `paxos` feed for the path of this slot, such as the `Record-Slot` of a receipt.
-	Slot *int64 `form:"slot,omitempty" json:"slot,omitempty"`
-
-	// Ticket From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected.
-	Ticket *TicketQuery `form:"ticket,omitempty" json:"ticket,omitempty"`
-}
-
 // ReadPageParams defines parameters for ReadPage.
 type ReadPageParams struct {
-	// From The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended).
+	// From The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), an RFC 3339 time or an age such as `2h` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended).
 	From *FromQuery `form:"from,omitempty" json:"from,omitempty"`
 
 	// Until The end position (exclusive), in any form of `from`. A complete page between two offsets has an ETag and omits the high watermark. If one end is a cursor, which names the topic’s history, the page is also `immutable`.
@@ -6105,11 +5382,8 @@ type ReadRecordParamsRedirect string
 
 // ReadTopicParams defines parameters for ReadTopic.
 type ReadTopicParams struct {
-	// From The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended).
+	// From The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), an RFC 3339 time or an age such as `2h` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended).
 	From *FromQuery `form:"from,omitempty" json:"from,omitempty"`
-
-	// Cursor The cursor of the previous page. Use it instead of `from`.
-	Cursor *string `form:"cursor,omitempty" json:"cursor,omitempty"`
 
 	// Consistency How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position.
 	Consistency *ReadTopicParamsConsistency `form:"consistency,omitempty" json:"consistency,omitempty"`
@@ -6231,7 +5505,7 @@ type PutScheduleParams struct {
 
 // StreamTopicParams defines parameters for StreamTopic.
 type StreamTopicParams struct {
-	// From The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended).
+	// From The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), an RFC 3339 time or an age such as `2h` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended).
 	From *FromQuery `form:"from,omitempty" json:"from,omitempty"`
 
 	// Follow `false` stops at the current end of the topic, and makes `earliest` the default for `from`.
@@ -6273,10 +5547,10 @@ type StreamTopicParamsRedirect string
 
 // ListValuesParams defines parameters for ListValues.
 type ListValuesParams struct {
-	// Prefix List only keys with this prefix.
-	Prefix *string `form:"prefix,omitempty" json:"prefix,omitempty"`
+	// KeyPrefix List only keys with this prefix.
+	KeyPrefix *string `form:"keyPrefix,omitempty" json:"keyPrefix,omitempty"`
 
-	// PageToken The `nextPageToken` of the previous page. Repeat `prefix` with it.
+	// PageToken The `nextPageToken` of the previous page. Repeat `keyPrefix` with it.
 	PageToken *string `form:"pageToken,omitempty" json:"pageToken,omitempty"`
 
 	// Limit The maximum number of records.
@@ -6466,9 +5740,6 @@ type AlterClusterApplicationMergePatchPlusJSONRequestBody = ClusterChange
 // RecoverClusterJSONRequestBody defines body for RecoverCluster for application/json ContentType.
 type RecoverClusterJSONRequestBody = RecoveryRequest
 
-// RestoreApiKeysJSONRequestBody defines body for RestoreApiKeys for application/json ContentType.
-type RestoreApiKeysJSONRequestBody = ApiKeyCopies
-
 // PutIssuerJSONRequestBody defines body for PutIssuer for application/json ContentType.
 type PutIssuerJSONRequestBody = IssuerSpec
 
@@ -6489,9 +5760,6 @@ type CreateTopicJSONRequestBody = TopicSpec
 
 // ProduceBatchJSONRequestBody defines body for ProduceBatch for application/json ContentType.
 type ProduceBatchJSONRequestBody = Batch
-
-// RestoreGroupJSONRequestBody defines body for RestoreGroup for application/json ContentType.
-type RestoreGroupJSONRequestBody = GroupCopy
 
 // EraseRecordsJSONRequestBody defines body for EraseRecords for application/json ContentType.
 type EraseRecordsJSONRequestBody = Erasure
@@ -6525,9 +5793,6 @@ type MoveScheduleJSONRequestBody = ScheduleMove
 
 // PutScheduleJSONRequestBody defines body for PutSchedule for application/json ContentType.
 type PutScheduleJSONRequestBody = ScheduleInput
-
-// OpenTermJSONRequestBody defines body for OpenTerm for application/json ContentType.
-type OpenTermJSONRequestBody = NewTerm
 
 // PutWebhookJSONRequestBody defines body for PutWebhook for application/json ContentType.
 type PutWebhookJSONRequestBody = WebhookSpec
@@ -6825,41 +6090,6 @@ func WithRequestEditorFn(fn RequestEditorFn) ClientOption {
 // The interface specification for the client above.
 type ClientInterface interface {
 
-	// GetProtectedResource Show where OAuth clients can get a token
-	//
-	// Protected resource metadata (RFC 9728). It exists only while the cluster accepts JWTs.
-	//
-	// Corresponds with GET /.well-known/oauth-protected-resource (the `GetProtectedResource` operationId).
-	GetProtectedResource(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
-
-	// GetLive Check whether the broker is alive
-	//
-	// The liveness probe. A slow or isolated broker still counts as alive.
-	//
-	// Corresponds with GET /livez (the `GetLive` operationId).
-	GetLive(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
-
-	// GetMetrics Show metrics in the Prometheus text format
-	//
-	// Returns the counters, gauges and histograms of this broker only. A port that several processes share has no metrics. Needs `observe`.
-	//
-	// Corresponds with GET /metrics (the `GetMetrics` operationId).
-	GetMetrics(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
-
-	// GetReady Check whether the broker accepts requests
-	//
-	// The readiness probe. It passes if the broker has recovered, has reached a controller, and is not shutting down. It still passes without a majority, because reads continue. On a port that several processes share, it passes only if all of them are ready.
-	//
-	// Corresponds with GET /readyz (the `GetReady` operationId).
-	GetReady(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
-
-	// GetStarted Check whether the broker has started
-	//
-	// The startup probe. It fails while the broker recovers its data from disk, which can take a while.
-	//
-	// Corresponds with GET /startupz (the `GetStarted` operationId).
-	GetStarted(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
-
 	// ListApiKeys List the keys, without their secrets
 	//
 	// The entry `anonymous` comes first. The keys follow, sorted by id. Needs `admin`.
@@ -6952,13 +6182,6 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/brokers/{broker}/drain (the `DrainBroker` operationId).
 	DrainBroker(ctx context.Context, broker BrokerPath, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// KillBroker Kill a broker of a development cluster
-	//
-	// Sends SIGKILL to the broker’s process, so that you can watch a failover. This exists only under `synod dev`, which starts the broker again after 5 seconds. `GET /v1/cluster` then has the field `dev`. Needs `operate`.
-	//
-	// Corresponds with POST /v1/brokers/{broker}/kill (the `KillBroker` operationId).
-	KillBroker(ctx context.Context, broker BrokerPath, reqEditors ...RequestEditorFn) (*http.Response, error)
-
 	// CheckBrokerStop Check whether writes would continue without a broker
 	//
 	// Asks all leaders which replicas are in sync. Without the broker, the metadata and each partition need a majority in sync, and at least `minInSync`. `internalTopics` is the worst impact on the topics that store consumer groups and the audit log. The result reserves nothing: check and stop one broker at a time. If the broker is one of several processes of a machine, the check is for all of them together. Needs `observe`.
@@ -6990,20 +6213,6 @@ type ClientInterface interface {
 	//
 	// Corresponds with PATCH /v1/cluster (the `AlterCluster` operationId).
 	AlterClusterWithApplicationMergePatchPlusJSONBody(ctx context.Context, body AlterClusterApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
-
-	// FollowCluster Follow what happens in the cluster, as server-sent events
-	//
-	// Starts with a `SnapshotEvent` and the recent history. Then come `BrokerEvent`, `LeaderEvent`, `ControllerEvent`, `ReplicaEvent`, `TopicEvent` and `OperationEvent`, and a new snapshot whenever the state changes. It covers only the topics that the caller may see, and also works without a majority. Each event is one JSON object with a `type` and a `time`. The broker sends a comment every 15 seconds. A failure ends the stream with a `problem` event. Sessions get the same events with a `watch` frame. Needs credentials, but no particular grant.
-	//
-	// Corresponds with GET /v1/cluster/events (the `FollowCluster` operationId).
-	FollowCluster(ctx context.Context, params *FollowClusterParams, reqEditors ...RequestEditorFn) (*http.Response, error)
-
-	// GetClusterHealth Show what each broker knows about its health
-	//
-	// Asks every member for its own view, over the internal port, and has it probe its links. `report` is omitted if a broker does not respond, so its health is unknown. With broken links, the call can take 25 seconds. `synod doctor` compares and explains the views. Needs `observe`.
-	//
-	// Corresponds with GET /v1/cluster/health (the `GetClusterHealth` operationId).
-	GetClusterHealth(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// PlanRebalance Show what a rebalance would move
 	//
@@ -7043,38 +6252,6 @@ type ClientInterface interface {
 	//
 	// Corresponds with POST /v1/cluster/upgrade (the `FinishUpgrade` operationId).
 	FinishUpgrade(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
-
-	// ListApiKeyCopies Read the keys with their hashes, for a backup
-	//
-	// Sorted by id. It includes `anonymous` if that entry was changed. The audit log records each request. The items of one page fit into one restore. Needs `admin`.
-	//
-	// Corresponds with GET /v1/copy/api-keys (the `ListApiKeyCopies` operationId).
-	ListApiKeyCopies(ctx context.Context, params *ListApiKeyCopiesParams, reqEditors ...RequestEditorFn) (*http.Response, error)
-
-	// RestoreApiKeysWithBody Restore keys, so that their secrets work again
-	//
-	// Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. A body can have 64 KiB. If further requests follow, create an admin key for them first. Needs `admin`.
-	//
-	// Takes any type of body and a specified content type.
-	//
-	// Corresponds with POST /v1/copy/api-keys (the `RestoreApiKeys` operationId).
-	RestoreApiKeysWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
-
-	// RestoreApiKeys Restore keys, so that their secrets work again
-	//
-	// Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. A body can have 64 KiB. If further requests follow, create an admin key for them first. Needs `admin`.
-	//
-	// Takes a body of the `application/json` content type.
-	//
-	// Corresponds with POST /v1/copy/api-keys (the `RestoreApiKeys` operationId).
-	RestoreApiKeys(ctx context.Context, body RestoreApiKeysJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
-
-	// GetCopyCut Show which transactions a backup must hold
-	//
-	// Linearizable. A backup holds all records of the transactions that were committed at this moment, and none of the others. The response has only numbers, and names no topic and no caller. Needs credentials, but no particular grant.
-	//
-	// Corresponds with GET /v1/copy/transactions (the `GetCopyCut` operationId).
-	GetCopyCut(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListGroups List the consumer groups of all topics
 	//
@@ -7182,13 +6359,6 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/owners/{owner}/transfer (the `TransferOwnedWork` operationId).
 	TransferOwnedWork(ctx context.Context, owner OwnerPath, body TransferOwnedWorkJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetRates Show the records stored per second in the last minutes
-	//
-	// Counts only the topics that the caller may see. Every replica keeps the history of its partition in memory, so the history survives as long as one replica keeps running. Needs credentials, but no particular grant.
-	//
-	// Corresponds with GET /v1/rates (the `GetRates` operationId).
-	GetRates(ctx context.Context, params *GetRatesParams, reqEditors ...RequestEditorFn) (*http.Response, error)
-
 	// CreateTicketWithBody Create a ticket for an EventSource or a WebSocket, which cannot send headers
 	//
 	// A ticket works once, at any broker, within 30 s. The connection that it opens has all grants of the caller, and ends when the caller’s credentials do. So request it with a token, not with a key, if it is for an end user. Needs credentials, but no particular grant.
@@ -7241,7 +6411,7 @@ type ClientInterface interface {
 
 	// GetTopic Show a topic with the live state of its partitions
 	//
-	// The partition leaders report the live state; values that do not arrive in time are omitted. The topic and its settings come from this broker’s metadata, unless `linearizable` is set. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
+	// The partition leaders report the live state; values that do not arrive in time are omitted. The topic and its settings come from this broker’s metadata, unless `consistency` is `linearizable`. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
 	//
 	// Corresponds with GET /v1/topics/{topic} (the `GetTopic` operationId).
 	GetTopic(ctx context.Context, topic TopicPath, params *GetTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -7299,31 +6469,6 @@ type ClientInterface interface {
 	//
 	// Corresponds with POST /v1/topics/{topic}/batches (the `ProduceBatch` operationId).
 	ProduceBatch(ctx context.Context, topic TopicPath, params *ProduceBatchParams, body ProduceBatchJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
-
-	// ListGroupCopies Read the consumer groups of a topic, for a backup
-	//
-	// Sorted by name, including the groups of Kafka’s consumers. Each copy shows its group at one moment, with leased records as waiting. Read the groups before the bounds of any partition, so that the backup has all that they have done. Needs `read:{topic}` and `observe`, or `read:{topic}` and `manage:{topic}`.
-	//
-	// Corresponds with GET /v1/topics/{topic}/copy/groups (the `ListGroupCopies` operationId).
-	ListGroupCopies(ctx context.Context, topic TopicPath, params *ListGroupCopiesParams, reqEditors ...RequestEditorFn) (*http.Response, error)
-
-	// RestoreGroupWithBody Restore a consumer group
-	//
-	// Only for a topic with the setting `origin`. It replaces a group of that name. Restore the records first: a position beyond the end of its partition moves back to that end. Needs `manage:{topic}`.
-	//
-	// Takes any type of body and a specified content type.
-	//
-	// Corresponds with PUT /v1/topics/{topic}/copy/groups/{group} (the `RestoreGroup` operationId).
-	RestoreGroupWithBody(ctx context.Context, topic TopicPath, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
-
-	// RestoreGroup Restore a consumer group
-	//
-	// Only for a topic with the setting `origin`. It replaces a group of that name. Restore the records first: a position beyond the end of its partition moves back to that end. Needs `manage:{topic}`.
-	//
-	// Takes a body of the `application/json` content type.
-	//
-	// Corresponds with PUT /v1/topics/{topic}/copy/groups/{group} (the `RestoreGroup` operationId).
-	RestoreGroup(ctx context.Context, topic TopicPath, group GroupPath, body RestoreGroupJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// EraseRecordsWithBody Erase the records of some keys from all disks
 	//
@@ -7421,13 +6566,6 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/topics/{topic}/groups/{group}/fetch (the `FetchRecords` operationId).
 	FetchRecords(ctx context.Context, topic TopicPath, group GroupPath, params *FetchRecordsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetGroupLag Show the lag of a consumer group over the last 15 minutes
-	//
-	// The coordinator samples active groups and keeps the samples in memory. The history is therefore shorter if the group was idle or the coordinator has changed. This call starts the sampling of an idle group. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
-	//
-	// Corresponds with GET /v1/topics/{topic}/groups/{group}/lag (the `GetGroupLag` operationId).
-	GetGroupLag(ctx context.Context, topic TopicPath, group GroupPath, reqEditors ...RequestEditorFn) (*http.Response, error)
-
 	// RemoveGroupMember Remove a member from an ordered group
 	//
 	// Its partitions go to the other members. A member that is still running can join again. Needs `manage:{topic}`.
@@ -7441,13 +6579,6 @@ type ClientInterface interface {
 	//
 	// Corresponds with POST /v1/topics/{topic}/groups/{group}/next (the `FetchNext` operationId).
 	FetchNext(ctx context.Context, topic TopicPath, group GroupPath, params *FetchNextParams, reqEditors ...RequestEditorFn) (*http.Response, error)
-
-	// ListParkedRecords List the parked records
-	//
-	// Short for `records?state=parked`. Needs `read:{topic}` and `join:{group}`, or `read:{topic}` and `manage:{topic}`.
-	//
-	// Corresponds with GET /v1/topics/{topic}/groups/{group}/parked (the `ListParkedRecords` operationId).
-	ListParkedRecords(ctx context.Context, topic TopicPath, group GroupPath, params *ListParkedRecordsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListGroupRecords List the records that are running, waiting or parked
 	//
@@ -7510,13 +6641,6 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/topics/{topic}/groups/{group}/settle (the `SettleDelivery` operationId).
 	SettleDelivery(ctx context.Context, topic TopicPath, group GroupPath, body SettleDeliveryJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetHistogram Count the records of a topic over time
-	//
-	// Counts the retained records by the time at which they were appended. The counts are exact, and come from the index without reading any record. An empty range has no buckets. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
-	//
-	// Corresponds with GET /v1/topics/{topic}/histogram (the `GetHistogram` operationId).
-	GetHistogram(ctx context.Context, topic TopicPath, params *GetHistogramParams, reqEditors ...RequestEditorFn) (*http.Response, error)
-
 	// IngestRecordsWithBody Append a stream of records, one per line
 	//
 	// Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt per record, in order, sent once a majority has the record on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}`. A problem includes `accepted` (the number of receipts) and `line` (the first line without a receipt), and the broker then aborts the connection. A problem before the first receipt is a normal error response. Read the receipts while you send, or the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored lines return their receipts, new lines are stored, and a changed line ends the ingest with `idempotency-key-reused`. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
@@ -7534,29 +6658,6 @@ type ClientInterface interface {
 	//
 	// Corresponds with POST /v1/topics/{topic}/lines (the `ProduceLines` operationId).
 	ProduceLinesWithBody(ctx context.Context, topic TopicPath, params *ProduceLinesParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
-
-	// ReadCopy Read records in their stored form, for a backup
-	//
-	// Returns about 1 MiB of binary segments, which cover the offsets from `from` up to `Copy-Next`, gaps included. Repeat it from there until it reaches `until`. The bodies can be concatenated. The read is linearizable, and never shows the records of an aborted transaction. Needs `read:{topic}`.
-	//
-	// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/copy (the `ReadCopy` operationId).
-	ReadCopy(ctx context.Context, topic TopicPath, partition PartitionPath, params *ReadCopyParams, reqEditors ...RequestEditorFn) (*http.Response, error)
-
-	// AppendCopyWithBody Restore records with their offsets and times
-	//
-	// Only for a topic with the setting `origin`. The body has consecutive segments from a read of a copy: at most 4096, in 16 MiB. The partition skips what it already has, so a retry is always safe. A body that begins beyond its end gets `offset-mismatch`. After an error, it may have a part of the body. Needs `manage:{topic}`.
-	//
-	// Takes any type of body and a specified content type.
-	//
-	// Corresponds with POST /v1/topics/{topic}/partitions/{partition}/copy (the `AppendCopy` operationId).
-	AppendCopyWithBody(ctx context.Context, topic TopicPath, partition PartitionPath, params *AppendCopyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
-
-	// GetCopyBounds Show which offsets a backup of a partition must cover
-	//
-	// Linearizable. During a restore, `end` is the offset at which it continues. Needs `read:{topic}`.
-	//
-	// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/copy/bounds (the `GetCopyBounds` operationId).
-	GetCopyBounds(ctx context.Context, topic TopicPath, partition PartitionPath, params *GetCopyBoundsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// MoveLeaderWithBody Transfer the leadership of a partition
 	//
@@ -7578,24 +6679,10 @@ type ClientInterface interface {
 
 	// GetOffsets Show the offset range of a partition, and resolve a position
 	//
-	// Both ends can change at any time. A replica responds with the offsets that it knows are committed, unless `linearizable` is set. Needs `read:{topic}`.
+	// Both ends can change at any time. A replica responds with the offsets that it knows are committed, unless `consistency` is `linearizable`. Needs `read:{topic}`.
 	//
 	// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/offsets (the `GetOffsets` operationId).
 	GetOffsets(ctx context.Context, topic TopicPath, partition PartitionPath, params *GetOffsetsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
-
-	// GetPaxos Show the live Paxos state of a partition
-	//
-	// Returns the leader’s view, or the responding broker’s view if the leader is unreachable. Needs `observe`.
-	//
-	// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/paxos (the `GetPaxos` operationId).
-	GetPaxos(ctx context.Context, topic TopicPath, partition PartitionPath, reqEditors ...RequestEditorFn) (*http.Response, error)
-
-	// FollowPaxos Follow the Paxos messages of a partition, as server-sent events
-	//
-	// Each `PaxosEvent` has the messages and disk writes of all replicas for one election, one catch-up or one slot, on one clock. The stream starts with what the brokers have kept. Then it adds each election and catch-up, and about one slot per second. It never contains the contents of records. Each event is one JSON object with a `type` and a `time`. The broker sends a comment every 15 seconds. A failure ends the stream with a `problem` event. Sessions get the same events with a `watch` frame. Needs `observe`.
-	//
-	// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/paxos/events (the `FollowPaxos` operationId).
-	FollowPaxos(ctx context.Context, topic TopicPath, partition PartitionPath, params *FollowPaxosParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ReadPage Read a page of records
 	//
@@ -7656,7 +6743,7 @@ type ClientInterface interface {
 
 	// ReadTopic Read a page of records from all partitions
 	//
-	// Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the returned cursor to get the next page. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+	// Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the returned cursor as `from=cursor:…` to get the next page. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
 	//
 	// Corresponds with GET /v1/topics/{topic}/records (the `ReadTopic` operationId).
 	ReadTopic(ctx context.Context, topic TopicPath, params *ReadTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -7740,24 +6827,6 @@ type ClientInterface interface {
 	//
 	// Corresponds with GET /v1/topics/{topic}/stream (the `StreamTopic` operationId).
 	StreamTopic(ctx context.Context, topic TopicPath, params *StreamTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error)
-
-	// OpenTermWithBody Begin a new term at the present end of each partition
-	//
-	// Use it after the topic was set back in time, before clients return. Cursors and ETags of the lost records are then refused, and new records get new names. Recoveries and `synod backup restore` do this by themselves. Without `inherited`, it also needs the grant `operate`. Needs `manage:{topic}`.
-	//
-	// Takes any type of body and a specified content type.
-	//
-	// Corresponds with POST /v1/topics/{topic}/terms (the `OpenTerm` operationId).
-	OpenTermWithBody(ctx context.Context, topic TopicPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
-
-	// OpenTerm Begin a new term at the present end of each partition
-	//
-	// Use it after the topic was set back in time, before clients return. Cursors and ETags of the lost records are then refused, and new records get new names. Recoveries and `synod backup restore` do this by themselves. Without `inherited`, it also needs the grant `operate`. Needs `manage:{topic}`.
-	//
-	// Takes a body of the `application/json` content type.
-	//
-	// Corresponds with POST /v1/topics/{topic}/terms (the `OpenTerm` operationId).
-	OpenTerm(ctx context.Context, topic TopicPath, body OpenTermJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListValues List the latest record of each key
 	//
@@ -7898,98 +6967,6 @@ type ClientInterface interface {
 	//
 	// Corresponds with GET /v1/whoami (the `WhoAmI` operationId).
 	WhoAmI(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
-
-	// GetWritable Check whether the broker can store records
-	//
-	// The probe for load balancers. It passes if the broker is ready, has working links to a majority whose disks respond, and reaches a disk that is not full. A single partition may still lack its own majority.
-	//
-	// Corresponds with GET /writez (the `GetWritable` operationId).
-	GetWritable(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
-}
-
-// GetProtectedResource Show where OAuth clients can get a token
-//
-// Protected resource metadata (RFC 9728). It exists only while the cluster accepts JWTs.
-//
-// Corresponds with GET /.well-known/oauth-protected-resource (the `GetProtectedResource` operationId).
-func (c *Client) GetProtectedResource(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewGetProtectedResourceRequest(c.Server)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
-// GetLive Check whether the broker is alive
-//
-// The liveness probe. A slow or isolated broker still counts as alive.
-//
-// Corresponds with GET /livez (the `GetLive` operationId).
-func (c *Client) GetLive(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewGetLiveRequest(c.Server)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
-// GetMetrics Show metrics in the Prometheus text format
-//
-// Returns the counters, gauges and histograms of this broker only. A port that several processes share has no metrics. Needs `observe`.
-//
-// Corresponds with GET /metrics (the `GetMetrics` operationId).
-func (c *Client) GetMetrics(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewGetMetricsRequest(c.Server)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
-// GetReady Check whether the broker accepts requests
-//
-// The readiness probe. It passes if the broker has recovered, has reached a controller, and is not shutting down. It still passes without a majority, because reads continue. On a port that several processes share, it passes only if all of them are ready.
-//
-// Corresponds with GET /readyz (the `GetReady` operationId).
-func (c *Client) GetReady(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewGetReadyRequest(c.Server)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
-// GetStarted Check whether the broker has started
-//
-// The startup probe. It fails while the broker recovers its data from disk, which can take a while.
-//
-// Corresponds with GET /startupz (the `GetStarted` operationId).
-func (c *Client) GetStarted(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewGetStartedRequest(c.Server)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
 }
 
 // ListApiKeys List the keys, without their secrets
@@ -8204,23 +7181,6 @@ func (c *Client) DrainBroker(ctx context.Context, broker BrokerPath, reqEditors 
 	return c.Client.Do(req)
 }
 
-// KillBroker Kill a broker of a development cluster
-//
-// Sends SIGKILL to the broker’s process, so that you can watch a failover. This exists only under `synod dev`, which starts the broker again after 5 seconds. `GET /v1/cluster` then has the field `dev`. Needs `operate`.
-//
-// Corresponds with POST /v1/brokers/{broker}/kill (the `KillBroker` operationId).
-func (c *Client) KillBroker(ctx context.Context, broker BrokerPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewKillBrokerRequest(c.Server, broker)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
 // CheckBrokerStop Check whether writes would continue without a broker
 //
 // Asks all leaders which replicas are in sync. Without the broker, the metadata and each partition need a majority in sync, and at least `minInSync`. `internalTopics` is the worst impact on the topics that store consumer groups and the audit log. The result reserves nothing: check and stop one broker at a time. If the broker is one of several processes of a machine, the check is for all of them together. Needs `observe`.
@@ -8283,40 +7243,6 @@ func (c *Client) AlterClusterWithBody(ctx context.Context, contentType string, b
 // Corresponds with PATCH /v1/cluster (the `AlterCluster` operationId).
 func (c *Client) AlterClusterWithApplicationMergePatchPlusJSONBody(ctx context.Context, body AlterClusterApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewAlterClusterRequestWithApplicationMergePatchPlusJSONBody(c.Server, body)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
-// FollowCluster Follow what happens in the cluster, as server-sent events
-//
-// Starts with a `SnapshotEvent` and the recent history. Then come `BrokerEvent`, `LeaderEvent`, `ControllerEvent`, `ReplicaEvent`, `TopicEvent` and `OperationEvent`, and a new snapshot whenever the state changes. It covers only the topics that the caller may see, and also works without a majority. Each event is one JSON object with a `type` and a `time`. The broker sends a comment every 15 seconds. A failure ends the stream with a `problem` event. Sessions get the same events with a `watch` frame. Needs credentials, but no particular grant.
-//
-// Corresponds with GET /v1/cluster/events (the `FollowCluster` operationId).
-func (c *Client) FollowCluster(ctx context.Context, params *FollowClusterParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewFollowClusterRequest(c.Server, params)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
-// GetClusterHealth Show what each broker knows about its health
-//
-// Asks every member for its own view, over the internal port, and has it probe its links. `report` is omitted if a broker does not respond, so its health is unknown. With broken links, the call can take 25 seconds. `synod doctor` compares and explains the views. Needs `observe`.
-//
-// Corresponds with GET /v1/cluster/health (the `GetClusterHealth` operationId).
-func (c *Client) GetClusterHealth(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewGetClusterHealthRequest(c.Server)
 	if err != nil {
 		return nil, err
 	}
@@ -8406,78 +7332,6 @@ func (c *Client) RecoverCluster(ctx context.Context, body RecoverClusterJSONRequ
 // Corresponds with POST /v1/cluster/upgrade (the `FinishUpgrade` operationId).
 func (c *Client) FinishUpgrade(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewFinishUpgradeRequest(c.Server)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
-// ListApiKeyCopies Read the keys with their hashes, for a backup
-//
-// Sorted by id. It includes `anonymous` if that entry was changed. The audit log records each request. The items of one page fit into one restore. Needs `admin`.
-//
-// Corresponds with GET /v1/copy/api-keys (the `ListApiKeyCopies` operationId).
-func (c *Client) ListApiKeyCopies(ctx context.Context, params *ListApiKeyCopiesParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewListApiKeyCopiesRequest(c.Server, params)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
-// RestoreApiKeysWithBody Restore keys, so that their secrets work again
-//
-// Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. A body can have 64 KiB. If further requests follow, create an admin key for them first. Needs `admin`.
-//
-// Takes any type of body and a specified content type.
-//
-// Corresponds with POST /v1/copy/api-keys (the `RestoreApiKeys` operationId).
-func (c *Client) RestoreApiKeysWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewRestoreApiKeysRequestWithBody(c.Server, contentType, body)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
-// RestoreApiKeys Restore keys, so that their secrets work again
-//
-// Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. A body can have 64 KiB. If further requests follow, create an admin key for them first. Needs `admin`.
-//
-// Takes a body of the `application/json` content type.
-//
-// Corresponds with POST /v1/copy/api-keys (the `RestoreApiKeys` operationId).
-func (c *Client) RestoreApiKeys(ctx context.Context, body RestoreApiKeysJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewRestoreApiKeysRequest(c.Server, body)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
-// GetCopyCut Show which transactions a backup must hold
-//
-// Linearizable. A backup holds all records of the transactions that were committed at this moment, and none of the others. The response has only numbers, and names no topic and no caller. Needs credentials, but no particular grant.
-//
-// Corresponds with GET /v1/copy/transactions (the `GetCopyCut` operationId).
-func (c *Client) GetCopyCut(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewGetCopyCutRequest(c.Server)
 	if err != nil {
 		return nil, err
 	}
@@ -8734,23 +7588,6 @@ func (c *Client) TransferOwnedWork(ctx context.Context, owner OwnerPath, body Tr
 	return c.Client.Do(req)
 }
 
-// GetRates Show the records stored per second in the last minutes
-//
-// Counts only the topics that the caller may see. Every replica keeps the history of its partition in memory, so the history survives as long as one replica keeps running. Needs credentials, but no particular grant.
-//
-// Corresponds with GET /v1/rates (the `GetRates` operationId).
-func (c *Client) GetRates(ctx context.Context, params *GetRatesParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewGetRatesRequest(c.Server, params)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
 // CreateTicketWithBody Create a ticket for an EventSource or a WebSocket, which cannot send headers
 //
 // A ticket works once, at any broker, within 30 s. The connection that it opens has all grants of the caller, and ends when the caller’s credentials do. So request it with a token, not with a key, if it is for an end user. Needs credentials, but no particular grant.
@@ -8863,7 +7700,7 @@ func (c *Client) DeleteTopic(ctx context.Context, topic TopicPath, params *Delet
 
 // GetTopic Show a topic with the live state of its partitions
 //
-// The partition leaders report the live state; values that do not arrive in time are omitted. The topic and its settings come from this broker’s metadata, unless `linearizable` is set. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
+// The partition leaders report the live state; values that do not arrive in time are omitted. The topic and its settings come from this broker’s metadata, unless `consistency` is `linearizable`. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
 //
 // Corresponds with GET /v1/topics/{topic} (the `GetTopic` operationId).
 func (c *Client) GetTopic(ctx context.Context, topic TopicPath, params *GetTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -8982,61 +7819,6 @@ func (c *Client) ProduceBatchWithBody(ctx context.Context, topic TopicPath, para
 // Corresponds with POST /v1/topics/{topic}/batches (the `ProduceBatch` operationId).
 func (c *Client) ProduceBatch(ctx context.Context, topic TopicPath, params *ProduceBatchParams, body ProduceBatchJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewProduceBatchRequest(c.Server, topic, params, body)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
-// ListGroupCopies Read the consumer groups of a topic, for a backup
-//
-// Sorted by name, including the groups of Kafka’s consumers. Each copy shows its group at one moment, with leased records as waiting. Read the groups before the bounds of any partition, so that the backup has all that they have done. Needs `read:{topic}` and `observe`, or `read:{topic}` and `manage:{topic}`.
-//
-// Corresponds with GET /v1/topics/{topic}/copy/groups (the `ListGroupCopies` operationId).
-func (c *Client) ListGroupCopies(ctx context.Context, topic TopicPath, params *ListGroupCopiesParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewListGroupCopiesRequest(c.Server, topic, params)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
-// RestoreGroupWithBody Restore a consumer group
-//
-// Only for a topic with the setting `origin`. It replaces a group of that name. Restore the records first: a position beyond the end of its partition moves back to that end. Needs `manage:{topic}`.
-//
-// Takes any type of body and a specified content type.
-//
-// Corresponds with PUT /v1/topics/{topic}/copy/groups/{group} (the `RestoreGroup` operationId).
-func (c *Client) RestoreGroupWithBody(ctx context.Context, topic TopicPath, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewRestoreGroupRequestWithBody(c.Server, topic, group, contentType, body)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
-// RestoreGroup Restore a consumer group
-//
-// Only for a topic with the setting `origin`. It replaces a group of that name. Restore the records first: a position beyond the end of its partition moves back to that end. Needs `manage:{topic}`.
-//
-// Takes a body of the `application/json` content type.
-//
-// Corresponds with PUT /v1/topics/{topic}/copy/groups/{group} (the `RestoreGroup` operationId).
-func (c *Client) RestoreGroup(ctx context.Context, topic TopicPath, group GroupPath, body RestoreGroupJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewRestoreGroupRequest(c.Server, topic, group, body)
 	if err != nil {
 		return nil, err
 	}
@@ -9263,23 +8045,6 @@ func (c *Client) FetchRecords(ctx context.Context, topic TopicPath, group GroupP
 	return c.Client.Do(req)
 }
 
-// GetGroupLag Show the lag of a consumer group over the last 15 minutes
-//
-// The coordinator samples active groups and keeps the samples in memory. The history is therefore shorter if the group was idle or the coordinator has changed. This call starts the sampling of an idle group. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
-//
-// Corresponds with GET /v1/topics/{topic}/groups/{group}/lag (the `GetGroupLag` operationId).
-func (c *Client) GetGroupLag(ctx context.Context, topic TopicPath, group GroupPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewGetGroupLagRequest(c.Server, topic, group)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
 // RemoveGroupMember Remove a member from an ordered group
 //
 // Its partitions go to the other members. A member that is still running can join again. Needs `manage:{topic}`.
@@ -9304,23 +8069,6 @@ func (c *Client) RemoveGroupMember(ctx context.Context, topic TopicPath, group G
 // Corresponds with POST /v1/topics/{topic}/groups/{group}/next (the `FetchNext` operationId).
 func (c *Client) FetchNext(ctx context.Context, topic TopicPath, group GroupPath, params *FetchNextParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewFetchNextRequest(c.Server, topic, group, params)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
-// ListParkedRecords List the parked records
-//
-// Short for `records?state=parked`. Needs `read:{topic}` and `join:{group}`, or `read:{topic}` and `manage:{topic}`.
-//
-// Corresponds with GET /v1/topics/{topic}/groups/{group}/parked (the `ListParkedRecords` operationId).
-func (c *Client) ListParkedRecords(ctx context.Context, topic TopicPath, group GroupPath, params *ListParkedRecordsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewListParkedRecordsRequest(c.Server, topic, group, params)
 	if err != nil {
 		return nil, err
 	}
@@ -9462,23 +8210,6 @@ func (c *Client) SettleDelivery(ctx context.Context, topic TopicPath, group Grou
 	return c.Client.Do(req)
 }
 
-// GetHistogram Count the records of a topic over time
-//
-// Counts the retained records by the time at which they were appended. The counts are exact, and come from the index without reading any record. An empty range has no buckets. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
-//
-// Corresponds with GET /v1/topics/{topic}/histogram (the `GetHistogram` operationId).
-func (c *Client) GetHistogram(ctx context.Context, topic TopicPath, params *GetHistogramParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewGetHistogramRequest(c.Server, topic, params)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
 // IngestRecordsWithBody Append a stream of records, one per line
 //
 // Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt per record, in order, sent once a majority has the record on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}`. A problem includes `accepted` (the number of receipts) and `line` (the first line without a receipt), and the broker then aborts the connection. A problem before the first receipt is a normal error response. Read the receipts while you send, or the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored lines return their receipts, new lines are stored, and a changed line ends the ingest with `idempotency-key-reused`. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
@@ -9507,59 +8238,6 @@ func (c *Client) IngestRecordsWithBody(ctx context.Context, topic TopicPath, par
 // Corresponds with POST /v1/topics/{topic}/lines (the `ProduceLines` operationId).
 func (c *Client) ProduceLinesWithBody(ctx context.Context, topic TopicPath, params *ProduceLinesParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewProduceLinesRequestWithBody(c.Server, topic, params, contentType, body)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
-// ReadCopy Read records in their stored form, for a backup
-//
-// Returns about 1 MiB of binary segments, which cover the offsets from `from` up to `Copy-Next`, gaps included. Repeat it from there until it reaches `until`. The bodies can be concatenated. The read is linearizable, and never shows the records of an aborted transaction. Needs `read:{topic}`.
-//
-// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/copy (the `ReadCopy` operationId).
-func (c *Client) ReadCopy(ctx context.Context, topic TopicPath, partition PartitionPath, params *ReadCopyParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewReadCopyRequest(c.Server, topic, partition, params)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
-// AppendCopyWithBody Restore records with their offsets and times
-//
-// Only for a topic with the setting `origin`. The body has consecutive segments from a read of a copy: at most 4096, in 16 MiB. The partition skips what it already has, so a retry is always safe. A body that begins beyond its end gets `offset-mismatch`. After an error, it may have a part of the body. Needs `manage:{topic}`.
-//
-// Takes any type of body and a specified content type.
-//
-// Corresponds with POST /v1/topics/{topic}/partitions/{partition}/copy (the `AppendCopy` operationId).
-func (c *Client) AppendCopyWithBody(ctx context.Context, topic TopicPath, partition PartitionPath, params *AppendCopyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewAppendCopyRequestWithBody(c.Server, topic, partition, params, contentType, body)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
-// GetCopyBounds Show which offsets a backup of a partition must cover
-//
-// Linearizable. During a restore, `end` is the offset at which it continues. Needs `read:{topic}`.
-//
-// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/copy/bounds (the `GetCopyBounds` operationId).
-func (c *Client) GetCopyBounds(ctx context.Context, topic TopicPath, partition PartitionPath, params *GetCopyBoundsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewGetCopyBoundsRequest(c.Server, topic, partition, params)
 	if err != nil {
 		return nil, err
 	}
@@ -9610,45 +8288,11 @@ func (c *Client) MoveLeader(ctx context.Context, topic TopicPath, partition Part
 
 // GetOffsets Show the offset range of a partition, and resolve a position
 //
-// Both ends can change at any time. A replica responds with the offsets that it knows are committed, unless `linearizable` is set. Needs `read:{topic}`.
+// Both ends can change at any time. A replica responds with the offsets that it knows are committed, unless `consistency` is `linearizable`. Needs `read:{topic}`.
 //
 // Corresponds with GET /v1/topics/{topic}/partitions/{partition}/offsets (the `GetOffsets` operationId).
 func (c *Client) GetOffsets(ctx context.Context, topic TopicPath, partition PartitionPath, params *GetOffsetsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewGetOffsetsRequest(c.Server, topic, partition, params)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
-// GetPaxos Show the live Paxos state of a partition
-//
-// Returns the leader’s view, or the responding broker’s view if the leader is unreachable. Needs `observe`.
-//
-// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/paxos (the `GetPaxos` operationId).
-func (c *Client) GetPaxos(ctx context.Context, topic TopicPath, partition PartitionPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewGetPaxosRequest(c.Server, topic, partition)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
-// FollowPaxos Follow the Paxos messages of a partition, as server-sent events
-//
-// Each `PaxosEvent` has the messages and disk writes of all replicas for one election, one catch-up or one slot, on one clock. The stream starts with what the brokers have kept. Then it adds each election and catch-up, and about one slot per second. It never contains the contents of records. Each event is one JSON object with a `type` and a `time`. The broker sends a comment every 15 seconds. A failure ends the stream with a `problem` event. Sessions get the same events with a `watch` frame. Needs `observe`.
-//
-// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/paxos/events (the `FollowPaxos` operationId).
-func (c *Client) FollowPaxos(ctx context.Context, topic TopicPath, partition PartitionPath, params *FollowPaxosParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewFollowPaxosRequest(c.Server, topic, partition, params)
 	if err != nil {
 		return nil, err
 	}
@@ -9788,7 +8432,7 @@ func (c *Client) TrimPartition(ctx context.Context, topic TopicPath, partition P
 
 // ReadTopic Read a page of records from all partitions
 //
-// Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the returned cursor to get the next page. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+// Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the returned cursor as `from=cursor:…` to get the next page. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
 //
 // Corresponds with GET /v1/topics/{topic}/records (the `ReadTopic` operationId).
 func (c *Client) ReadTopic(ctx context.Context, topic TopicPath, params *ReadTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -9973,44 +8617,6 @@ func (c *Client) RunSchedule(ctx context.Context, topic TopicPath, schedule Sche
 // Corresponds with GET /v1/topics/{topic}/stream (the `StreamTopic` operationId).
 func (c *Client) StreamTopic(ctx context.Context, topic TopicPath, params *StreamTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewStreamTopicRequest(c.Server, topic, params)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
-// OpenTermWithBody Begin a new term at the present end of each partition
-//
-// Use it after the topic was set back in time, before clients return. Cursors and ETags of the lost records are then refused, and new records get new names. Recoveries and `synod backup restore` do this by themselves. Without `inherited`, it also needs the grant `operate`. Needs `manage:{topic}`.
-//
-// Takes any type of body and a specified content type.
-//
-// Corresponds with POST /v1/topics/{topic}/terms (the `OpenTerm` operationId).
-func (c *Client) OpenTermWithBody(ctx context.Context, topic TopicPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewOpenTermRequestWithBody(c.Server, topic, contentType, body)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
-// OpenTerm Begin a new term at the present end of each partition
-//
-// Use it after the topic was set back in time, before clients return. Cursors and ETags of the lost records are then refused, and new records get new names. Recoveries and `synod backup restore` do this by themselves. Without `inherited`, it also needs the grant `operate`. Needs `manage:{topic}`.
-//
-// Takes a body of the `application/json` content type.
-//
-// Corresponds with POST /v1/topics/{topic}/terms (the `OpenTerm` operationId).
-func (c *Client) OpenTerm(ctx context.Context, topic TopicPath, body OpenTermJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewOpenTermRequest(c.Server, topic, body)
 	if err != nil {
 		return nil, err
 	}
@@ -10339,158 +8945,6 @@ func (c *Client) WhoAmI(ctx context.Context, reqEditors ...RequestEditorFn) (*ht
 		return nil, err
 	}
 	return c.Client.Do(req)
-}
-
-// GetWritable Check whether the broker can store records
-//
-// The probe for load balancers. It passes if the broker is ready, has working links to a majority whose disks respond, and reaches a disk that is not full. A single partition may still lack its own majority.
-//
-// Corresponds with GET /writez (the `GetWritable` operationId).
-func (c *Client) GetWritable(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewGetWritableRequest(c.Server)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
-// NewGetProtectedResourceRequest constructs an http.Request for the GetProtectedResource method
-func NewGetProtectedResourceRequest(server string) (*http.Request, error) {
-	var err error
-
-	serverURL, err := url.Parse(server)
-	if err != nil {
-		return nil, err
-	}
-
-	operationPath := fmt.Sprintf("/.well-known/oauth-protected-resource")
-	if operationPath[0] == '/' {
-		operationPath = "." + operationPath
-	}
-
-	queryURL, err := serverURL.Parse(operationPath)
-	if err != nil {
-		return nil, err
-	}
-
-	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
-	if err != nil {
-		return nil, err
-	}
-
-	return req, nil
-}
-
-// NewGetLiveRequest constructs an http.Request for the GetLive method
-func NewGetLiveRequest(server string) (*http.Request, error) {
-	var err error
-
-	serverURL, err := url.Parse(server)
-	if err != nil {
-		return nil, err
-	}
-
-	operationPath := fmt.Sprintf("/livez")
-	if operationPath[0] == '/' {
-		operationPath = "." + operationPath
-	}
-
-	queryURL, err := serverURL.Parse(operationPath)
-	if err != nil {
-		return nil, err
-	}
-
-	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
-	if err != nil {
-		return nil, err
-	}
-
-	return req, nil
-}
-
-// NewGetMetricsRequest constructs an http.Request for the GetMetrics method
-func NewGetMetricsRequest(server string) (*http.Request, error) {
-	var err error
-
-	serverURL, err := url.Parse(server)
-	if err != nil {
-		return nil, err
-	}
-
-	operationPath := fmt.Sprintf("/metrics")
-	if operationPath[0] == '/' {
-		operationPath = "." + operationPath
-	}
-
-	queryURL, err := serverURL.Parse(operationPath)
-	if err != nil {
-		return nil, err
-	}
-
-	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
-	if err != nil {
-		return nil, err
-	}
-
-	return req, nil
-}
-
-// NewGetReadyRequest constructs an http.Request for the GetReady method
-func NewGetReadyRequest(server string) (*http.Request, error) {
-	var err error
-
-	serverURL, err := url.Parse(server)
-	if err != nil {
-		return nil, err
-	}
-
-	operationPath := fmt.Sprintf("/readyz")
-	if operationPath[0] == '/' {
-		operationPath = "." + operationPath
-	}
-
-	queryURL, err := serverURL.Parse(operationPath)
-	if err != nil {
-		return nil, err
-	}
-
-	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
-	if err != nil {
-		return nil, err
-	}
-
-	return req, nil
-}
-
-// NewGetStartedRequest constructs an http.Request for the GetStarted method
-func NewGetStartedRequest(server string) (*http.Request, error) {
-	var err error
-
-	serverURL, err := url.Parse(server)
-	if err != nil {
-		return nil, err
-	}
-
-	operationPath := fmt.Sprintf("/startupz")
-	if operationPath[0] == '/' {
-		operationPath = "." + operationPath
-	}
-
-	queryURL, err := serverURL.Parse(operationPath)
-	if err != nil {
-		return nil, err
-	}
-
-	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
-	if err != nil {
-		return nil, err
-	}
-
-	return req, nil
 }
 
 // NewListApiKeysRequest constructs an http.Request for the ListApiKeys method
@@ -10934,40 +9388,6 @@ func NewDrainBrokerRequest(server string, broker BrokerPath) (*http.Request, err
 	return req, nil
 }
 
-// NewKillBrokerRequest constructs an http.Request for the KillBroker method
-func NewKillBrokerRequest(server string, broker BrokerPath) (*http.Request, error) {
-	var err error
-
-	var pathParam0 string
-
-	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "broker", broker, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
-	if err != nil {
-		return nil, err
-	}
-
-	serverURL, err := url.Parse(server)
-	if err != nil {
-		return nil, err
-	}
-
-	operationPath := fmt.Sprintf("/v1/brokers/%s/kill", pathParam0)
-	if operationPath[0] == '/' {
-		operationPath = "." + operationPath
-	}
-
-	queryURL, err := serverURL.Parse(operationPath)
-	if err != nil {
-		return nil, err
-	}
-
-	req, err := http.NewRequest(http.MethodPost, queryURL.String(), nil)
-	if err != nil {
-		return nil, err
-	}
-
-	return req, nil
-}
-
 // NewCheckBrokerStopRequest constructs an http.Request for the CheckBrokerStop method
 func NewCheckBrokerStopRequest(server string, broker BrokerPath) (*http.Request, error) {
 	var err error
@@ -11065,114 +9485,6 @@ func NewAlterClusterRequestWithBody(server string, contentType string, body io.R
 	}
 
 	req.Header.Add("Content-Type", contentType)
-
-	return req, nil
-}
-
-// NewFollowClusterRequest constructs an http.Request for the FollowCluster method
-func NewFollowClusterRequest(server string, params *FollowClusterParams) (*http.Request, error) {
-	var err error
-
-	serverURL, err := url.Parse(server)
-	if err != nil {
-		return nil, err
-	}
-
-	operationPath := fmt.Sprintf("/v1/cluster/events")
-	if operationPath[0] == '/' {
-		operationPath = "." + operationPath
-	}
-
-	queryURL, err := serverURL.Parse(operationPath)
-	if err != nil {
-		return nil, err
-	}
-
-	if params != nil {
-		// queryValues collects non-styled parameters (passthrough, JSON)
-		// that are safe to round-trip through url.Values.Encode().
-		queryValues := queryURL.Query()
-		// rawQueryFragments collects pre-encoded query fragments from
-		// styled parameters, preserving literal commas as delimiters
-		// per the OpenAPI spec (e.g. "color=blue,black,brown").
-		var rawQueryFragments []string
-
-		if params.After != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "after", *params.After, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if params.Ticket != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "ticket", *params.Ticket, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if encoded := queryValues.Encode(); encoded != "" {
-			rawQueryFragments = append(rawQueryFragments, encoded)
-		}
-		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
-	}
-
-	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
-	if err != nil {
-		return nil, err
-	}
-
-	if params != nil {
-
-		if params.LastEventId != nil {
-			var headerParam0 string
-
-			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "last-event-id", *params.LastEventId, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
-			if err != nil {
-				return nil, err
-			}
-
-			req.Header.Set("last-event-id", headerParam0)
-		}
-
-	}
-
-	return req, nil
-}
-
-// NewGetClusterHealthRequest constructs an http.Request for the GetClusterHealth method
-func NewGetClusterHealthRequest(server string) (*http.Request, error) {
-	var err error
-
-	serverURL, err := url.Parse(server)
-	if err != nil {
-		return nil, err
-	}
-
-	operationPath := fmt.Sprintf("/v1/cluster/health")
-	if operationPath[0] == '/' {
-		operationPath = "." + operationPath
-	}
-
-	queryURL, err := serverURL.Parse(operationPath)
-	if err != nil {
-		return nil, err
-	}
-
-	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
-	if err != nil {
-		return nil, err
-	}
 
 	return req, nil
 }
@@ -11291,127 +9603,6 @@ func NewFinishUpgradeRequest(server string) (*http.Request, error) {
 	}
 
 	req, err := http.NewRequest(http.MethodPost, queryURL.String(), nil)
-	if err != nil {
-		return nil, err
-	}
-
-	return req, nil
-}
-
-// NewListApiKeyCopiesRequest constructs an http.Request for the ListApiKeyCopies method
-func NewListApiKeyCopiesRequest(server string, params *ListApiKeyCopiesParams) (*http.Request, error) {
-	var err error
-
-	serverURL, err := url.Parse(server)
-	if err != nil {
-		return nil, err
-	}
-
-	operationPath := fmt.Sprintf("/v1/copy/api-keys")
-	if operationPath[0] == '/' {
-		operationPath = "." + operationPath
-	}
-
-	queryURL, err := serverURL.Parse(operationPath)
-	if err != nil {
-		return nil, err
-	}
-
-	if params != nil {
-		// queryValues collects non-styled parameters (passthrough, JSON)
-		// that are safe to round-trip through url.Values.Encode().
-		queryValues := queryURL.Query()
-		// rawQueryFragments collects pre-encoded query fragments from
-		// styled parameters, preserving literal commas as delimiters
-		// per the OpenAPI spec (e.g. "color=blue,black,brown").
-		var rawQueryFragments []string
-
-		if params.PageToken != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "pageToken", *params.PageToken, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if encoded := queryValues.Encode(); encoded != "" {
-			rawQueryFragments = append(rawQueryFragments, encoded)
-		}
-		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
-	}
-
-	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
-	if err != nil {
-		return nil, err
-	}
-
-	return req, nil
-}
-
-// NewRestoreApiKeysRequest calls the generic RestoreApiKeys builder with application/json body
-func NewRestoreApiKeysRequest(server string, body RestoreApiKeysJSONRequestBody) (*http.Request, error) {
-	var bodyReader io.Reader
-	buf, err := json.Marshal(body)
-	if err != nil {
-		return nil, err
-	}
-	bodyReader = bytes.NewReader(buf)
-	return NewRestoreApiKeysRequestWithBody(server, "application/json", bodyReader)
-}
-
-// NewRestoreApiKeysRequestWithBody constructs an http.Request for the RestoreApiKeys method, with any body, and a specified content type
-func NewRestoreApiKeysRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
-	var err error
-
-	serverURL, err := url.Parse(server)
-	if err != nil {
-		return nil, err
-	}
-
-	operationPath := fmt.Sprintf("/v1/copy/api-keys")
-	if operationPath[0] == '/' {
-		operationPath = "." + operationPath
-	}
-
-	queryURL, err := serverURL.Parse(operationPath)
-	if err != nil {
-		return nil, err
-	}
-
-	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
-	if err != nil {
-		return nil, err
-	}
-
-	req.Header.Add("Content-Type", contentType)
-
-	return req, nil
-}
-
-// NewGetCopyCutRequest constructs an http.Request for the GetCopyCut method
-func NewGetCopyCutRequest(server string) (*http.Request, error) {
-	var err error
-
-	serverURL, err := url.Parse(server)
-	if err != nil {
-		return nil, err
-	}
-
-	operationPath := fmt.Sprintf("/v1/copy/transactions")
-	if operationPath[0] == '/' {
-		operationPath = "." + operationPath
-	}
-
-	queryURL, err := serverURL.Parse(operationPath)
-	if err != nil {
-		return nil, err
-	}
-
-	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
 	if err != nil {
 		return nil, err
 	}
@@ -11938,84 +10129,6 @@ func NewTransferOwnedWorkRequestWithBody(server string, owner OwnerPath, content
 	return req, nil
 }
 
-// NewGetRatesRequest constructs an http.Request for the GetRates method
-func NewGetRatesRequest(server string, params *GetRatesParams) (*http.Request, error) {
-	var err error
-
-	serverURL, err := url.Parse(server)
-	if err != nil {
-		return nil, err
-	}
-
-	operationPath := fmt.Sprintf("/v1/rates")
-	if operationPath[0] == '/' {
-		operationPath = "." + operationPath
-	}
-
-	queryURL, err := serverURL.Parse(operationPath)
-	if err != nil {
-		return nil, err
-	}
-
-	if params != nil {
-		// queryValues collects non-styled parameters (passthrough, JSON)
-		// that are safe to round-trip through url.Values.Encode().
-		queryValues := queryURL.Query()
-		// rawQueryFragments collects pre-encoded query fragments from
-		// styled parameters, preserving literal commas as delimiters
-		// per the OpenAPI spec (e.g. "color=blue,black,brown").
-		var rawQueryFragments []string
-
-		if params.By != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "by", *params.By, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if params.Topics != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "topics", *params.Topics, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if params.Minutes != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "minutes", *params.Minutes, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if encoded := queryValues.Encode(); encoded != "" {
-			rawQueryFragments = append(rawQueryFragments, encoded)
-		}
-		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
-	}
-
-	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
-	if err != nil {
-		return nil, err
-	}
-
-	return req, nil
-}
-
 // NewCreateTicketRequest calls the generic CreateTicket builder with application/json body
 func NewCreateTicketRequest(server string, body CreateTicketJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
@@ -12196,9 +10309,9 @@ func NewListTopicsRequest(server string, params *ListTopicsParams) (*http.Reques
 
 		}
 
-		if params.Linearizable != nil {
+		if params.Consistency != nil {
 
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "linearizable", *params.Linearizable, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistency", *params.Consistency, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -12306,9 +10419,9 @@ func NewGetTopicRequest(server string, topic TopicPath, params *GetTopicParams) 
 		// per the OpenAPI spec (e.g. "color=blue,black,brown").
 		var rawQueryFragments []string
 
-		if params.Linearizable != nil {
+		if params.Consistency != nil {
 
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "linearizable", *params.Linearizable, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistency", *params.Consistency, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -12593,121 +10706,6 @@ func NewProduceBatchRequestWithBody(server string, topic TopicPath, params *Prod
 		}
 
 	}
-
-	return req, nil
-}
-
-// NewListGroupCopiesRequest constructs an http.Request for the ListGroupCopies method
-func NewListGroupCopiesRequest(server string, topic TopicPath, params *ListGroupCopiesParams) (*http.Request, error) {
-	var err error
-
-	var pathParam0 string
-
-	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
-	if err != nil {
-		return nil, err
-	}
-
-	serverURL, err := url.Parse(server)
-	if err != nil {
-		return nil, err
-	}
-
-	operationPath := fmt.Sprintf("/v1/topics/%s/copy/groups", pathParam0)
-	if operationPath[0] == '/' {
-		operationPath = "." + operationPath
-	}
-
-	queryURL, err := serverURL.Parse(operationPath)
-	if err != nil {
-		return nil, err
-	}
-
-	if params != nil {
-		// queryValues collects non-styled parameters (passthrough, JSON)
-		// that are safe to round-trip through url.Values.Encode().
-		queryValues := queryURL.Query()
-		// rawQueryFragments collects pre-encoded query fragments from
-		// styled parameters, preserving literal commas as delimiters
-		// per the OpenAPI spec (e.g. "color=blue,black,brown").
-		var rawQueryFragments []string
-
-		if params.PageToken != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "pageToken", *params.PageToken, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if encoded := queryValues.Encode(); encoded != "" {
-			rawQueryFragments = append(rawQueryFragments, encoded)
-		}
-		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
-	}
-
-	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
-	if err != nil {
-		return nil, err
-	}
-
-	return req, nil
-}
-
-// NewRestoreGroupRequest calls the generic RestoreGroup builder with application/json body
-func NewRestoreGroupRequest(server string, topic TopicPath, group GroupPath, body RestoreGroupJSONRequestBody) (*http.Request, error) {
-	var bodyReader io.Reader
-	buf, err := json.Marshal(body)
-	if err != nil {
-		return nil, err
-	}
-	bodyReader = bytes.NewReader(buf)
-	return NewRestoreGroupRequestWithBody(server, topic, group, "application/json", bodyReader)
-}
-
-// NewRestoreGroupRequestWithBody constructs an http.Request for the RestoreGroup method, with any body, and a specified content type
-func NewRestoreGroupRequestWithBody(server string, topic TopicPath, group GroupPath, contentType string, body io.Reader) (*http.Request, error) {
-	var err error
-
-	var pathParam0 string
-
-	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
-	if err != nil {
-		return nil, err
-	}
-
-	var pathParam1 string
-
-	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "group", group, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
-	if err != nil {
-		return nil, err
-	}
-
-	serverURL, err := url.Parse(server)
-	if err != nil {
-		return nil, err
-	}
-
-	operationPath := fmt.Sprintf("/v1/topics/%s/copy/groups/%s", pathParam0, pathParam1)
-	if operationPath[0] == '/' {
-		operationPath = "." + operationPath
-	}
-
-	queryURL, err := serverURL.Parse(operationPath)
-	if err != nil {
-		return nil, err
-	}
-
-	req, err := http.NewRequest(http.MethodPut, queryURL.String(), body)
-	if err != nil {
-		return nil, err
-	}
-
-	req.Header.Add("Content-Type", contentType)
 
 	return req, nil
 }
@@ -13562,47 +11560,6 @@ func NewFetchRecordsRequest(server string, topic TopicPath, group GroupPath, par
 	return req, nil
 }
 
-// NewGetGroupLagRequest constructs an http.Request for the GetGroupLag method
-func NewGetGroupLagRequest(server string, topic TopicPath, group GroupPath) (*http.Request, error) {
-	var err error
-
-	var pathParam0 string
-
-	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
-	if err != nil {
-		return nil, err
-	}
-
-	var pathParam1 string
-
-	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "group", group, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
-	if err != nil {
-		return nil, err
-	}
-
-	serverURL, err := url.Parse(server)
-	if err != nil {
-		return nil, err
-	}
-
-	operationPath := fmt.Sprintf("/v1/topics/%s/groups/%s/lag", pathParam0, pathParam1)
-	if operationPath[0] == '/' {
-		operationPath = "." + operationPath
-	}
-
-	queryURL, err := serverURL.Parse(operationPath)
-	if err != nil {
-		return nil, err
-	}
-
-	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
-	if err != nil {
-		return nil, err
-	}
-
-	return req, nil
-}
-
 // NewRemoveGroupMemberRequest constructs an http.Request for the RemoveGroupMember method
 func NewRemoveGroupMemberRequest(server string, topic TopicPath, group GroupPath, member string) (*http.Request, error) {
 	var err error
@@ -13849,86 +11806,6 @@ func NewFetchNextRequest(server string, topic TopicPath, group GroupPath, params
 			req.Header.Set("idempotency-key", headerParam0)
 		}
 
-	}
-
-	return req, nil
-}
-
-// NewListParkedRecordsRequest constructs an http.Request for the ListParkedRecords method
-func NewListParkedRecordsRequest(server string, topic TopicPath, group GroupPath, params *ListParkedRecordsParams) (*http.Request, error) {
-	var err error
-
-	var pathParam0 string
-
-	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
-	if err != nil {
-		return nil, err
-	}
-
-	var pathParam1 string
-
-	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "group", group, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
-	if err != nil {
-		return nil, err
-	}
-
-	serverURL, err := url.Parse(server)
-	if err != nil {
-		return nil, err
-	}
-
-	operationPath := fmt.Sprintf("/v1/topics/%s/groups/%s/parked", pathParam0, pathParam1)
-	if operationPath[0] == '/' {
-		operationPath = "." + operationPath
-	}
-
-	queryURL, err := serverURL.Parse(operationPath)
-	if err != nil {
-		return nil, err
-	}
-
-	if params != nil {
-		// queryValues collects non-styled parameters (passthrough, JSON)
-		// that are safe to round-trip through url.Values.Encode().
-		queryValues := queryURL.Query()
-		// rawQueryFragments collects pre-encoded query fragments from
-		// styled parameters, preserving literal commas as delimiters
-		// per the OpenAPI spec (e.g. "color=blue,black,brown").
-		var rawQueryFragments []string
-
-		if params.Limit != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "limit", *params.Limit, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if params.PageToken != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "pageToken", *params.PageToken, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if encoded := queryValues.Encode(); encoded != "" {
-			rawQueryFragments = append(rawQueryFragments, encoded)
-		}
-		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
-	}
-
-	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
-	if err != nil {
-		return nil, err
 	}
 
 	return req, nil
@@ -14211,103 +12088,6 @@ func NewSettleDeliveryRequestWithBody(server string, topic TopicPath, group Grou
 	return req, nil
 }
 
-// NewGetHistogramRequest constructs an http.Request for the GetHistogram method
-func NewGetHistogramRequest(server string, topic TopicPath, params *GetHistogramParams) (*http.Request, error) {
-	var err error
-
-	var pathParam0 string
-
-	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
-	if err != nil {
-		return nil, err
-	}
-
-	serverURL, err := url.Parse(server)
-	if err != nil {
-		return nil, err
-	}
-
-	operationPath := fmt.Sprintf("/v1/topics/%s/histogram", pathParam0)
-	if operationPath[0] == '/' {
-		operationPath = "." + operationPath
-	}
-
-	queryURL, err := serverURL.Parse(operationPath)
-	if err != nil {
-		return nil, err
-	}
-
-	if params != nil {
-		// queryValues collects non-styled parameters (passthrough, JSON)
-		// that are safe to round-trip through url.Values.Encode().
-		queryValues := queryURL.Query()
-		// rawQueryFragments collects pre-encoded query fragments from
-		// styled parameters, preserving literal commas as delimiters
-		// per the OpenAPI spec (e.g. "color=blue,black,brown").
-		var rawQueryFragments []string
-
-		if params.From != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "from", *params.From, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: "date-time"}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if params.To != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "to", *params.To, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: "date-time"}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if params.Buckets != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "buckets", *params.Buckets, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if params.Partition != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "partition", *params.Partition, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if encoded := queryValues.Encode(); encoded != "" {
-			rawQueryFragments = append(rawQueryFragments, encoded)
-		}
-		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
-	}
-
-	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
-	if err != nil {
-		return nil, err
-	}
-
-	return req, nil
-}
-
 // NewIngestRecordsRequestWithBody constructs an http.Request for the IngestRecords method, with any body, and a specified content type
 func NewIngestRecordsRequestWithBody(server string, topic TopicPath, params *IngestRecordsParams, contentType string, body io.Reader) (*http.Request, error) {
 	var err error
@@ -14556,248 +12336,6 @@ func NewProduceLinesRequestWithBody(server string, topic TopicPath, params *Prod
 	return req, nil
 }
 
-// NewReadCopyRequest constructs an http.Request for the ReadCopy method
-func NewReadCopyRequest(server string, topic TopicPath, partition PartitionPath, params *ReadCopyParams) (*http.Request, error) {
-	var err error
-
-	var pathParam0 string
-
-	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
-	if err != nil {
-		return nil, err
-	}
-
-	var pathParam1 string
-
-	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "partition", partition, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "integer", Format: "int32"})
-	if err != nil {
-		return nil, err
-	}
-
-	serverURL, err := url.Parse(server)
-	if err != nil {
-		return nil, err
-	}
-
-	operationPath := fmt.Sprintf("/v1/topics/%s/partitions/%s/copy", pathParam0, pathParam1)
-	if operationPath[0] == '/' {
-		operationPath = "." + operationPath
-	}
-
-	queryURL, err := serverURL.Parse(operationPath)
-	if err != nil {
-		return nil, err
-	}
-
-	if params != nil {
-		// queryValues collects non-styled parameters (passthrough, JSON)
-		// that are safe to round-trip through url.Values.Encode().
-		queryValues := queryURL.Query()
-		// rawQueryFragments collects pre-encoded query fragments from
-		// styled parameters, preserving literal commas as delimiters
-		// per the OpenAPI spec (e.g. "color=blue,black,brown").
-		var rawQueryFragments []string
-
-		if params.From != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "from", *params.From, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if params.Until != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "until", *params.Until, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if params.Transactions != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "transactions", *params.Transactions, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if encoded := queryValues.Encode(); encoded != "" {
-			rawQueryFragments = append(rawQueryFragments, encoded)
-		}
-		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
-	}
-
-	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
-	if err != nil {
-		return nil, err
-	}
-
-	return req, nil
-}
-
-// NewAppendCopyRequestWithBody constructs an http.Request for the AppendCopy method, with any body, and a specified content type
-func NewAppendCopyRequestWithBody(server string, topic TopicPath, partition PartitionPath, params *AppendCopyParams, contentType string, body io.Reader) (*http.Request, error) {
-	var err error
-
-	var pathParam0 string
-
-	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
-	if err != nil {
-		return nil, err
-	}
-
-	var pathParam1 string
-
-	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "partition", partition, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "integer", Format: "int32"})
-	if err != nil {
-		return nil, err
-	}
-
-	serverURL, err := url.Parse(server)
-	if err != nil {
-		return nil, err
-	}
-
-	operationPath := fmt.Sprintf("/v1/topics/%s/partitions/%s/copy", pathParam0, pathParam1)
-	if operationPath[0] == '/' {
-		operationPath = "." + operationPath
-	}
-
-	queryURL, err := serverURL.Parse(operationPath)
-	if err != nil {
-		return nil, err
-	}
-
-	if params != nil {
-		// queryValues collects non-styled parameters (passthrough, JSON)
-		// that are safe to round-trip through url.Values.Encode().
-		queryValues := queryURL.Query()
-		// rawQueryFragments collects pre-encoded query fragments from
-		// styled parameters, preserving literal commas as delimiters
-		// per the OpenAPI spec (e.g. "color=blue,black,brown").
-		var rawQueryFragments []string
-
-		if params.Start != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "start", *params.Start, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if params.Before != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "before", *params.Before, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: "date-time"}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if encoded := queryValues.Encode(); encoded != "" {
-			rawQueryFragments = append(rawQueryFragments, encoded)
-		}
-		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
-	}
-
-	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
-	if err != nil {
-		return nil, err
-	}
-
-	req.Header.Add("Content-Type", contentType)
-
-	return req, nil
-}
-
-// NewGetCopyBoundsRequest constructs an http.Request for the GetCopyBounds method
-func NewGetCopyBoundsRequest(server string, topic TopicPath, partition PartitionPath, params *GetCopyBoundsParams) (*http.Request, error) {
-	var err error
-
-	var pathParam0 string
-
-	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
-	if err != nil {
-		return nil, err
-	}
-
-	var pathParam1 string
-
-	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "partition", partition, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "integer", Format: "int32"})
-	if err != nil {
-		return nil, err
-	}
-
-	serverURL, err := url.Parse(server)
-	if err != nil {
-		return nil, err
-	}
-
-	operationPath := fmt.Sprintf("/v1/topics/%s/partitions/%s/copy/bounds", pathParam0, pathParam1)
-	if operationPath[0] == '/' {
-		operationPath = "." + operationPath
-	}
-
-	queryURL, err := serverURL.Parse(operationPath)
-	if err != nil {
-		return nil, err
-	}
-
-	if params != nil {
-		// queryValues collects non-styled parameters (passthrough, JSON)
-		// that are safe to round-trip through url.Values.Encode().
-		queryValues := queryURL.Query()
-		// rawQueryFragments collects pre-encoded query fragments from
-		// styled parameters, preserving literal commas as delimiters
-		// per the OpenAPI spec (e.g. "color=blue,black,brown").
-		var rawQueryFragments []string
-
-		if params.History != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "history", *params.History, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if encoded := queryValues.Encode(); encoded != "" {
-			rawQueryFragments = append(rawQueryFragments, encoded)
-		}
-		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
-	}
-
-	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
-	if err != nil {
-		return nil, err
-	}
-
-	return req, nil
-}
-
 // NewMoveLeaderRequest calls the generic MoveLeader builder with application/json body
 func NewMoveLeaderRequest(server string, topic TopicPath, partition PartitionPath, body MoveLeaderJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
@@ -14906,9 +12444,9 @@ func NewGetOffsetsRequest(server string, topic TopicPath, partition PartitionPat
 
 		}
 
-		if params.Linearizable != nil {
+		if params.Consistency != nil {
 
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "linearizable", *params.Linearizable, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistency", *params.Consistency, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -14921,127 +12459,6 @@ func NewGetOffsetsRequest(server string, topic TopicPath, partition PartitionPat
 		if params.Redirect != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "redirect", *params.Redirect, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if encoded := queryValues.Encode(); encoded != "" {
-			rawQueryFragments = append(rawQueryFragments, encoded)
-		}
-		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
-	}
-
-	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
-	if err != nil {
-		return nil, err
-	}
-
-	return req, nil
-}
-
-// NewGetPaxosRequest constructs an http.Request for the GetPaxos method
-func NewGetPaxosRequest(server string, topic TopicPath, partition PartitionPath) (*http.Request, error) {
-	var err error
-
-	var pathParam0 string
-
-	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
-	if err != nil {
-		return nil, err
-	}
-
-	var pathParam1 string
-
-	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "partition", partition, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "integer", Format: "int32"})
-	if err != nil {
-		return nil, err
-	}
-
-	serverURL, err := url.Parse(server)
-	if err != nil {
-		return nil, err
-	}
-
-	operationPath := fmt.Sprintf("/v1/topics/%s/partitions/%s/paxos", pathParam0, pathParam1)
-	if operationPath[0] == '/' {
-		operationPath = "." + operationPath
-	}
-
-	queryURL, err := serverURL.Parse(operationPath)
-	if err != nil {
-		return nil, err
-	}
-
-	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
-	if err != nil {
-		return nil, err
-	}
-
-	return req, nil
-}
-
-// NewFollowPaxosRequest constructs an http.Request for the FollowPaxos method
-func NewFollowPaxosRequest(server string, topic TopicPath, partition PartitionPath, params *FollowPaxosParams) (*http.Request, error) {
-	var err error
-
-	var pathParam0 string
-
-	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
-	if err != nil {
-		return nil, err
-	}
-
-	var pathParam1 string
-
-	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "partition", partition, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "integer", Format: "int32"})
-	if err != nil {
-		return nil, err
-	}
-
-	serverURL, err := url.Parse(server)
-	if err != nil {
-		return nil, err
-	}
-
-	operationPath := fmt.Sprintf("/v1/topics/%s/partitions/%s/paxos/events", pathParam0, pathParam1)
-	if operationPath[0] == '/' {
-		operationPath = "." + operationPath
-	}
-
-	queryURL, err := serverURL.Parse(operationPath)
-	if err != nil {
-		return nil, err
-	}
-
-	if params != nil {
-		// queryValues collects non-styled parameters (passthrough, JSON)
-		// that are safe to round-trip through url.Values.Encode().
-		queryValues := queryURL.Query()
-		// rawQueryFragments collects pre-encoded query fragments from
-		// styled parameters, preserving literal commas as delimiters
-		// per the OpenAPI spec (e.g. "color=blue,black,brown").
-		var rawQueryFragments []string
-
-		if params.Slot != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "slot", *params.Slot, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if params.Ticket != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "ticket", *params.Ticket, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -15591,18 +13008,6 @@ func NewReadTopicRequest(server string, topic TopicPath, params *ReadTopicParams
 		if params.From != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "from", *params.From, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if params.Cursor != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "cursor", *params.Cursor, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -16503,53 +13908,6 @@ func NewStreamTopicRequest(server string, topic TopicPath, params *StreamTopicPa
 	return req, nil
 }
 
-// NewOpenTermRequest calls the generic OpenTerm builder with application/json body
-func NewOpenTermRequest(server string, topic TopicPath, body OpenTermJSONRequestBody) (*http.Request, error) {
-	var bodyReader io.Reader
-	buf, err := json.Marshal(body)
-	if err != nil {
-		return nil, err
-	}
-	bodyReader = bytes.NewReader(buf)
-	return NewOpenTermRequestWithBody(server, topic, "application/json", bodyReader)
-}
-
-// NewOpenTermRequestWithBody constructs an http.Request for the OpenTerm method, with any body, and a specified content type
-func NewOpenTermRequestWithBody(server string, topic TopicPath, contentType string, body io.Reader) (*http.Request, error) {
-	var err error
-
-	var pathParam0 string
-
-	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
-	if err != nil {
-		return nil, err
-	}
-
-	serverURL, err := url.Parse(server)
-	if err != nil {
-		return nil, err
-	}
-
-	operationPath := fmt.Sprintf("/v1/topics/%s/terms", pathParam0)
-	if operationPath[0] == '/' {
-		operationPath = "." + operationPath
-	}
-
-	queryURL, err := serverURL.Parse(operationPath)
-	if err != nil {
-		return nil, err
-	}
-
-	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
-	if err != nil {
-		return nil, err
-	}
-
-	req.Header.Add("Content-Type", contentType)
-
-	return req, nil
-}
-
 // NewListValuesRequest constructs an http.Request for the ListValues method
 func NewListValuesRequest(server string, topic TopicPath, params *ListValuesParams) (*http.Request, error) {
 	var err error
@@ -16585,9 +13943,9 @@ func NewListValuesRequest(server string, topic TopicPath, params *ListValuesPara
 		// per the OpenAPI spec (e.g. "color=blue,black,brown").
 		var rawQueryFragments []string
 
-		if params.Prefix != nil {
+		if params.KeyPrefix != nil {
 
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "prefix", *params.Prefix, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "keyPrefix", *params.KeyPrefix, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -17736,33 +15094,6 @@ func NewWhoAmIRequest(server string) (*http.Request, error) {
 	return req, nil
 }
 
-// NewGetWritableRequest constructs an http.Request for the GetWritable method
-func NewGetWritableRequest(server string) (*http.Request, error) {
-	var err error
-
-	serverURL, err := url.Parse(server)
-	if err != nil {
-		return nil, err
-	}
-
-	operationPath := fmt.Sprintf("/writez")
-	if operationPath[0] == '/' {
-		operationPath = "." + operationPath
-	}
-
-	queryURL, err := serverURL.Parse(operationPath)
-	if err != nil {
-		return nil, err
-	}
-
-	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
-	if err != nil {
-		return nil, err
-	}
-
-	return req, nil
-}
-
 func (c *Client) applyEditors(ctx context.Context, req *http.Request, additionalEditors []RequestEditorFn) error {
 	for _, r := range c.RequestEditors {
 		if err := r(ctx, req); err != nil {
@@ -17806,51 +15137,6 @@ func WithBaseURL(baseURL string) ClientOption {
 
 // ClientWithResponsesInterface is the interface specification for the client with responses above.
 type ClientWithResponsesInterface interface {
-
-	// GetProtectedResourceWithResponse Show where OAuth clients can get a token
-	//
-	// Protected resource metadata (RFC 9728). It exists only while the cluster accepts JWTs.
-	//
-	// Returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with GET /.well-known/oauth-protected-resource (the `GetProtectedResource` operationId).
-	GetProtectedResourceWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetProtectedResourceResponse, error)
-
-	// GetLiveWithResponse Check whether the broker is alive
-	//
-	// The liveness probe. A slow or isolated broker still counts as alive.
-	//
-	// Returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with GET /livez (the `GetLive` operationId).
-	GetLiveWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetLiveResponse, error)
-
-	// GetMetricsWithResponse Show metrics in the Prometheus text format
-	//
-	// Returns the counters, gauges and histograms of this broker only. A port that several processes share has no metrics. Needs `observe`.
-	//
-	// Returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with GET /metrics (the `GetMetrics` operationId).
-	GetMetricsWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetMetricsResponse, error)
-
-	// GetReadyWithResponse Check whether the broker accepts requests
-	//
-	// The readiness probe. It passes if the broker has recovered, has reached a controller, and is not shutting down. It still passes without a majority, because reads continue. On a port that several processes share, it passes only if all of them are ready.
-	//
-	// Returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with GET /readyz (the `GetReady` operationId).
-	GetReadyWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetReadyResponse, error)
-
-	// GetStartedWithResponse Check whether the broker has started
-	//
-	// The startup probe. It fails while the broker recovers its data from disk, which can take a while.
-	//
-	// Returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with GET /startupz (the `GetStarted` operationId).
-	GetStartedWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetStartedResponse, error)
 
 	// ListApiKeysWithResponse List the keys, without their secrets
 	//
@@ -17960,15 +15246,6 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/brokers/{broker}/drain (the `DrainBroker` operationId).
 	DrainBrokerWithResponse(ctx context.Context, broker BrokerPath, reqEditors ...RequestEditorFn) (*DrainBrokerResponse, error)
 
-	// KillBrokerWithResponse Kill a broker of a development cluster
-	//
-	// Sends SIGKILL to the broker’s process, so that you can watch a failover. This exists only under `synod dev`, which starts the broker again after 5 seconds. `GET /v1/cluster` then has the field `dev`. Needs `operate`.
-	//
-	// Returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with POST /v1/brokers/{broker}/kill (the `KillBroker` operationId).
-	KillBrokerWithResponse(ctx context.Context, broker BrokerPath, reqEditors ...RequestEditorFn) (*KillBrokerResponse, error)
-
 	// CheckBrokerStopWithResponse Check whether writes would continue without a broker
 	//
 	// Asks all leaders which replicas are in sync. Without the broker, the metadata and each partition need a majority in sync, and at least `minInSync`. `internalTopics` is the worst impact on the topics that store consumer groups and the audit log. The result reserves nothing: check and stop one broker at a time. If the broker is one of several processes of a machine, the check is for all of them together. Needs `observe`.
@@ -18004,24 +15281,6 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with PATCH /v1/cluster (the `AlterCluster` operationId).
 	AlterClusterWithApplicationMergePatchPlusJSONBodyWithResponse(ctx context.Context, body AlterClusterApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*AlterClusterResponse, error)
-
-	// FollowClusterWithResponse Follow what happens in the cluster, as server-sent events
-	//
-	// Starts with a `SnapshotEvent` and the recent history. Then come `BrokerEvent`, `LeaderEvent`, `ControllerEvent`, `ReplicaEvent`, `TopicEvent` and `OperationEvent`, and a new snapshot whenever the state changes. It covers only the topics that the caller may see, and also works without a majority. Each event is one JSON object with a `type` and a `time`. The broker sends a comment every 15 seconds. A failure ends the stream with a `problem` event. Sessions get the same events with a `watch` frame. Needs credentials, but no particular grant.
-	//
-	// Returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with GET /v1/cluster/events (the `FollowCluster` operationId).
-	FollowClusterWithResponse(ctx context.Context, params *FollowClusterParams, reqEditors ...RequestEditorFn) (*FollowClusterResponse, error)
-
-	// GetClusterHealthWithResponse Show what each broker knows about its health
-	//
-	// Asks every member for its own view, over the internal port, and has it probe its links. `report` is omitted if a broker does not respond, so its health is unknown. With broken links, the call can take 25 seconds. `synod doctor` compares and explains the views. Needs `observe`.
-	//
-	// Returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with GET /v1/cluster/health (the `GetClusterHealth` operationId).
-	GetClusterHealthWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetClusterHealthResponse, error)
 
 	// PlanRebalanceWithResponse Show what a rebalance would move
 	//
@@ -18067,42 +15326,6 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with POST /v1/cluster/upgrade (the `FinishUpgrade` operationId).
 	FinishUpgradeWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*FinishUpgradeResponse, error)
-
-	// ListApiKeyCopiesWithResponse Read the keys with their hashes, for a backup
-	//
-	// Sorted by id. It includes `anonymous` if that entry was changed. The audit log records each request. The items of one page fit into one restore. Needs `admin`.
-	//
-	// Returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with GET /v1/copy/api-keys (the `ListApiKeyCopies` operationId).
-	ListApiKeyCopiesWithResponse(ctx context.Context, params *ListApiKeyCopiesParams, reqEditors ...RequestEditorFn) (*ListApiKeyCopiesResponse, error)
-
-	// RestoreApiKeysWithBodyWithResponse Restore keys, so that their secrets work again
-	//
-	// Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. A body can have 64 KiB. If further requests follow, create an admin key for them first. Needs `admin`.
-	//
-	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with POST /v1/copy/api-keys (the `RestoreApiKeys` operationId).
-	RestoreApiKeysWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*RestoreApiKeysResponse, error)
-
-	// RestoreApiKeysWithResponse Restore keys, so that their secrets work again
-	//
-	// Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. A body can have 64 KiB. If further requests follow, create an admin key for them first. Needs `admin`.
-	//
-	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with POST /v1/copy/api-keys (the `RestoreApiKeys` operationId).
-	RestoreApiKeysWithResponse(ctx context.Context, body RestoreApiKeysJSONRequestBody, reqEditors ...RequestEditorFn) (*RestoreApiKeysResponse, error)
-
-	// GetCopyCutWithResponse Show which transactions a backup must hold
-	//
-	// Linearizable. A backup holds all records of the transactions that were committed at this moment, and none of the others. The response has only numbers, and names no topic and no caller. Needs credentials, but no particular grant.
-	//
-	// Returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with GET /v1/copy/transactions (the `GetCopyCut` operationId).
-	GetCopyCutWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetCopyCutResponse, error)
 
 	// ListGroupsWithResponse List the consumer groups of all topics
 	//
@@ -18230,15 +15453,6 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/owners/{owner}/transfer (the `TransferOwnedWork` operationId).
 	TransferOwnedWorkWithResponse(ctx context.Context, owner OwnerPath, body TransferOwnedWorkJSONRequestBody, reqEditors ...RequestEditorFn) (*TransferOwnedWorkResponse, error)
 
-	// GetRatesWithResponse Show the records stored per second in the last minutes
-	//
-	// Counts only the topics that the caller may see. Every replica keeps the history of its partition in memory, so the history survives as long as one replica keeps running. Needs credentials, but no particular grant.
-	//
-	// Returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with GET /v1/rates (the `GetRates` operationId).
-	GetRatesWithResponse(ctx context.Context, params *GetRatesParams, reqEditors ...RequestEditorFn) (*GetRatesResponse, error)
-
 	// CreateTicketWithBodyWithResponse Create a ticket for an EventSource or a WebSocket, which cannot send headers
 	//
 	// A ticket works once, at any broker, within 30 s. The connection that it opens has all grants of the caller, and ends when the caller’s credentials do. So request it with a token, not with a key, if it is for an end user. Needs credentials, but no particular grant.
@@ -18295,7 +15509,7 @@ type ClientWithResponsesInterface interface {
 
 	// GetTopicWithResponse Show a topic with the live state of its partitions
 	//
-	// The partition leaders report the live state; values that do not arrive in time are omitted. The topic and its settings come from this broker’s metadata, unless `linearizable` is set. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
+	// The partition leaders report the live state; values that do not arrive in time are omitted. The topic and its settings come from this broker’s metadata, unless `consistency` is `linearizable`. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -18355,33 +15569,6 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with POST /v1/topics/{topic}/batches (the `ProduceBatch` operationId).
 	ProduceBatchWithResponse(ctx context.Context, topic TopicPath, params *ProduceBatchParams, body ProduceBatchJSONRequestBody, reqEditors ...RequestEditorFn) (*ProduceBatchResponse, error)
-
-	// ListGroupCopiesWithResponse Read the consumer groups of a topic, for a backup
-	//
-	// Sorted by name, including the groups of Kafka’s consumers. Each copy shows its group at one moment, with leased records as waiting. Read the groups before the bounds of any partition, so that the backup has all that they have done. Needs `read:{topic}` and `observe`, or `read:{topic}` and `manage:{topic}`.
-	//
-	// Returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with GET /v1/topics/{topic}/copy/groups (the `ListGroupCopies` operationId).
-	ListGroupCopiesWithResponse(ctx context.Context, topic TopicPath, params *ListGroupCopiesParams, reqEditors ...RequestEditorFn) (*ListGroupCopiesResponse, error)
-
-	// RestoreGroupWithBodyWithResponse Restore a consumer group
-	//
-	// Only for a topic with the setting `origin`. It replaces a group of that name. Restore the records first: a position beyond the end of its partition moves back to that end. Needs `manage:{topic}`.
-	//
-	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with PUT /v1/topics/{topic}/copy/groups/{group} (the `RestoreGroup` operationId).
-	RestoreGroupWithBodyWithResponse(ctx context.Context, topic TopicPath, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*RestoreGroupResponse, error)
-
-	// RestoreGroupWithResponse Restore a consumer group
-	//
-	// Only for a topic with the setting `origin`. It replaces a group of that name. Restore the records first: a position beyond the end of its partition moves back to that end. Needs `manage:{topic}`.
-	//
-	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with PUT /v1/topics/{topic}/copy/groups/{group} (the `RestoreGroup` operationId).
-	RestoreGroupWithResponse(ctx context.Context, topic TopicPath, group GroupPath, body RestoreGroupJSONRequestBody, reqEditors ...RequestEditorFn) (*RestoreGroupResponse, error)
 
 	// EraseRecordsWithBodyWithResponse Erase the records of some keys from all disks
 	//
@@ -18491,15 +15678,6 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/topics/{topic}/groups/{group}/fetch (the `FetchRecords` operationId).
 	FetchRecordsWithResponse(ctx context.Context, topic TopicPath, group GroupPath, params *FetchRecordsParams, reqEditors ...RequestEditorFn) (*FetchRecordsResponse, error)
 
-	// GetGroupLagWithResponse Show the lag of a consumer group over the last 15 minutes
-	//
-	// The coordinator samples active groups and keeps the samples in memory. The history is therefore shorter if the group was idle or the coordinator has changed. This call starts the sampling of an idle group. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
-	//
-	// Returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with GET /v1/topics/{topic}/groups/{group}/lag (the `GetGroupLag` operationId).
-	GetGroupLagWithResponse(ctx context.Context, topic TopicPath, group GroupPath, reqEditors ...RequestEditorFn) (*GetGroupLagResponse, error)
-
 	// RemoveGroupMemberWithResponse Remove a member from an ordered group
 	//
 	// Its partitions go to the other members. A member that is still running can join again. Needs `manage:{topic}`.
@@ -18517,15 +15695,6 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with POST /v1/topics/{topic}/groups/{group}/next (the `FetchNext` operationId).
 	FetchNextWithResponse(ctx context.Context, topic TopicPath, group GroupPath, params *FetchNextParams, reqEditors ...RequestEditorFn) (*FetchNextResponse, error)
-
-	// ListParkedRecordsWithResponse List the parked records
-	//
-	// Short for `records?state=parked`. Needs `read:{topic}` and `join:{group}`, or `read:{topic}` and `manage:{topic}`.
-	//
-	// Returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with GET /v1/topics/{topic}/groups/{group}/parked (the `ListParkedRecords` operationId).
-	ListParkedRecordsWithResponse(ctx context.Context, topic TopicPath, group GroupPath, params *ListParkedRecordsParams, reqEditors ...RequestEditorFn) (*ListParkedRecordsResponse, error)
 
 	// ListGroupRecordsWithResponse List the records that are running, waiting or parked
 	//
@@ -18590,15 +15759,6 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/topics/{topic}/groups/{group}/settle (the `SettleDelivery` operationId).
 	SettleDeliveryWithResponse(ctx context.Context, topic TopicPath, group GroupPath, body SettleDeliveryJSONRequestBody, reqEditors ...RequestEditorFn) (*SettleDeliveryResponse, error)
 
-	// GetHistogramWithResponse Count the records of a topic over time
-	//
-	// Counts the retained records by the time at which they were appended. The counts are exact, and come from the index without reading any record. An empty range has no buckets. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
-	//
-	// Returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with GET /v1/topics/{topic}/histogram (the `GetHistogram` operationId).
-	GetHistogramWithResponse(ctx context.Context, topic TopicPath, params *GetHistogramParams, reqEditors ...RequestEditorFn) (*GetHistogramResponse, error)
-
 	// IngestRecordsWithBodyWithResponse Append a stream of records, one per line
 	//
 	// Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt per record, in order, sent once a majority has the record on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}`. A problem includes `accepted` (the number of receipts) and `line` (the first line without a receipt), and the broker then aborts the connection. A problem before the first receipt is a normal error response. Read the receipts while you send, or the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored lines return their receipts, new lines are stored, and a changed line ends the ingest with `idempotency-key-reused`. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
@@ -18616,33 +15776,6 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with POST /v1/topics/{topic}/lines (the `ProduceLines` operationId).
 	ProduceLinesWithBodyWithResponse(ctx context.Context, topic TopicPath, params *ProduceLinesParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ProduceLinesResponse, error)
-
-	// ReadCopyWithResponse Read records in their stored form, for a backup
-	//
-	// Returns about 1 MiB of binary segments, which cover the offsets from `from` up to `Copy-Next`, gaps included. Repeat it from there until it reaches `until`. The bodies can be concatenated. The read is linearizable, and never shows the records of an aborted transaction. Needs `read:{topic}`.
-	//
-	// Returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/copy (the `ReadCopy` operationId).
-	ReadCopyWithResponse(ctx context.Context, topic TopicPath, partition PartitionPath, params *ReadCopyParams, reqEditors ...RequestEditorFn) (*ReadCopyResponse, error)
-
-	// AppendCopyWithBodyWithResponse Restore records with their offsets and times
-	//
-	// Only for a topic with the setting `origin`. The body has consecutive segments from a read of a copy: at most 4096, in 16 MiB. The partition skips what it already has, so a retry is always safe. A body that begins beyond its end gets `offset-mismatch`. After an error, it may have a part of the body. Needs `manage:{topic}`.
-	//
-	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with POST /v1/topics/{topic}/partitions/{partition}/copy (the `AppendCopy` operationId).
-	AppendCopyWithBodyWithResponse(ctx context.Context, topic TopicPath, partition PartitionPath, params *AppendCopyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*AppendCopyResponse, error)
-
-	// GetCopyBoundsWithResponse Show which offsets a backup of a partition must cover
-	//
-	// Linearizable. During a restore, `end` is the offset at which it continues. Needs `read:{topic}`.
-	//
-	// Returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/copy/bounds (the `GetCopyBounds` operationId).
-	GetCopyBoundsWithResponse(ctx context.Context, topic TopicPath, partition PartitionPath, params *GetCopyBoundsParams, reqEditors ...RequestEditorFn) (*GetCopyBoundsResponse, error)
 
 	// MoveLeaderWithBodyWithResponse Transfer the leadership of a partition
 	//
@@ -18664,30 +15797,12 @@ type ClientWithResponsesInterface interface {
 
 	// GetOffsetsWithResponse Show the offset range of a partition, and resolve a position
 	//
-	// Both ends can change at any time. A replica responds with the offsets that it knows are committed, unless `linearizable` is set. Needs `read:{topic}`.
+	// Both ends can change at any time. A replica responds with the offsets that it knows are committed, unless `consistency` is `linearizable`. Needs `read:{topic}`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/offsets (the `GetOffsets` operationId).
 	GetOffsetsWithResponse(ctx context.Context, topic TopicPath, partition PartitionPath, params *GetOffsetsParams, reqEditors ...RequestEditorFn) (*GetOffsetsResponse, error)
-
-	// GetPaxosWithResponse Show the live Paxos state of a partition
-	//
-	// Returns the leader’s view, or the responding broker’s view if the leader is unreachable. Needs `observe`.
-	//
-	// Returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/paxos (the `GetPaxos` operationId).
-	GetPaxosWithResponse(ctx context.Context, topic TopicPath, partition PartitionPath, reqEditors ...RequestEditorFn) (*GetPaxosResponse, error)
-
-	// FollowPaxosWithResponse Follow the Paxos messages of a partition, as server-sent events
-	//
-	// Each `PaxosEvent` has the messages and disk writes of all replicas for one election, one catch-up or one slot, on one clock. The stream starts with what the brokers have kept. Then it adds each election and catch-up, and about one slot per second. It never contains the contents of records. Each event is one JSON object with a `type` and a `time`. The broker sends a comment every 15 seconds. A failure ends the stream with a `problem` event. Sessions get the same events with a `watch` frame. Needs `observe`.
-	//
-	// Returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/paxos/events (the `FollowPaxos` operationId).
-	FollowPaxosWithResponse(ctx context.Context, topic TopicPath, partition PartitionPath, params *FollowPaxosParams, reqEditors ...RequestEditorFn) (*FollowPaxosResponse, error)
 
 	// ReadPageWithResponse Read a page of records
 	//
@@ -18754,7 +15869,7 @@ type ClientWithResponsesInterface interface {
 
 	// ReadTopicWithResponse Read a page of records from all partitions
 	//
-	// Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the returned cursor to get the next page. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+	// Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the returned cursor as `from=cursor:…` to get the next page. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -18850,24 +15965,6 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with GET /v1/topics/{topic}/stream (the `StreamTopic` operationId).
 	StreamTopicWithResponse(ctx context.Context, topic TopicPath, params *StreamTopicParams, reqEditors ...RequestEditorFn) (*StreamTopicResponse, error)
-
-	// OpenTermWithBodyWithResponse Begin a new term at the present end of each partition
-	//
-	// Use it after the topic was set back in time, before clients return. Cursors and ETags of the lost records are then refused, and new records get new names. Recoveries and `synod backup restore` do this by themselves. Without `inherited`, it also needs the grant `operate`. Needs `manage:{topic}`.
-	//
-	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with POST /v1/topics/{topic}/terms (the `OpenTerm` operationId).
-	OpenTermWithBodyWithResponse(ctx context.Context, topic TopicPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*OpenTermResponse, error)
-
-	// OpenTermWithResponse Begin a new term at the present end of each partition
-	//
-	// Use it after the topic was set back in time, before clients return. Cursors and ETags of the lost records are then refused, and new records get new names. Recoveries and `synod backup restore` do this by themselves. Without `inherited`, it also needs the grant `operate`. Needs `manage:{topic}`.
-	//
-	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with POST /v1/topics/{topic}/terms (the `OpenTerm` operationId).
-	OpenTermWithResponse(ctx context.Context, topic TopicPath, body OpenTermJSONRequestBody, reqEditors ...RequestEditorFn) (*OpenTermResponse, error)
 
 	// ListValuesWithResponse List the latest record of each key
 	//
@@ -19030,311 +16127,6 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with GET /v1/whoami (the `WhoAmI` operationId).
 	WhoAmIWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*WhoAmIResponse, error)
-
-	// GetWritableWithResponse Check whether the broker can store records
-	//
-	// The probe for load balancers. It passes if the broker is ready, has working links to a majority whose disks respond, and reaches a disk that is not full. A single partition may still lack its own majority.
-	//
-	// Returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with GET /writez (the `GetWritable` operationId).
-	GetWritableWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetWritableResponse, error)
-}
-
-type GetProtectedResourceResponse struct {
-	Body         []byte
-	HTTPResponse *http.Response
-	// JSON200 the response for an HTTP 200 `application/json` response
-	JSON200 *ProtectedResource
-	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
-	ApplicationproblemJSONDefault *Problem
-}
-
-// GetJSON200 returns the response for an HTTP 200 `application/json` response
-func (r GetProtectedResourceResponse) GetJSON200() *ProtectedResource {
-	return r.JSON200
-}
-
-// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r GetProtectedResourceResponse) GetApplicationproblemJSONDefault() *Problem {
-	return r.ApplicationproblemJSONDefault
-}
-
-// GetBody returns the raw response body bytes
-func (r GetProtectedResourceResponse) GetBody() []byte {
-	return r.Body
-}
-
-// Status returns HTTPResponse.Status
-func (r GetProtectedResourceResponse) Status() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Status
-	}
-	return http.StatusText(0)
-}
-
-// StatusCode returns HTTPResponse.StatusCode
-func (r GetProtectedResourceResponse) StatusCode() int {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.StatusCode
-	}
-	return 0
-}
-
-// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r GetProtectedResourceResponse) ContentType() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Header.Get("Content-Type")
-	}
-	return ""
-}
-
-// GetLiveResponse200Headers the declared response headers of an HTTP 200 response for GetLive
-type GetLiveResponse200Headers struct {
-	SynodCluster string
-}
-
-// GetLiveResponse503Headers the declared response headers of an HTTP 503 response for GetLive
-type GetLiveResponse503Headers struct {
-	SynodCluster string
-}
-
-type GetLiveResponse struct {
-	Body         []byte
-	HTTPResponse *http.Response
-	// JSON200 the response for an HTTP 200 `application/json` response
-	JSON200 *Health
-	// JSON503 the response for an HTTP 503 `application/json` response
-	JSON503 *Health
-	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
-	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *GetLiveResponse200Headers
-	// Headers503 the parsed response headers for an HTTP 503 response
-	Headers503 *GetLiveResponse503Headers
-}
-
-// GetJSON200 returns the response for an HTTP 200 `application/json` response
-func (r GetLiveResponse) GetJSON200() *Health {
-	return r.JSON200
-}
-
-// GetJSON503 returns the response for an HTTP 503 `application/json` response
-func (r GetLiveResponse) GetJSON503() *Health {
-	return r.JSON503
-}
-
-// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r GetLiveResponse) GetApplicationproblemJSONDefault() *Problem {
-	return r.ApplicationproblemJSONDefault
-}
-
-// GetBody returns the raw response body bytes
-func (r GetLiveResponse) GetBody() []byte {
-	return r.Body
-}
-
-// Status returns HTTPResponse.Status
-func (r GetLiveResponse) Status() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Status
-	}
-	return http.StatusText(0)
-}
-
-// StatusCode returns HTTPResponse.StatusCode
-func (r GetLiveResponse) StatusCode() int {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.StatusCode
-	}
-	return 0
-}
-
-// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r GetLiveResponse) ContentType() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Header.Get("Content-Type")
-	}
-	return ""
-}
-
-type GetMetricsResponse struct {
-	Body         []byte
-	HTTPResponse *http.Response
-	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
-	ApplicationproblemJSONDefault *Problem
-}
-
-// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r GetMetricsResponse) GetApplicationproblemJSONDefault() *Problem {
-	return r.ApplicationproblemJSONDefault
-}
-
-// GetBody returns the raw response body bytes
-func (r GetMetricsResponse) GetBody() []byte {
-	return r.Body
-}
-
-// Status returns HTTPResponse.Status
-func (r GetMetricsResponse) Status() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Status
-	}
-	return http.StatusText(0)
-}
-
-// StatusCode returns HTTPResponse.StatusCode
-func (r GetMetricsResponse) StatusCode() int {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.StatusCode
-	}
-	return 0
-}
-
-// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r GetMetricsResponse) ContentType() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Header.Get("Content-Type")
-	}
-	return ""
-}
-
-// GetReadyResponse200Headers the declared response headers of an HTTP 200 response for GetReady
-type GetReadyResponse200Headers struct {
-	SynodCluster string
-}
-
-// GetReadyResponse503Headers the declared response headers of an HTTP 503 response for GetReady
-type GetReadyResponse503Headers struct {
-	SynodCluster string
-}
-
-type GetReadyResponse struct {
-	Body         []byte
-	HTTPResponse *http.Response
-	// JSON200 the response for an HTTP 200 `application/json` response
-	JSON200 *Health
-	// JSON503 the response for an HTTP 503 `application/json` response
-	JSON503 *Health
-	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
-	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *GetReadyResponse200Headers
-	// Headers503 the parsed response headers for an HTTP 503 response
-	Headers503 *GetReadyResponse503Headers
-}
-
-// GetJSON200 returns the response for an HTTP 200 `application/json` response
-func (r GetReadyResponse) GetJSON200() *Health {
-	return r.JSON200
-}
-
-// GetJSON503 returns the response for an HTTP 503 `application/json` response
-func (r GetReadyResponse) GetJSON503() *Health {
-	return r.JSON503
-}
-
-// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r GetReadyResponse) GetApplicationproblemJSONDefault() *Problem {
-	return r.ApplicationproblemJSONDefault
-}
-
-// GetBody returns the raw response body bytes
-func (r GetReadyResponse) GetBody() []byte {
-	return r.Body
-}
-
-// Status returns HTTPResponse.Status
-func (r GetReadyResponse) Status() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Status
-	}
-	return http.StatusText(0)
-}
-
-// StatusCode returns HTTPResponse.StatusCode
-func (r GetReadyResponse) StatusCode() int {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.StatusCode
-	}
-	return 0
-}
-
-// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r GetReadyResponse) ContentType() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Header.Get("Content-Type")
-	}
-	return ""
-}
-
-// GetStartedResponse200Headers the declared response headers of an HTTP 200 response for GetStarted
-type GetStartedResponse200Headers struct {
-	SynodCluster string
-}
-
-// GetStartedResponse503Headers the declared response headers of an HTTP 503 response for GetStarted
-type GetStartedResponse503Headers struct {
-	SynodCluster string
-}
-
-type GetStartedResponse struct {
-	Body         []byte
-	HTTPResponse *http.Response
-	// JSON200 the response for an HTTP 200 `application/json` response
-	JSON200 *Health
-	// JSON503 the response for an HTTP 503 `application/json` response
-	JSON503 *Health
-	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
-	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *GetStartedResponse200Headers
-	// Headers503 the parsed response headers for an HTTP 503 response
-	Headers503 *GetStartedResponse503Headers
-}
-
-// GetJSON200 returns the response for an HTTP 200 `application/json` response
-func (r GetStartedResponse) GetJSON200() *Health {
-	return r.JSON200
-}
-
-// GetJSON503 returns the response for an HTTP 503 `application/json` response
-func (r GetStartedResponse) GetJSON503() *Health {
-	return r.JSON503
-}
-
-// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r GetStartedResponse) GetApplicationproblemJSONDefault() *Problem {
-	return r.ApplicationproblemJSONDefault
-}
-
-// GetBody returns the raw response body bytes
-func (r GetStartedResponse) GetBody() []byte {
-	return r.Body
-}
-
-// Status returns HTTPResponse.Status
-func (r GetStartedResponse) Status() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Status
-	}
-	return http.StatusText(0)
-}
-
-// StatusCode returns HTTPResponse.StatusCode
-func (r GetStartedResponse) StatusCode() int {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.StatusCode
-	}
-	return 0
-}
-
-// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r GetStartedResponse) ContentType() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Header.Get("Content-Type")
-	}
-	return ""
 }
 
 type ListApiKeysResponse struct {
@@ -19845,47 +16637,6 @@ func (r DrainBrokerResponse) ContentType() string {
 	return ""
 }
 
-type KillBrokerResponse struct {
-	Body         []byte
-	HTTPResponse *http.Response
-	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
-	ApplicationproblemJSONDefault *Problem
-}
-
-// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r KillBrokerResponse) GetApplicationproblemJSONDefault() *Problem {
-	return r.ApplicationproblemJSONDefault
-}
-
-// GetBody returns the raw response body bytes
-func (r KillBrokerResponse) GetBody() []byte {
-	return r.Body
-}
-
-// Status returns HTTPResponse.Status
-func (r KillBrokerResponse) Status() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Status
-	}
-	return http.StatusText(0)
-}
-
-// StatusCode returns HTTPResponse.StatusCode
-func (r KillBrokerResponse) StatusCode() int {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.StatusCode
-	}
-	return 0
-}
-
-// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r KillBrokerResponse) ContentType() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Header.Get("Content-Type")
-	}
-	return ""
-}
-
 type CheckBrokerStopResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
@@ -20024,95 +16775,6 @@ func (r AlterClusterResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r AlterClusterResponse) ContentType() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Header.Get("Content-Type")
-	}
-	return ""
-}
-
-type FollowClusterResponse struct {
-	Body         []byte
-	HTTPResponse *http.Response
-	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
-	ApplicationproblemJSONDefault *Problem
-}
-
-// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r FollowClusterResponse) GetApplicationproblemJSONDefault() *Problem {
-	return r.ApplicationproblemJSONDefault
-}
-
-// GetBody returns the raw response body bytes
-func (r FollowClusterResponse) GetBody() []byte {
-	return r.Body
-}
-
-// Status returns HTTPResponse.Status
-func (r FollowClusterResponse) Status() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Status
-	}
-	return http.StatusText(0)
-}
-
-// StatusCode returns HTTPResponse.StatusCode
-func (r FollowClusterResponse) StatusCode() int {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.StatusCode
-	}
-	return 0
-}
-
-// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r FollowClusterResponse) ContentType() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Header.Get("Content-Type")
-	}
-	return ""
-}
-
-type GetClusterHealthResponse struct {
-	Body         []byte
-	HTTPResponse *http.Response
-	// JSON200 the response for an HTTP 200 `application/json` response
-	JSON200 *ClusterHealth
-	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
-	ApplicationproblemJSONDefault *Problem
-}
-
-// GetJSON200 returns the response for an HTTP 200 `application/json` response
-func (r GetClusterHealthResponse) GetJSON200() *ClusterHealth {
-	return r.JSON200
-}
-
-// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r GetClusterHealthResponse) GetApplicationproblemJSONDefault() *Problem {
-	return r.ApplicationproblemJSONDefault
-}
-
-// GetBody returns the raw response body bytes
-func (r GetClusterHealthResponse) GetBody() []byte {
-	return r.Body
-}
-
-// Status returns HTTPResponse.Status
-func (r GetClusterHealthResponse) Status() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Status
-	}
-	return http.StatusText(0)
-}
-
-// StatusCode returns HTTPResponse.StatusCode
-func (r GetClusterHealthResponse) StatusCode() int {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.StatusCode
-	}
-	return 0
-}
-
-// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r GetClusterHealthResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -20305,150 +16967,6 @@ func (r FinishUpgradeResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r FinishUpgradeResponse) ContentType() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Header.Get("Content-Type")
-	}
-	return ""
-}
-
-type ListApiKeyCopiesResponse struct {
-	Body         []byte
-	HTTPResponse *http.Response
-	// JSON200 the response for an HTTP 200 `application/json` response
-	JSON200 *ApiKeyCopyList
-	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
-	ApplicationproblemJSONDefault *Problem
-}
-
-// GetJSON200 returns the response for an HTTP 200 `application/json` response
-func (r ListApiKeyCopiesResponse) GetJSON200() *ApiKeyCopyList {
-	return r.JSON200
-}
-
-// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r ListApiKeyCopiesResponse) GetApplicationproblemJSONDefault() *Problem {
-	return r.ApplicationproblemJSONDefault
-}
-
-// GetBody returns the raw response body bytes
-func (r ListApiKeyCopiesResponse) GetBody() []byte {
-	return r.Body
-}
-
-// Status returns HTTPResponse.Status
-func (r ListApiKeyCopiesResponse) Status() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Status
-	}
-	return http.StatusText(0)
-}
-
-// StatusCode returns HTTPResponse.StatusCode
-func (r ListApiKeyCopiesResponse) StatusCode() int {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.StatusCode
-	}
-	return 0
-}
-
-// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r ListApiKeyCopiesResponse) ContentType() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Header.Get("Content-Type")
-	}
-	return ""
-}
-
-type RestoreApiKeysResponse struct {
-	Body         []byte
-	HTTPResponse *http.Response
-	// JSON200 the response for an HTTP 200 `application/json` response
-	JSON200 *RestoredApiKeys
-	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
-	ApplicationproblemJSONDefault *Problem
-}
-
-// GetJSON200 returns the response for an HTTP 200 `application/json` response
-func (r RestoreApiKeysResponse) GetJSON200() *RestoredApiKeys {
-	return r.JSON200
-}
-
-// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r RestoreApiKeysResponse) GetApplicationproblemJSONDefault() *Problem {
-	return r.ApplicationproblemJSONDefault
-}
-
-// GetBody returns the raw response body bytes
-func (r RestoreApiKeysResponse) GetBody() []byte {
-	return r.Body
-}
-
-// Status returns HTTPResponse.Status
-func (r RestoreApiKeysResponse) Status() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Status
-	}
-	return http.StatusText(0)
-}
-
-// StatusCode returns HTTPResponse.StatusCode
-func (r RestoreApiKeysResponse) StatusCode() int {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.StatusCode
-	}
-	return 0
-}
-
-// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r RestoreApiKeysResponse) ContentType() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Header.Get("Content-Type")
-	}
-	return ""
-}
-
-type GetCopyCutResponse struct {
-	Body         []byte
-	HTTPResponse *http.Response
-	// JSON200 the response for an HTTP 200 `application/json` response
-	JSON200 *CopyCut
-	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
-	ApplicationproblemJSONDefault *Problem
-}
-
-// GetJSON200 returns the response for an HTTP 200 `application/json` response
-func (r GetCopyCutResponse) GetJSON200() *CopyCut {
-	return r.JSON200
-}
-
-// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r GetCopyCutResponse) GetApplicationproblemJSONDefault() *Problem {
-	return r.ApplicationproblemJSONDefault
-}
-
-// GetBody returns the raw response body bytes
-func (r GetCopyCutResponse) GetBody() []byte {
-	return r.Body
-}
-
-// Status returns HTTPResponse.Status
-func (r GetCopyCutResponse) Status() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Status
-	}
-	return http.StatusText(0)
-}
-
-// StatusCode returns HTTPResponse.StatusCode
-func (r GetCopyCutResponse) StatusCode() int {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.StatusCode
-	}
-	return 0
-}
-
-// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r GetCopyCutResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -21059,54 +17577,6 @@ func (r TransferOwnedWorkResponse) ContentType() string {
 	return ""
 }
 
-type GetRatesResponse struct {
-	Body         []byte
-	HTTPResponse *http.Response
-	// JSON200 the response for an HTTP 200 `application/json` response
-	JSON200 *Rates
-	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
-	ApplicationproblemJSONDefault *Problem
-}
-
-// GetJSON200 returns the response for an HTTP 200 `application/json` response
-func (r GetRatesResponse) GetJSON200() *Rates {
-	return r.JSON200
-}
-
-// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r GetRatesResponse) GetApplicationproblemJSONDefault() *Problem {
-	return r.ApplicationproblemJSONDefault
-}
-
-// GetBody returns the raw response body bytes
-func (r GetRatesResponse) GetBody() []byte {
-	return r.Body
-}
-
-// Status returns HTTPResponse.Status
-func (r GetRatesResponse) Status() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Status
-	}
-	return http.StatusText(0)
-}
-
-// StatusCode returns HTTPResponse.StatusCode
-func (r GetRatesResponse) StatusCode() int {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.StatusCode
-	}
-	return 0
-}
-
-// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r GetRatesResponse) ContentType() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Header.Get("Content-Type")
-	}
-	return ""
-}
-
 type CreateTicketResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
@@ -21544,102 +18014,6 @@ func (r ProduceBatchResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r ProduceBatchResponse) ContentType() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Header.Get("Content-Type")
-	}
-	return ""
-}
-
-type ListGroupCopiesResponse struct {
-	Body         []byte
-	HTTPResponse *http.Response
-	// JSON200 the response for an HTTP 200 `application/json` response
-	JSON200 *GroupCopyList
-	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
-	ApplicationproblemJSONDefault *Problem
-}
-
-// GetJSON200 returns the response for an HTTP 200 `application/json` response
-func (r ListGroupCopiesResponse) GetJSON200() *GroupCopyList {
-	return r.JSON200
-}
-
-// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r ListGroupCopiesResponse) GetApplicationproblemJSONDefault() *Problem {
-	return r.ApplicationproblemJSONDefault
-}
-
-// GetBody returns the raw response body bytes
-func (r ListGroupCopiesResponse) GetBody() []byte {
-	return r.Body
-}
-
-// Status returns HTTPResponse.Status
-func (r ListGroupCopiesResponse) Status() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Status
-	}
-	return http.StatusText(0)
-}
-
-// StatusCode returns HTTPResponse.StatusCode
-func (r ListGroupCopiesResponse) StatusCode() int {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.StatusCode
-	}
-	return 0
-}
-
-// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r ListGroupCopiesResponse) ContentType() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Header.Get("Content-Type")
-	}
-	return ""
-}
-
-type RestoreGroupResponse struct {
-	Body         []byte
-	HTTPResponse *http.Response
-	// JSON200 the response for an HTTP 200 `application/json` response
-	JSON200 *GroupInfo
-	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
-	ApplicationproblemJSONDefault *Problem
-}
-
-// GetJSON200 returns the response for an HTTP 200 `application/json` response
-func (r RestoreGroupResponse) GetJSON200() *GroupInfo {
-	return r.JSON200
-}
-
-// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r RestoreGroupResponse) GetApplicationproblemJSONDefault() *Problem {
-	return r.ApplicationproblemJSONDefault
-}
-
-// GetBody returns the raw response body bytes
-func (r RestoreGroupResponse) GetBody() []byte {
-	return r.Body
-}
-
-// Status returns HTTPResponse.Status
-func (r RestoreGroupResponse) Status() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Status
-	}
-	return http.StatusText(0)
-}
-
-// StatusCode returns HTTPResponse.StatusCode
-func (r RestoreGroupResponse) StatusCode() int {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.StatusCode
-	}
-	return 0
-}
-
-// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r RestoreGroupResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -22123,54 +18497,6 @@ func (r FetchRecordsResponse) ContentType() string {
 	return ""
 }
 
-type GetGroupLagResponse struct {
-	Body         []byte
-	HTTPResponse *http.Response
-	// JSON200 the response for an HTTP 200 `application/json` response
-	JSON200 *GroupLag
-	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
-	ApplicationproblemJSONDefault *Problem
-}
-
-// GetJSON200 returns the response for an HTTP 200 `application/json` response
-func (r GetGroupLagResponse) GetJSON200() *GroupLag {
-	return r.JSON200
-}
-
-// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r GetGroupLagResponse) GetApplicationproblemJSONDefault() *Problem {
-	return r.ApplicationproblemJSONDefault
-}
-
-// GetBody returns the raw response body bytes
-func (r GetGroupLagResponse) GetBody() []byte {
-	return r.Body
-}
-
-// Status returns HTTPResponse.Status
-func (r GetGroupLagResponse) Status() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Status
-	}
-	return http.StatusText(0)
-}
-
-// StatusCode returns HTTPResponse.StatusCode
-func (r GetGroupLagResponse) StatusCode() int {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.StatusCode
-	}
-	return 0
-}
-
-// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r GetGroupLagResponse) ContentType() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Header.Get("Content-Type")
-	}
-	return ""
-}
-
 type RemoveGroupMemberResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
@@ -22277,54 +18603,6 @@ func (r FetchNextResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r FetchNextResponse) ContentType() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Header.Get("Content-Type")
-	}
-	return ""
-}
-
-type ListParkedRecordsResponse struct {
-	Body         []byte
-	HTTPResponse *http.Response
-	// JSON200 the response for an HTTP 200 `application/json` response
-	JSON200 *UnfinishedRecordList
-	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
-	ApplicationproblemJSONDefault *Problem
-}
-
-// GetJSON200 returns the response for an HTTP 200 `application/json` response
-func (r ListParkedRecordsResponse) GetJSON200() *UnfinishedRecordList {
-	return r.JSON200
-}
-
-// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r ListParkedRecordsResponse) GetApplicationproblemJSONDefault() *Problem {
-	return r.ApplicationproblemJSONDefault
-}
-
-// GetBody returns the raw response body bytes
-func (r ListParkedRecordsResponse) GetBody() []byte {
-	return r.Body
-}
-
-// Status returns HTTPResponse.Status
-func (r ListParkedRecordsResponse) Status() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Status
-	}
-	return http.StatusText(0)
-}
-
-// StatusCode returns HTTPResponse.StatusCode
-func (r ListParkedRecordsResponse) StatusCode() int {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.StatusCode
-	}
-	return 0
-}
-
-// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r ListParkedRecordsResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -22530,54 +18808,6 @@ func (r SettleDeliveryResponse) ContentType() string {
 	return ""
 }
 
-type GetHistogramResponse struct {
-	Body         []byte
-	HTTPResponse *http.Response
-	// JSON200 the response for an HTTP 200 `application/json` response
-	JSON200 *Histogram
-	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
-	ApplicationproblemJSONDefault *Problem
-}
-
-// GetJSON200 returns the response for an HTTP 200 `application/json` response
-func (r GetHistogramResponse) GetJSON200() *Histogram {
-	return r.JSON200
-}
-
-// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r GetHistogramResponse) GetApplicationproblemJSONDefault() *Problem {
-	return r.ApplicationproblemJSONDefault
-}
-
-// GetBody returns the raw response body bytes
-func (r GetHistogramResponse) GetBody() []byte {
-	return r.Body
-}
-
-// Status returns HTTPResponse.Status
-func (r GetHistogramResponse) Status() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Status
-	}
-	return http.StatusText(0)
-}
-
-// StatusCode returns HTTPResponse.StatusCode
-func (r GetHistogramResponse) StatusCode() int {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.StatusCode
-	}
-	return 0
-}
-
-// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r GetHistogramResponse) ContentType() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Header.Get("Content-Type")
-	}
-	return ""
-}
-
 // IngestRecordsResponse307Headers the declared response headers of an HTTP 307 response for IngestRecords
 type IngestRecordsResponse307Headers struct {
 	Location string
@@ -22688,151 +18918,6 @@ func (r ProduceLinesResponse) ContentType() string {
 	return ""
 }
 
-// ReadCopyResponse200Headers the declared response headers of an HTTP 200 response for ReadCopy
-type ReadCopyResponse200Headers struct {
-	CopyNext       string
-	CopySegmentsAt string
-}
-
-type ReadCopyResponse struct {
-	Body         []byte
-	HTTPResponse *http.Response
-	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
-	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *ReadCopyResponse200Headers
-}
-
-// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r ReadCopyResponse) GetApplicationproblemJSONDefault() *Problem {
-	return r.ApplicationproblemJSONDefault
-}
-
-// GetBody returns the raw response body bytes
-func (r ReadCopyResponse) GetBody() []byte {
-	return r.Body
-}
-
-// Status returns HTTPResponse.Status
-func (r ReadCopyResponse) Status() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Status
-	}
-	return http.StatusText(0)
-}
-
-// StatusCode returns HTTPResponse.StatusCode
-func (r ReadCopyResponse) StatusCode() int {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.StatusCode
-	}
-	return 0
-}
-
-// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r ReadCopyResponse) ContentType() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Header.Get("Content-Type")
-	}
-	return ""
-}
-
-type AppendCopyResponse struct {
-	Body         []byte
-	HTTPResponse *http.Response
-	// JSON200 the response for an HTTP 200 `application/json` response
-	JSON200 *CopyReceipt
-	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
-	ApplicationproblemJSONDefault *Problem
-}
-
-// GetJSON200 returns the response for an HTTP 200 `application/json` response
-func (r AppendCopyResponse) GetJSON200() *CopyReceipt {
-	return r.JSON200
-}
-
-// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r AppendCopyResponse) GetApplicationproblemJSONDefault() *Problem {
-	return r.ApplicationproblemJSONDefault
-}
-
-// GetBody returns the raw response body bytes
-func (r AppendCopyResponse) GetBody() []byte {
-	return r.Body
-}
-
-// Status returns HTTPResponse.Status
-func (r AppendCopyResponse) Status() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Status
-	}
-	return http.StatusText(0)
-}
-
-// StatusCode returns HTTPResponse.StatusCode
-func (r AppendCopyResponse) StatusCode() int {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.StatusCode
-	}
-	return 0
-}
-
-// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r AppendCopyResponse) ContentType() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Header.Get("Content-Type")
-	}
-	return ""
-}
-
-type GetCopyBoundsResponse struct {
-	Body         []byte
-	HTTPResponse *http.Response
-	// JSON200 the response for an HTTP 200 `application/json` response
-	JSON200 *CopyBounds
-	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
-	ApplicationproblemJSONDefault *Problem
-}
-
-// GetJSON200 returns the response for an HTTP 200 `application/json` response
-func (r GetCopyBoundsResponse) GetJSON200() *CopyBounds {
-	return r.JSON200
-}
-
-// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r GetCopyBoundsResponse) GetApplicationproblemJSONDefault() *Problem {
-	return r.ApplicationproblemJSONDefault
-}
-
-// GetBody returns the raw response body bytes
-func (r GetCopyBoundsResponse) GetBody() []byte {
-	return r.Body
-}
-
-// Status returns HTTPResponse.Status
-func (r GetCopyBoundsResponse) Status() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Status
-	}
-	return http.StatusText(0)
-}
-
-// StatusCode returns HTTPResponse.StatusCode
-func (r GetCopyBoundsResponse) StatusCode() int {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.StatusCode
-	}
-	return 0
-}
-
-// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r GetCopyBoundsResponse) ContentType() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Header.Get("Content-Type")
-	}
-	return ""
-}
-
 type MoveLeaderResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
@@ -22930,95 +19015,6 @@ func (r GetOffsetsResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r GetOffsetsResponse) ContentType() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Header.Get("Content-Type")
-	}
-	return ""
-}
-
-type GetPaxosResponse struct {
-	Body         []byte
-	HTTPResponse *http.Response
-	// JSON200 the response for an HTTP 200 `application/json` response
-	JSON200 *Paxos
-	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
-	ApplicationproblemJSONDefault *Problem
-}
-
-// GetJSON200 returns the response for an HTTP 200 `application/json` response
-func (r GetPaxosResponse) GetJSON200() *Paxos {
-	return r.JSON200
-}
-
-// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r GetPaxosResponse) GetApplicationproblemJSONDefault() *Problem {
-	return r.ApplicationproblemJSONDefault
-}
-
-// GetBody returns the raw response body bytes
-func (r GetPaxosResponse) GetBody() []byte {
-	return r.Body
-}
-
-// Status returns HTTPResponse.Status
-func (r GetPaxosResponse) Status() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Status
-	}
-	return http.StatusText(0)
-}
-
-// StatusCode returns HTTPResponse.StatusCode
-func (r GetPaxosResponse) StatusCode() int {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.StatusCode
-	}
-	return 0
-}
-
-// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r GetPaxosResponse) ContentType() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Header.Get("Content-Type")
-	}
-	return ""
-}
-
-type FollowPaxosResponse struct {
-	Body         []byte
-	HTTPResponse *http.Response
-	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
-	ApplicationproblemJSONDefault *Problem
-}
-
-// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r FollowPaxosResponse) GetApplicationproblemJSONDefault() *Problem {
-	return r.ApplicationproblemJSONDefault
-}
-
-// GetBody returns the raw response body bytes
-func (r FollowPaxosResponse) GetBody() []byte {
-	return r.Body
-}
-
-// Status returns HTTPResponse.Status
-func (r FollowPaxosResponse) Status() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Status
-	}
-	return http.StatusText(0)
-}
-
-// StatusCode returns HTTPResponse.StatusCode
-func (r FollowPaxosResponse) StatusCode() int {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.StatusCode
-	}
-	return 0
-}
-
-// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r FollowPaxosResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -23819,61 +19815,6 @@ func (r StreamTopicResponse) ContentType() string {
 	return ""
 }
 
-// OpenTermResponse200Headers the declared response headers of an HTTP 200 response for OpenTerm
-type OpenTermResponse200Headers struct {
-	ETag string
-}
-
-type OpenTermResponse struct {
-	Body         []byte
-	HTTPResponse *http.Response
-	// JSON200 the response for an HTTP 200 `application/json` response
-	JSON200 *Topic
-	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
-	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *OpenTermResponse200Headers
-}
-
-// GetJSON200 returns the response for an HTTP 200 `application/json` response
-func (r OpenTermResponse) GetJSON200() *Topic {
-	return r.JSON200
-}
-
-// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r OpenTermResponse) GetApplicationproblemJSONDefault() *Problem {
-	return r.ApplicationproblemJSONDefault
-}
-
-// GetBody returns the raw response body bytes
-func (r OpenTermResponse) GetBody() []byte {
-	return r.Body
-}
-
-// Status returns HTTPResponse.Status
-func (r OpenTermResponse) Status() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Status
-	}
-	return http.StatusText(0)
-}
-
-// StatusCode returns HTTPResponse.StatusCode
-func (r OpenTermResponse) StatusCode() int {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.StatusCode
-	}
-	return 0
-}
-
-// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r OpenTermResponse) ContentType() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Header.Get("Content-Type")
-	}
-	return ""
-}
-
 type ListValuesResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
@@ -24664,150 +20605,6 @@ func (r WhoAmIResponse) ContentType() string {
 	return ""
 }
 
-// GetWritableResponse200Headers the declared response headers of an HTTP 200 response for GetWritable
-type GetWritableResponse200Headers struct {
-	SynodCluster string
-}
-
-// GetWritableResponse503Headers the declared response headers of an HTTP 503 response for GetWritable
-type GetWritableResponse503Headers struct {
-	SynodCluster string
-}
-
-type GetWritableResponse struct {
-	Body         []byte
-	HTTPResponse *http.Response
-	// JSON200 the response for an HTTP 200 `application/json` response
-	JSON200 *Health
-	// JSON503 the response for an HTTP 503 `application/json` response
-	JSON503 *Health
-	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
-	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *GetWritableResponse200Headers
-	// Headers503 the parsed response headers for an HTTP 503 response
-	Headers503 *GetWritableResponse503Headers
-}
-
-// GetJSON200 returns the response for an HTTP 200 `application/json` response
-func (r GetWritableResponse) GetJSON200() *Health {
-	return r.JSON200
-}
-
-// GetJSON503 returns the response for an HTTP 503 `application/json` response
-func (r GetWritableResponse) GetJSON503() *Health {
-	return r.JSON503
-}
-
-// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r GetWritableResponse) GetApplicationproblemJSONDefault() *Problem {
-	return r.ApplicationproblemJSONDefault
-}
-
-// GetBody returns the raw response body bytes
-func (r GetWritableResponse) GetBody() []byte {
-	return r.Body
-}
-
-// Status returns HTTPResponse.Status
-func (r GetWritableResponse) Status() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Status
-	}
-	return http.StatusText(0)
-}
-
-// StatusCode returns HTTPResponse.StatusCode
-func (r GetWritableResponse) StatusCode() int {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.StatusCode
-	}
-	return 0
-}
-
-// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r GetWritableResponse) ContentType() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Header.Get("Content-Type")
-	}
-	return ""
-}
-
-// GetProtectedResourceWithResponse Show where OAuth clients can get a token
-//
-// Protected resource metadata (RFC 9728). It exists only while the cluster accepts JWTs.
-//
-// Returns a wrapper object for the known response body format(s).
-//
-// Corresponds with GET /.well-known/oauth-protected-resource (the `GetProtectedResource` operationId).
-func (c *ClientWithResponses) GetProtectedResourceWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetProtectedResourceResponse, error) {
-	rsp, err := c.GetProtectedResource(ctx, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseGetProtectedResourceResponse(rsp)
-}
-
-// GetLiveWithResponse Check whether the broker is alive
-//
-// The liveness probe. A slow or isolated broker still counts as alive.
-//
-// Returns a wrapper object for the known response body format(s).
-//
-// Corresponds with GET /livez (the `GetLive` operationId).
-func (c *ClientWithResponses) GetLiveWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetLiveResponse, error) {
-	rsp, err := c.GetLive(ctx, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseGetLiveResponse(rsp)
-}
-
-// GetMetricsWithResponse Show metrics in the Prometheus text format
-//
-// Returns the counters, gauges and histograms of this broker only. A port that several processes share has no metrics. Needs `observe`.
-//
-// Returns a wrapper object for the known response body format(s).
-//
-// Corresponds with GET /metrics (the `GetMetrics` operationId).
-func (c *ClientWithResponses) GetMetricsWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetMetricsResponse, error) {
-	rsp, err := c.GetMetrics(ctx, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseGetMetricsResponse(rsp)
-}
-
-// GetReadyWithResponse Check whether the broker accepts requests
-//
-// The readiness probe. It passes if the broker has recovered, has reached a controller, and is not shutting down. It still passes without a majority, because reads continue. On a port that several processes share, it passes only if all of them are ready.
-//
-// Returns a wrapper object for the known response body format(s).
-//
-// Corresponds with GET /readyz (the `GetReady` operationId).
-func (c *ClientWithResponses) GetReadyWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetReadyResponse, error) {
-	rsp, err := c.GetReady(ctx, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseGetReadyResponse(rsp)
-}
-
-// GetStartedWithResponse Check whether the broker has started
-//
-// The startup probe. It fails while the broker recovers its data from disk, which can take a while.
-//
-// Returns a wrapper object for the known response body format(s).
-//
-// Corresponds with GET /startupz (the `GetStarted` operationId).
-func (c *ClientWithResponses) GetStartedWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetStartedResponse, error) {
-	rsp, err := c.GetStarted(ctx, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseGetStartedResponse(rsp)
-}
-
 // ListApiKeysWithResponse List the keys, without their secrets
 //
 // The entry `anonymous` comes first. The keys follow, sorted by id. Needs `admin`.
@@ -24988,21 +20785,6 @@ func (c *ClientWithResponses) DrainBrokerWithResponse(ctx context.Context, broke
 	return ParseDrainBrokerResponse(rsp)
 }
 
-// KillBrokerWithResponse Kill a broker of a development cluster
-//
-// Sends SIGKILL to the broker’s process, so that you can watch a failover. This exists only under `synod dev`, which starts the broker again after 5 seconds. `GET /v1/cluster` then has the field `dev`. Needs `operate`.
-//
-// Returns a wrapper object for the known response body format(s).
-//
-// Corresponds with POST /v1/brokers/{broker}/kill (the `KillBroker` operationId).
-func (c *ClientWithResponses) KillBrokerWithResponse(ctx context.Context, broker BrokerPath, reqEditors ...RequestEditorFn) (*KillBrokerResponse, error) {
-	rsp, err := c.KillBroker(ctx, broker, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseKillBrokerResponse(rsp)
-}
-
 // CheckBrokerStopWithResponse Check whether writes would continue without a broker
 //
 // Asks all leaders which replicas are in sync. Without the broker, the metadata and each partition need a majority in sync, and at least `minInSync`. `internalTopics` is the worst impact on the topics that store consumer groups and the audit log. The result reserves nothing: check and stop one broker at a time. If the broker is one of several processes of a machine, the check is for all of them together. Needs `observe`.
@@ -25061,36 +20843,6 @@ func (c *ClientWithResponses) AlterClusterWithApplicationMergePatchPlusJSONBodyW
 		return nil, err
 	}
 	return ParseAlterClusterResponse(rsp)
-}
-
-// FollowClusterWithResponse Follow what happens in the cluster, as server-sent events
-//
-// Starts with a `SnapshotEvent` and the recent history. Then come `BrokerEvent`, `LeaderEvent`, `ControllerEvent`, `ReplicaEvent`, `TopicEvent` and `OperationEvent`, and a new snapshot whenever the state changes. It covers only the topics that the caller may see, and also works without a majority. Each event is one JSON object with a `type` and a `time`. The broker sends a comment every 15 seconds. A failure ends the stream with a `problem` event. Sessions get the same events with a `watch` frame. Needs credentials, but no particular grant.
-//
-// Returns a wrapper object for the known response body format(s).
-//
-// Corresponds with GET /v1/cluster/events (the `FollowCluster` operationId).
-func (c *ClientWithResponses) FollowClusterWithResponse(ctx context.Context, params *FollowClusterParams, reqEditors ...RequestEditorFn) (*FollowClusterResponse, error) {
-	rsp, err := c.FollowCluster(ctx, params, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseFollowClusterResponse(rsp)
-}
-
-// GetClusterHealthWithResponse Show what each broker knows about its health
-//
-// Asks every member for its own view, over the internal port, and has it probe its links. `report` is omitted if a broker does not respond, so its health is unknown. With broken links, the call can take 25 seconds. `synod doctor` compares and explains the views. Needs `observe`.
-//
-// Returns a wrapper object for the known response body format(s).
-//
-// Corresponds with GET /v1/cluster/health (the `GetClusterHealth` operationId).
-func (c *ClientWithResponses) GetClusterHealthWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetClusterHealthResponse, error) {
-	rsp, err := c.GetClusterHealth(ctx, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseGetClusterHealthResponse(rsp)
 }
 
 // PlanRebalanceWithResponse Show what a rebalance would move
@@ -25166,66 +20918,6 @@ func (c *ClientWithResponses) FinishUpgradeWithResponse(ctx context.Context, req
 		return nil, err
 	}
 	return ParseFinishUpgradeResponse(rsp)
-}
-
-// ListApiKeyCopiesWithResponse Read the keys with their hashes, for a backup
-//
-// Sorted by id. It includes `anonymous` if that entry was changed. The audit log records each request. The items of one page fit into one restore. Needs `admin`.
-//
-// Returns a wrapper object for the known response body format(s).
-//
-// Corresponds with GET /v1/copy/api-keys (the `ListApiKeyCopies` operationId).
-func (c *ClientWithResponses) ListApiKeyCopiesWithResponse(ctx context.Context, params *ListApiKeyCopiesParams, reqEditors ...RequestEditorFn) (*ListApiKeyCopiesResponse, error) {
-	rsp, err := c.ListApiKeyCopies(ctx, params, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseListApiKeyCopiesResponse(rsp)
-}
-
-// RestoreApiKeysWithBodyWithResponse Restore keys, so that their secrets work again
-//
-// Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. A body can have 64 KiB. If further requests follow, create an admin key for them first. Needs `admin`.
-//
-// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
-//
-// Corresponds with POST /v1/copy/api-keys (the `RestoreApiKeys` operationId).
-func (c *ClientWithResponses) RestoreApiKeysWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*RestoreApiKeysResponse, error) {
-	rsp, err := c.RestoreApiKeysWithBody(ctx, contentType, body, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseRestoreApiKeysResponse(rsp)
-}
-
-// RestoreApiKeysWithResponse Restore keys, so that their secrets work again
-//
-// Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. A body can have 64 KiB. If further requests follow, create an admin key for them first. Needs `admin`.
-//
-// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
-//
-// Corresponds with POST /v1/copy/api-keys (the `RestoreApiKeys` operationId).
-func (c *ClientWithResponses) RestoreApiKeysWithResponse(ctx context.Context, body RestoreApiKeysJSONRequestBody, reqEditors ...RequestEditorFn) (*RestoreApiKeysResponse, error) {
-	rsp, err := c.RestoreApiKeys(ctx, body, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseRestoreApiKeysResponse(rsp)
-}
-
-// GetCopyCutWithResponse Show which transactions a backup must hold
-//
-// Linearizable. A backup holds all records of the transactions that were committed at this moment, and none of the others. The response has only numbers, and names no topic and no caller. Needs credentials, but no particular grant.
-//
-// Returns a wrapper object for the known response body format(s).
-//
-// Corresponds with GET /v1/copy/transactions (the `GetCopyCut` operationId).
-func (c *ClientWithResponses) GetCopyCutWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetCopyCutResponse, error) {
-	rsp, err := c.GetCopyCut(ctx, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseGetCopyCutResponse(rsp)
 }
 
 // ListGroupsWithResponse List the consumer groups of all topics
@@ -25438,21 +21130,6 @@ func (c *ClientWithResponses) TransferOwnedWorkWithResponse(ctx context.Context,
 	return ParseTransferOwnedWorkResponse(rsp)
 }
 
-// GetRatesWithResponse Show the records stored per second in the last minutes
-//
-// Counts only the topics that the caller may see. Every replica keeps the history of its partition in memory, so the history survives as long as one replica keeps running. Needs credentials, but no particular grant.
-//
-// Returns a wrapper object for the known response body format(s).
-//
-// Corresponds with GET /v1/rates (the `GetRates` operationId).
-func (c *ClientWithResponses) GetRatesWithResponse(ctx context.Context, params *GetRatesParams, reqEditors ...RequestEditorFn) (*GetRatesResponse, error) {
-	rsp, err := c.GetRates(ctx, params, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseGetRatesResponse(rsp)
-}
-
 // CreateTicketWithBodyWithResponse Create a ticket for an EventSource or a WebSocket, which cannot send headers
 //
 // A ticket works once, at any broker, within 30 s. The connection that it opens has all grants of the caller, and ends when the caller’s credentials do. So request it with a token, not with a key, if it is for an end user. Needs credentials, but no particular grant.
@@ -25545,7 +21222,7 @@ func (c *ClientWithResponses) DeleteTopicWithResponse(ctx context.Context, topic
 
 // GetTopicWithResponse Show a topic with the live state of its partitions
 //
-// The partition leaders report the live state; values that do not arrive in time are omitted. The topic and its settings come from this broker’s metadata, unless `linearizable` is set. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
+// The partition leaders report the live state; values that do not arrive in time are omitted. The topic and its settings come from this broker’s metadata, unless `consistency` is `linearizable`. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -25646,51 +21323,6 @@ func (c *ClientWithResponses) ProduceBatchWithResponse(ctx context.Context, topi
 		return nil, err
 	}
 	return ParseProduceBatchResponse(rsp)
-}
-
-// ListGroupCopiesWithResponse Read the consumer groups of a topic, for a backup
-//
-// Sorted by name, including the groups of Kafka’s consumers. Each copy shows its group at one moment, with leased records as waiting. Read the groups before the bounds of any partition, so that the backup has all that they have done. Needs `read:{topic}` and `observe`, or `read:{topic}` and `manage:{topic}`.
-//
-// Returns a wrapper object for the known response body format(s).
-//
-// Corresponds with GET /v1/topics/{topic}/copy/groups (the `ListGroupCopies` operationId).
-func (c *ClientWithResponses) ListGroupCopiesWithResponse(ctx context.Context, topic TopicPath, params *ListGroupCopiesParams, reqEditors ...RequestEditorFn) (*ListGroupCopiesResponse, error) {
-	rsp, err := c.ListGroupCopies(ctx, topic, params, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseListGroupCopiesResponse(rsp)
-}
-
-// RestoreGroupWithBodyWithResponse Restore a consumer group
-//
-// Only for a topic with the setting `origin`. It replaces a group of that name. Restore the records first: a position beyond the end of its partition moves back to that end. Needs `manage:{topic}`.
-//
-// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
-//
-// Corresponds with PUT /v1/topics/{topic}/copy/groups/{group} (the `RestoreGroup` operationId).
-func (c *ClientWithResponses) RestoreGroupWithBodyWithResponse(ctx context.Context, topic TopicPath, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*RestoreGroupResponse, error) {
-	rsp, err := c.RestoreGroupWithBody(ctx, topic, group, contentType, body, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseRestoreGroupResponse(rsp)
-}
-
-// RestoreGroupWithResponse Restore a consumer group
-//
-// Only for a topic with the setting `origin`. It replaces a group of that name. Restore the records first: a position beyond the end of its partition moves back to that end. Needs `manage:{topic}`.
-//
-// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
-//
-// Corresponds with PUT /v1/topics/{topic}/copy/groups/{group} (the `RestoreGroup` operationId).
-func (c *ClientWithResponses) RestoreGroupWithResponse(ctx context.Context, topic TopicPath, group GroupPath, body RestoreGroupJSONRequestBody, reqEditors ...RequestEditorFn) (*RestoreGroupResponse, error) {
-	rsp, err := c.RestoreGroup(ctx, topic, group, body, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseRestoreGroupResponse(rsp)
 }
 
 // EraseRecordsWithBodyWithResponse Erase the records of some keys from all disks
@@ -25873,21 +21505,6 @@ func (c *ClientWithResponses) FetchRecordsWithResponse(ctx context.Context, topi
 	return ParseFetchRecordsResponse(rsp)
 }
 
-// GetGroupLagWithResponse Show the lag of a consumer group over the last 15 minutes
-//
-// The coordinator samples active groups and keeps the samples in memory. The history is therefore shorter if the group was idle or the coordinator has changed. This call starts the sampling of an idle group. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
-//
-// Returns a wrapper object for the known response body format(s).
-//
-// Corresponds with GET /v1/topics/{topic}/groups/{group}/lag (the `GetGroupLag` operationId).
-func (c *ClientWithResponses) GetGroupLagWithResponse(ctx context.Context, topic TopicPath, group GroupPath, reqEditors ...RequestEditorFn) (*GetGroupLagResponse, error) {
-	rsp, err := c.GetGroupLag(ctx, topic, group, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseGetGroupLagResponse(rsp)
-}
-
 // RemoveGroupMemberWithResponse Remove a member from an ordered group
 //
 // Its partitions go to the other members. A member that is still running can join again. Needs `manage:{topic}`.
@@ -25916,21 +21533,6 @@ func (c *ClientWithResponses) FetchNextWithResponse(ctx context.Context, topic T
 		return nil, err
 	}
 	return ParseFetchNextResponse(rsp)
-}
-
-// ListParkedRecordsWithResponse List the parked records
-//
-// Short for `records?state=parked`. Needs `read:{topic}` and `join:{group}`, or `read:{topic}` and `manage:{topic}`.
-//
-// Returns a wrapper object for the known response body format(s).
-//
-// Corresponds with GET /v1/topics/{topic}/groups/{group}/parked (the `ListParkedRecords` operationId).
-func (c *ClientWithResponses) ListParkedRecordsWithResponse(ctx context.Context, topic TopicPath, group GroupPath, params *ListParkedRecordsParams, reqEditors ...RequestEditorFn) (*ListParkedRecordsResponse, error) {
-	rsp, err := c.ListParkedRecords(ctx, topic, group, params, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseListParkedRecordsResponse(rsp)
 }
 
 // ListGroupRecordsWithResponse List the records that are running, waiting or parked
@@ -26038,21 +21640,6 @@ func (c *ClientWithResponses) SettleDeliveryWithResponse(ctx context.Context, to
 	return ParseSettleDeliveryResponse(rsp)
 }
 
-// GetHistogramWithResponse Count the records of a topic over time
-//
-// Counts the retained records by the time at which they were appended. The counts are exact, and come from the index without reading any record. An empty range has no buckets. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
-//
-// Returns a wrapper object for the known response body format(s).
-//
-// Corresponds with GET /v1/topics/{topic}/histogram (the `GetHistogram` operationId).
-func (c *ClientWithResponses) GetHistogramWithResponse(ctx context.Context, topic TopicPath, params *GetHistogramParams, reqEditors ...RequestEditorFn) (*GetHistogramResponse, error) {
-	rsp, err := c.GetHistogram(ctx, topic, params, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseGetHistogramResponse(rsp)
-}
-
 // IngestRecordsWithBodyWithResponse Append a stream of records, one per line
 //
 // Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt per record, in order, sent once a majority has the record on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}`. A problem includes `accepted` (the number of receipts) and `line` (the first line without a receipt), and the broker then aborts the connection. A problem before the first receipt is a normal error response. Read the receipts while you send, or the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored lines return their receipts, new lines are stored, and a changed line ends the ingest with `idempotency-key-reused`. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
@@ -26081,51 +21668,6 @@ func (c *ClientWithResponses) ProduceLinesWithBodyWithResponse(ctx context.Conte
 		return nil, err
 	}
 	return ParseProduceLinesResponse(rsp)
-}
-
-// ReadCopyWithResponse Read records in their stored form, for a backup
-//
-// Returns about 1 MiB of binary segments, which cover the offsets from `from` up to `Copy-Next`, gaps included. Repeat it from there until it reaches `until`. The bodies can be concatenated. The read is linearizable, and never shows the records of an aborted transaction. Needs `read:{topic}`.
-//
-// Returns a wrapper object for the known response body format(s).
-//
-// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/copy (the `ReadCopy` operationId).
-func (c *ClientWithResponses) ReadCopyWithResponse(ctx context.Context, topic TopicPath, partition PartitionPath, params *ReadCopyParams, reqEditors ...RequestEditorFn) (*ReadCopyResponse, error) {
-	rsp, err := c.ReadCopy(ctx, topic, partition, params, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseReadCopyResponse(rsp)
-}
-
-// AppendCopyWithBodyWithResponse Restore records with their offsets and times
-//
-// Only for a topic with the setting `origin`. The body has consecutive segments from a read of a copy: at most 4096, in 16 MiB. The partition skips what it already has, so a retry is always safe. A body that begins beyond its end gets `offset-mismatch`. After an error, it may have a part of the body. Needs `manage:{topic}`.
-//
-// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
-//
-// Corresponds with POST /v1/topics/{topic}/partitions/{partition}/copy (the `AppendCopy` operationId).
-func (c *ClientWithResponses) AppendCopyWithBodyWithResponse(ctx context.Context, topic TopicPath, partition PartitionPath, params *AppendCopyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*AppendCopyResponse, error) {
-	rsp, err := c.AppendCopyWithBody(ctx, topic, partition, params, contentType, body, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseAppendCopyResponse(rsp)
-}
-
-// GetCopyBoundsWithResponse Show which offsets a backup of a partition must cover
-//
-// Linearizable. During a restore, `end` is the offset at which it continues. Needs `read:{topic}`.
-//
-// Returns a wrapper object for the known response body format(s).
-//
-// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/copy/bounds (the `GetCopyBounds` operationId).
-func (c *ClientWithResponses) GetCopyBoundsWithResponse(ctx context.Context, topic TopicPath, partition PartitionPath, params *GetCopyBoundsParams, reqEditors ...RequestEditorFn) (*GetCopyBoundsResponse, error) {
-	rsp, err := c.GetCopyBounds(ctx, topic, partition, params, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseGetCopyBoundsResponse(rsp)
 }
 
 // MoveLeaderWithBodyWithResponse Transfer the leadership of a partition
@@ -26160,7 +21702,7 @@ func (c *ClientWithResponses) MoveLeaderWithResponse(ctx context.Context, topic 
 
 // GetOffsetsWithResponse Show the offset range of a partition, and resolve a position
 //
-// Both ends can change at any time. A replica responds with the offsets that it knows are committed, unless `linearizable` is set. Needs `read:{topic}`.
+// Both ends can change at any time. A replica responds with the offsets that it knows are committed, unless `consistency` is `linearizable`. Needs `read:{topic}`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -26171,36 +21713,6 @@ func (c *ClientWithResponses) GetOffsetsWithResponse(ctx context.Context, topic 
 		return nil, err
 	}
 	return ParseGetOffsetsResponse(rsp)
-}
-
-// GetPaxosWithResponse Show the live Paxos state of a partition
-//
-// Returns the leader’s view, or the responding broker’s view if the leader is unreachable. Needs `observe`.
-//
-// Returns a wrapper object for the known response body format(s).
-//
-// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/paxos (the `GetPaxos` operationId).
-func (c *ClientWithResponses) GetPaxosWithResponse(ctx context.Context, topic TopicPath, partition PartitionPath, reqEditors ...RequestEditorFn) (*GetPaxosResponse, error) {
-	rsp, err := c.GetPaxos(ctx, topic, partition, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseGetPaxosResponse(rsp)
-}
-
-// FollowPaxosWithResponse Follow the Paxos messages of a partition, as server-sent events
-//
-// Each `PaxosEvent` has the messages and disk writes of all replicas for one election, one catch-up or one slot, on one clock. The stream starts with what the brokers have kept. Then it adds each election and catch-up, and about one slot per second. It never contains the contents of records. Each event is one JSON object with a `type` and a `time`. The broker sends a comment every 15 seconds. A failure ends the stream with a `problem` event. Sessions get the same events with a `watch` frame. Needs `observe`.
-//
-// Returns a wrapper object for the known response body format(s).
-//
-// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/paxos/events (the `FollowPaxos` operationId).
-func (c *ClientWithResponses) FollowPaxosWithResponse(ctx context.Context, topic TopicPath, partition PartitionPath, params *FollowPaxosParams, reqEditors ...RequestEditorFn) (*FollowPaxosResponse, error) {
-	rsp, err := c.FollowPaxos(ctx, topic, partition, params, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseFollowPaxosResponse(rsp)
 }
 
 // ReadPageWithResponse Read a page of records
@@ -26310,7 +21822,7 @@ func (c *ClientWithResponses) TrimPartitionWithResponse(ctx context.Context, top
 
 // ReadTopicWithResponse Read a page of records from all partitions
 //
-// Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the returned cursor to get the next page. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+// Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the returned cursor as `from=cursor:…` to get the next page. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -26471,36 +21983,6 @@ func (c *ClientWithResponses) StreamTopicWithResponse(ctx context.Context, topic
 		return nil, err
 	}
 	return ParseStreamTopicResponse(rsp)
-}
-
-// OpenTermWithBodyWithResponse Begin a new term at the present end of each partition
-//
-// Use it after the topic was set back in time, before clients return. Cursors and ETags of the lost records are then refused, and new records get new names. Recoveries and `synod backup restore` do this by themselves. Without `inherited`, it also needs the grant `operate`. Needs `manage:{topic}`.
-//
-// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
-//
-// Corresponds with POST /v1/topics/{topic}/terms (the `OpenTerm` operationId).
-func (c *ClientWithResponses) OpenTermWithBodyWithResponse(ctx context.Context, topic TopicPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*OpenTermResponse, error) {
-	rsp, err := c.OpenTermWithBody(ctx, topic, contentType, body, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseOpenTermResponse(rsp)
-}
-
-// OpenTermWithResponse Begin a new term at the present end of each partition
-//
-// Use it after the topic was set back in time, before clients return. Cursors and ETags of the lost records are then refused, and new records get new names. Recoveries and `synod backup restore` do this by themselves. Without `inherited`, it also needs the grant `operate`. Needs `manage:{topic}`.
-//
-// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
-//
-// Corresponds with POST /v1/topics/{topic}/terms (the `OpenTerm` operationId).
-func (c *ClientWithResponses) OpenTermWithResponse(ctx context.Context, topic TopicPath, body OpenTermJSONRequestBody, reqEditors ...RequestEditorFn) (*OpenTermResponse, error) {
-	rsp, err := c.OpenTerm(ctx, topic, body, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseOpenTermResponse(rsp)
 }
 
 // ListValuesWithResponse List the latest record of each key
@@ -26771,269 +22253,6 @@ func (c *ClientWithResponses) WhoAmIWithResponse(ctx context.Context, reqEditors
 		return nil, err
 	}
 	return ParseWhoAmIResponse(rsp)
-}
-
-// GetWritableWithResponse Check whether the broker can store records
-//
-// The probe for load balancers. It passes if the broker is ready, has working links to a majority whose disks respond, and reaches a disk that is not full. A single partition may still lack its own majority.
-//
-// Returns a wrapper object for the known response body format(s).
-//
-// Corresponds with GET /writez (the `GetWritable` operationId).
-func (c *ClientWithResponses) GetWritableWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetWritableResponse, error) {
-	rsp, err := c.GetWritable(ctx, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseGetWritableResponse(rsp)
-}
-
-// ParseGetProtectedResourceResponse parses an HTTP response from a GetProtectedResourceWithResponse call
-func ParseGetProtectedResourceResponse(rsp *http.Response) (*GetProtectedResourceResponse, error) {
-	bodyBytes, err := io.ReadAll(rsp.Body)
-	defer func() { _ = rsp.Body.Close() }()
-	if err != nil {
-		return nil, err
-	}
-
-	response := &GetProtectedResourceResponse{
-		Body:         bodyBytes,
-		HTTPResponse: rsp,
-	}
-
-	switch {
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
-		var dest ProtectedResource
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.JSON200 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSONDefault = &dest
-
-	}
-
-	return response, nil
-}
-
-// ParseGetLiveResponse parses an HTTP response from a GetLiveWithResponse call
-func ParseGetLiveResponse(rsp *http.Response) (*GetLiveResponse, error) {
-	bodyBytes, err := io.ReadAll(rsp.Body)
-	defer func() { _ = rsp.Body.Close() }()
-	if err != nil {
-		return nil, err
-	}
-
-	response := &GetLiveResponse{
-		Body:         bodyBytes,
-		HTTPResponse: rsp,
-	}
-
-	switch {
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
-		var dest Health
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.JSON200 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Health
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.JSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSONDefault = &dest
-
-	}
-
-	switch {
-	case rsp.StatusCode == 200:
-		var headers GetLiveResponse200Headers
-		if values := rsp.Header.Values("Synod-Cluster"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Cluster", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodCluster = value
-		}
-		response.Headers200 = &headers
-	case rsp.StatusCode == 503:
-		var headers GetLiveResponse503Headers
-		if values := rsp.Header.Values("Synod-Cluster"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Cluster", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodCluster = value
-		}
-		response.Headers503 = &headers
-	}
-
-	return response, nil
-}
-
-// ParseGetMetricsResponse parses an HTTP response from a GetMetricsWithResponse call
-func ParseGetMetricsResponse(rsp *http.Response) (*GetMetricsResponse, error) {
-	bodyBytes, err := io.ReadAll(rsp.Body)
-	defer func() { _ = rsp.Body.Close() }()
-	if err != nil {
-		return nil, err
-	}
-
-	response := &GetMetricsResponse{
-		Body:         bodyBytes,
-		HTTPResponse: rsp,
-	}
-
-	switch {
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSONDefault = &dest
-
-	}
-
-	return response, nil
-}
-
-// ParseGetReadyResponse parses an HTTP response from a GetReadyWithResponse call
-func ParseGetReadyResponse(rsp *http.Response) (*GetReadyResponse, error) {
-	bodyBytes, err := io.ReadAll(rsp.Body)
-	defer func() { _ = rsp.Body.Close() }()
-	if err != nil {
-		return nil, err
-	}
-
-	response := &GetReadyResponse{
-		Body:         bodyBytes,
-		HTTPResponse: rsp,
-	}
-
-	switch {
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
-		var dest Health
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.JSON200 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Health
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.JSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSONDefault = &dest
-
-	}
-
-	switch {
-	case rsp.StatusCode == 200:
-		var headers GetReadyResponse200Headers
-		if values := rsp.Header.Values("Synod-Cluster"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Cluster", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodCluster = value
-		}
-		response.Headers200 = &headers
-	case rsp.StatusCode == 503:
-		var headers GetReadyResponse503Headers
-		if values := rsp.Header.Values("Synod-Cluster"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Cluster", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodCluster = value
-		}
-		response.Headers503 = &headers
-	}
-
-	return response, nil
-}
-
-// ParseGetStartedResponse parses an HTTP response from a GetStartedWithResponse call
-func ParseGetStartedResponse(rsp *http.Response) (*GetStartedResponse, error) {
-	bodyBytes, err := io.ReadAll(rsp.Body)
-	defer func() { _ = rsp.Body.Close() }()
-	if err != nil {
-		return nil, err
-	}
-
-	response := &GetStartedResponse{
-		Body:         bodyBytes,
-		HTTPResponse: rsp,
-	}
-
-	switch {
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
-		var dest Health
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.JSON200 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Health
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.JSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSONDefault = &dest
-
-	}
-
-	switch {
-	case rsp.StatusCode == 200:
-		var headers GetStartedResponse200Headers
-		if values := rsp.Header.Values("Synod-Cluster"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Cluster", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodCluster = value
-		}
-		response.Headers200 = &headers
-	case rsp.StatusCode == 503:
-		var headers GetStartedResponse503Headers
-		if values := rsp.Header.Values("Synod-Cluster"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Cluster", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodCluster = value
-		}
-		response.Headers503 = &headers
-	}
-
-	return response, nil
 }
 
 // ParseListApiKeysResponse parses an HTTP response from a ListApiKeysWithResponse call
@@ -27427,35 +22646,6 @@ func ParseDrainBrokerResponse(rsp *http.Response) (*DrainBrokerResponse, error) 
 	return response, nil
 }
 
-// ParseKillBrokerResponse parses an HTTP response from a KillBrokerWithResponse call
-func ParseKillBrokerResponse(rsp *http.Response) (*KillBrokerResponse, error) {
-	bodyBytes, err := io.ReadAll(rsp.Body)
-	defer func() { _ = rsp.Body.Close() }()
-	if err != nil {
-		return nil, err
-	}
-
-	response := &KillBrokerResponse{
-		Body:         bodyBytes,
-		HTTPResponse: rsp,
-	}
-
-	switch {
-	case rsp.StatusCode == 202:
-		break // No content-type
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSONDefault = &dest
-
-	}
-
-	return response, nil
-}
-
 // ParseCheckBrokerStopResponse parses an HTTP response from a CheckBrokerStopWithResponse call
 func ParseCheckBrokerStopResponse(rsp *http.Response) (*CheckBrokerStopResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -27538,65 +22728,6 @@ func ParseAlterClusterResponse(rsp *http.Response) (*AlterClusterResponse, error
 	switch {
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
 		var dest Cluster
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.JSON200 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSONDefault = &dest
-
-	}
-
-	return response, nil
-}
-
-// ParseFollowClusterResponse parses an HTTP response from a FollowClusterWithResponse call
-func ParseFollowClusterResponse(rsp *http.Response) (*FollowClusterResponse, error) {
-	bodyBytes, err := io.ReadAll(rsp.Body)
-	defer func() { _ = rsp.Body.Close() }()
-	if err != nil {
-		return nil, err
-	}
-
-	response := &FollowClusterResponse{
-		Body:         bodyBytes,
-		HTTPResponse: rsp,
-	}
-
-	switch {
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSONDefault = &dest
-
-	}
-
-	return response, nil
-}
-
-// ParseGetClusterHealthResponse parses an HTTP response from a GetClusterHealthWithResponse call
-func ParseGetClusterHealthResponse(rsp *http.Response) (*GetClusterHealthResponse, error) {
-	bodyBytes, err := io.ReadAll(rsp.Body)
-	defer func() { _ = rsp.Body.Close() }()
-	if err != nil {
-		return nil, err
-	}
-
-	response := &GetClusterHealthResponse{
-		Body:         bodyBytes,
-		HTTPResponse: rsp,
-	}
-
-	switch {
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
-		var dest ClusterHealth
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
@@ -27742,105 +22873,6 @@ func ParseFinishUpgradeResponse(rsp *http.Response) (*FinishUpgradeResponse, err
 	switch {
 	case rsp.StatusCode == 204:
 		break // No content-type
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSONDefault = &dest
-
-	}
-
-	return response, nil
-}
-
-// ParseListApiKeyCopiesResponse parses an HTTP response from a ListApiKeyCopiesWithResponse call
-func ParseListApiKeyCopiesResponse(rsp *http.Response) (*ListApiKeyCopiesResponse, error) {
-	bodyBytes, err := io.ReadAll(rsp.Body)
-	defer func() { _ = rsp.Body.Close() }()
-	if err != nil {
-		return nil, err
-	}
-
-	response := &ListApiKeyCopiesResponse{
-		Body:         bodyBytes,
-		HTTPResponse: rsp,
-	}
-
-	switch {
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
-		var dest ApiKeyCopyList
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.JSON200 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSONDefault = &dest
-
-	}
-
-	return response, nil
-}
-
-// ParseRestoreApiKeysResponse parses an HTTP response from a RestoreApiKeysWithResponse call
-func ParseRestoreApiKeysResponse(rsp *http.Response) (*RestoreApiKeysResponse, error) {
-	bodyBytes, err := io.ReadAll(rsp.Body)
-	defer func() { _ = rsp.Body.Close() }()
-	if err != nil {
-		return nil, err
-	}
-
-	response := &RestoreApiKeysResponse{
-		Body:         bodyBytes,
-		HTTPResponse: rsp,
-	}
-
-	switch {
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
-		var dest RestoredApiKeys
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.JSON200 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSONDefault = &dest
-
-	}
-
-	return response, nil
-}
-
-// ParseGetCopyCutResponse parses an HTTP response from a GetCopyCutWithResponse call
-func ParseGetCopyCutResponse(rsp *http.Response) (*GetCopyCutResponse, error) {
-	bodyBytes, err := io.ReadAll(rsp.Body)
-	defer func() { _ = rsp.Body.Close() }()
-	if err != nil {
-		return nil, err
-	}
-
-	response := &GetCopyCutResponse{
-		Body:         bodyBytes,
-		HTTPResponse: rsp,
-	}
-
-	switch {
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
-		var dest CopyCut
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.JSON200 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
@@ -28311,39 +23343,6 @@ func ParseTransferOwnedWorkResponse(rsp *http.Response) (*TransferOwnedWorkRespo
 	return response, nil
 }
 
-// ParseGetRatesResponse parses an HTTP response from a GetRatesWithResponse call
-func ParseGetRatesResponse(rsp *http.Response) (*GetRatesResponse, error) {
-	bodyBytes, err := io.ReadAll(rsp.Body)
-	defer func() { _ = rsp.Body.Close() }()
-	if err != nil {
-		return nil, err
-	}
-
-	response := &GetRatesResponse{
-		Body:         bodyBytes,
-		HTTPResponse: rsp,
-	}
-
-	switch {
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
-		var dest Rates
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.JSON200 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSONDefault = &dest
-
-	}
-
-	return response, nil
-}
-
 // ParseCreateTicketResponse parses an HTTP response from a CreateTicketWithResponse call
 func ParseCreateTicketResponse(rsp *http.Response) (*CreateTicketResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -28719,72 +23718,6 @@ func ParseProduceBatchResponse(rsp *http.Response) (*ProduceBatchResponse, error
 			headers.Location = value
 		}
 		response.Headers307 = &headers
-	}
-
-	return response, nil
-}
-
-// ParseListGroupCopiesResponse parses an HTTP response from a ListGroupCopiesWithResponse call
-func ParseListGroupCopiesResponse(rsp *http.Response) (*ListGroupCopiesResponse, error) {
-	bodyBytes, err := io.ReadAll(rsp.Body)
-	defer func() { _ = rsp.Body.Close() }()
-	if err != nil {
-		return nil, err
-	}
-
-	response := &ListGroupCopiesResponse{
-		Body:         bodyBytes,
-		HTTPResponse: rsp,
-	}
-
-	switch {
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
-		var dest GroupCopyList
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.JSON200 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSONDefault = &dest
-
-	}
-
-	return response, nil
-}
-
-// ParseRestoreGroupResponse parses an HTTP response from a RestoreGroupWithResponse call
-func ParseRestoreGroupResponse(rsp *http.Response) (*RestoreGroupResponse, error) {
-	bodyBytes, err := io.ReadAll(rsp.Body)
-	defer func() { _ = rsp.Body.Close() }()
-	if err != nil {
-		return nil, err
-	}
-
-	response := &RestoreGroupResponse{
-		Body:         bodyBytes,
-		HTTPResponse: rsp,
-	}
-
-	switch {
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
-		var dest GroupInfo
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.JSON200 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSONDefault = &dest
-
 	}
 
 	return response, nil
@@ -29195,39 +24128,6 @@ func ParseFetchRecordsResponse(rsp *http.Response) (*FetchRecordsResponse, error
 	return response, nil
 }
 
-// ParseGetGroupLagResponse parses an HTTP response from a GetGroupLagWithResponse call
-func ParseGetGroupLagResponse(rsp *http.Response) (*GetGroupLagResponse, error) {
-	bodyBytes, err := io.ReadAll(rsp.Body)
-	defer func() { _ = rsp.Body.Close() }()
-	if err != nil {
-		return nil, err
-	}
-
-	response := &GetGroupLagResponse{
-		Body:         bodyBytes,
-		HTTPResponse: rsp,
-	}
-
-	switch {
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
-		var dest GroupLag
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.JSON200 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSONDefault = &dest
-
-	}
-
-	return response, nil
-}
-
 // ParseRemoveGroupMemberResponse parses an HTTP response from a RemoveGroupMemberWithResponse call
 func ParseRemoveGroupMemberResponse(rsp *http.Response) (*RemoveGroupMemberResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -29421,39 +24321,6 @@ func ParseFetchNextResponse(rsp *http.Response) (*FetchNextResponse, error) {
 	return response, nil
 }
 
-// ParseListParkedRecordsResponse parses an HTTP response from a ListParkedRecordsWithResponse call
-func ParseListParkedRecordsResponse(rsp *http.Response) (*ListParkedRecordsResponse, error) {
-	bodyBytes, err := io.ReadAll(rsp.Body)
-	defer func() { _ = rsp.Body.Close() }()
-	if err != nil {
-		return nil, err
-	}
-
-	response := &ListParkedRecordsResponse{
-		Body:         bodyBytes,
-		HTTPResponse: rsp,
-	}
-
-	switch {
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
-		var dest UnfinishedRecordList
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.JSON200 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSONDefault = &dest
-
-	}
-
-	return response, nil
-}
-
 // ParseListGroupRecordsResponse parses an HTTP response from a ListGroupRecordsWithResponse call
 func ParseListGroupRecordsResponse(rsp *http.Response) (*ListGroupRecordsResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -29599,39 +24466,6 @@ func ParseSettleDeliveryResponse(rsp *http.Response) (*SettleDeliveryResponse, e
 	return response, nil
 }
 
-// ParseGetHistogramResponse parses an HTTP response from a GetHistogramWithResponse call
-func ParseGetHistogramResponse(rsp *http.Response) (*GetHistogramResponse, error) {
-	bodyBytes, err := io.ReadAll(rsp.Body)
-	defer func() { _ = rsp.Body.Close() }()
-	if err != nil {
-		return nil, err
-	}
-
-	response := &GetHistogramResponse{
-		Body:         bodyBytes,
-		HTTPResponse: rsp,
-	}
-
-	switch {
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
-		var dest Histogram
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.JSON200 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSONDefault = &dest
-
-	}
-
-	return response, nil
-}
-
 // ParseIngestRecordsResponse parses an HTTP response from a IngestRecordsWithResponse call
 func ParseIngestRecordsResponse(rsp *http.Response) (*IngestRecordsResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -29727,118 +24561,6 @@ func ParseProduceLinesResponse(rsp *http.Response) (*ProduceLinesResponse, error
 	return response, nil
 }
 
-// ParseReadCopyResponse parses an HTTP response from a ReadCopyWithResponse call
-func ParseReadCopyResponse(rsp *http.Response) (*ReadCopyResponse, error) {
-	bodyBytes, err := io.ReadAll(rsp.Body)
-	defer func() { _ = rsp.Body.Close() }()
-	if err != nil {
-		return nil, err
-	}
-
-	response := &ReadCopyResponse{
-		Body:         bodyBytes,
-		HTTPResponse: rsp,
-	}
-
-	switch {
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSONDefault = &dest
-
-	}
-
-	switch {
-	case rsp.StatusCode == 200:
-		var headers ReadCopyResponse200Headers
-		if values := rsp.Header.Values("Copy-Next"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Copy-Next", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.CopyNext = value
-		}
-		if values := rsp.Header.Values("Copy-Segments-At"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Copy-Segments-At", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.CopySegmentsAt = value
-		}
-		response.Headers200 = &headers
-	}
-
-	return response, nil
-}
-
-// ParseAppendCopyResponse parses an HTTP response from a AppendCopyWithResponse call
-func ParseAppendCopyResponse(rsp *http.Response) (*AppendCopyResponse, error) {
-	bodyBytes, err := io.ReadAll(rsp.Body)
-	defer func() { _ = rsp.Body.Close() }()
-	if err != nil {
-		return nil, err
-	}
-
-	response := &AppendCopyResponse{
-		Body:         bodyBytes,
-		HTTPResponse: rsp,
-	}
-
-	switch {
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
-		var dest CopyReceipt
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.JSON200 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSONDefault = &dest
-
-	}
-
-	return response, nil
-}
-
-// ParseGetCopyBoundsResponse parses an HTTP response from a GetCopyBoundsWithResponse call
-func ParseGetCopyBoundsResponse(rsp *http.Response) (*GetCopyBoundsResponse, error) {
-	bodyBytes, err := io.ReadAll(rsp.Body)
-	defer func() { _ = rsp.Body.Close() }()
-	if err != nil {
-		return nil, err
-	}
-
-	response := &GetCopyBoundsResponse{
-		Body:         bodyBytes,
-		HTTPResponse: rsp,
-	}
-
-	switch {
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
-		var dest CopyBounds
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.JSON200 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSONDefault = &dest
-
-	}
-
-	return response, nil
-}
-
 // ParseMoveLeaderResponse parses an HTTP response from a MoveLeaderWithResponse call
 func ParseMoveLeaderResponse(rsp *http.Response) (*MoveLeaderResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -29916,65 +24638,6 @@ func ParseGetOffsetsResponse(rsp *http.Response) (*GetOffsetsResponse, error) {
 			headers.Location = value
 		}
 		response.Headers307 = &headers
-	}
-
-	return response, nil
-}
-
-// ParseGetPaxosResponse parses an HTTP response from a GetPaxosWithResponse call
-func ParseGetPaxosResponse(rsp *http.Response) (*GetPaxosResponse, error) {
-	bodyBytes, err := io.ReadAll(rsp.Body)
-	defer func() { _ = rsp.Body.Close() }()
-	if err != nil {
-		return nil, err
-	}
-
-	response := &GetPaxosResponse{
-		Body:         bodyBytes,
-		HTTPResponse: rsp,
-	}
-
-	switch {
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
-		var dest Paxos
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.JSON200 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSONDefault = &dest
-
-	}
-
-	return response, nil
-}
-
-// ParseFollowPaxosResponse parses an HTTP response from a FollowPaxosWithResponse call
-func ParseFollowPaxosResponse(rsp *http.Response) (*FollowPaxosResponse, error) {
-	bodyBytes, err := io.ReadAll(rsp.Body)
-	defer func() { _ = rsp.Body.Close() }()
-	if err != nil {
-		return nil, err
-	}
-
-	response := &FollowPaxosResponse{
-		Body:         bodyBytes,
-		HTTPResponse: rsp,
-	}
-
-	switch {
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSONDefault = &dest
-
 	}
 
 	return response, nil
@@ -30759,52 +25422,6 @@ func ParseStreamTopicResponse(rsp *http.Response) (*StreamTopicResponse, error) 
 	return response, nil
 }
 
-// ParseOpenTermResponse parses an HTTP response from a OpenTermWithResponse call
-func ParseOpenTermResponse(rsp *http.Response) (*OpenTermResponse, error) {
-	bodyBytes, err := io.ReadAll(rsp.Body)
-	defer func() { _ = rsp.Body.Close() }()
-	if err != nil {
-		return nil, err
-	}
-
-	response := &OpenTermResponse{
-		Body:         bodyBytes,
-		HTTPResponse: rsp,
-	}
-
-	switch {
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
-		var dest Topic
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.JSON200 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSONDefault = &dest
-
-	}
-
-	switch {
-	case rsp.StatusCode == 200:
-		var headers OpenTermResponse200Headers
-		if values := rsp.Header.Values("ETag"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.ETag = value
-		}
-		response.Headers200 = &headers
-	}
-
-	return response, nil
-}
-
 // ParseListValuesResponse parses an HTTP response from a ListValuesWithResponse call
 func ParseListValuesResponse(rsp *http.Response) (*ListValuesResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -31497,69 +26114,6 @@ func ParseWhoAmIResponse(rsp *http.Response) (*WhoAmIResponse, error) {
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
-	}
-
-	return response, nil
-}
-
-// ParseGetWritableResponse parses an HTTP response from a GetWritableWithResponse call
-func ParseGetWritableResponse(rsp *http.Response) (*GetWritableResponse, error) {
-	bodyBytes, err := io.ReadAll(rsp.Body)
-	defer func() { _ = rsp.Body.Close() }()
-	if err != nil {
-		return nil, err
-	}
-
-	response := &GetWritableResponse{
-		Body:         bodyBytes,
-		HTTPResponse: rsp,
-	}
-
-	switch {
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
-		var dest Health
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.JSON200 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Health
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.JSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSONDefault = &dest
-
-	}
-
-	switch {
-	case rsp.StatusCode == 200:
-		var headers GetWritableResponse200Headers
-		if values := rsp.Header.Values("Synod-Cluster"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Cluster", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodCluster = value
-		}
-		response.Headers200 = &headers
-	case rsp.StatusCode == 503:
-		var headers GetWritableResponse503Headers
-		if values := rsp.Header.Values("Synod-Cluster"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Cluster", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodCluster = value
-		}
-		response.Headers503 = &headers
 	}
 
 	return response, nil

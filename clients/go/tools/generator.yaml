@@ -1,9 +1,9 @@
-# oapi-codegen generates types and a client, without the WebSocket and documentation endpoints.
+# oapi-codegen generates types and a client, without the WebSocket endpoints.
 package: generated
 generate:
   models: true
   client: true
 output-options:
-  exclude-operation-ids: [openSession, subscribeTopic, getOpenapiJson, getOpenapiYaml, getAsyncapiJson]
+  exclude-operation-ids: [openSession, subscribeTopic]
   overlay:
     path: tools/overlay.yaml

@@ -23,7 +23,7 @@ async def resume(client: SynodClient) -> None:
             # once.
             same(receipt.offset, index)
     same(reading.result(), [(index, index) for index in range(COUNT)])
-    end = await client.get(f"/v1/topics/{TOPIC}/partitions/0/offsets?linearizable=true")
+    end = await client.get(f"/v1/topics/{TOPIC}/partitions/0/offsets?consistency=linearizable")
     same(end["latest"], COUNT)
 
 

@@ -6,8 +6,8 @@ from talk import same
 
 from synod_client import SynodClient
 from synod_client.generated import Client, models
-from synod_client.generated.api.groups import delete_webhook, put_webhook, test_webhook
-from synod_client.generated.api.records import append_copy, produce_lines, produce_record, read_copy
+from synod_client.generated.api.records import produce_lines, produce_record
+from synod_client.generated.api.webhooks import delete_webhook, put_webhook, test_webhook
 from synod_client.generated.types import File
 
 LINES = '{"host":"a"}\n{"host":"é"}\n'
@@ -15,7 +15,6 @@ LINES = '{"host":"a"}\n{"host":"é"}\n'
 
 async def generated(client: SynodClient, url: str, stub_url: str) -> None:
     await client.create_topic("logs", partitions=1)
-    await client.create_topic("logs-copy", partitions=1, config={"origin": "a test"})
     # Only the blocking functions can send a file.
     with Client(url) as api:
         lines = produce_lines.sync("logs", client=api, key="/host", body=File(BytesIO(LINES.encode())))
@@ -24,12 +23,6 @@ async def generated(client: SynodClient, url: str, stub_url: str) -> None:
         now = produce_record.sync("logs", client=api, body=File(BytesIO(b"a")))
         later = produce_record.sync("logs", client=api, body=File(BytesIO(b"a")), delay="1h")
         same((type(now), type(later)), (models.Receipt, models.ScheduleReceipt))
-
-        segments = read_copy.sync("logs", 0, client=api)
-        assert isinstance(segments, File), segments
-        copied = append_copy.sync("logs-copy", 0, client=api, body=segments)
-        assert isinstance(copied, models.CopyReceipt), copied
-        same(copied.next_offset, 3)
 
         webhook = put_webhook.sync(
             "logs", "shop", client=api, body=models.WebhookSpec(url=f"{stub_url}/hook")

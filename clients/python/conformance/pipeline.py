@@ -15,7 +15,7 @@ async def odd_text(client: SynodClient) -> None:
     key, text = "a+b &c%2B", "a\u2028b\u2029c\u0085d\re"
     await client.create_topic("odd", partitions=1)
     receipt = await client.produce_bytes("odd", text.encode(), key=key, content_type="text/plain")
-    records = client.stream("odd", start="time:2001-01-01T00:00:00+02:00", read_after=[receipt])
+    records = client.stream("odd", start="2001-01-01T00:00:00+02:00", read_after=[receipt])
     same([(record.key, record.value) async for record in records], [(key, text)])
 
 

@@ -60,7 +60,7 @@ class BrokersTest(IsolatedAsyncioTestCase):
 
         async with httpx.AsyncClient(transport=httpx.MockTransport(answer)) as http:
             brokers = Brokers("http://broker", http, try_timeout=0.01)
-            for wait in ("20s", "9000ms", "7"):
+            for wait in ("20s", "9000ms", "1m"):
                 await brokers.request("GET", f"/v1/topics/t/records?wait={wait}", timeout=10, max_tries=1)
 
     async def test_a_call_after_one_that_was_cancelled_begins_at_the_next_broker(self) -> None:

@@ -28,7 +28,7 @@ async function resume(urls: readonly string[]): Promise<void> {
     seen.map(({ offset, value }) => [offset, value]),
     Array.from({ length: COUNT }, (_, index) => [index, index]),
   )
-  const end = (await client.get(`/v1/topics/${TOPIC}/partitions/0/offsets?linearizable=true`)) as {
+  const end = (await client.get(`/v1/topics/${TOPIC}/partitions/0/offsets?consistency=linearizable`)) as {
     latest: number
   }
   assert.equal(end.latest, COUNT, 'nothing is stored twice')

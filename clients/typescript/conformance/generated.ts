@@ -8,14 +8,13 @@ const LINES = '{"host":"a"}\n{"host":"é"}\n'
 export async function generated(urls: readonly string[], stubUrl: string): Promise<void> {
   const client = createSynodClient(urls)
   const api = createApi(urls[0]!, { fetch: client.send })
-  const raw = (type: string, bytes: string | ArrayBuffer) => ({
+  const raw = (type: string, bytes: string) => ({
     body: '',
     bodySerializer: () => bytes,
     headers: { 'content-type': type },
   })
   await client.createTopic('logs', { partitions: 1 })
-  await client.createTopic('logs-copy', { partitions: 1, config: { origin: 'a test' } })
-  const path = { topic: 'logs', partition: 0, webhook: 'shop' }
+  const path = { topic: 'logs', webhook: 'shop' }
 
   const lines = await api.POST('/v1/topics/{topic}/lines', {
     params: { path, query: { key: '/host' } },
@@ -27,14 +26,6 @@ export async function generated(urls: readonly string[], stubUrl: string): Promi
       .data!
   assert.ok('offset' in (await produce({})))
   assert.ok('schedule' in (await produce({ delay: '1h' })))
-
-  const copyPath = '/v1/topics/{topic}/partitions/{partition}/copy'
-  const segments = await api.GET(copyPath, { params: { path }, parseAs: 'arrayBuffer' })
-  const copied = await api.POST(copyPath, {
-    params: { path: { ...path, topic: 'logs-copy' } },
-    ...raw('application/vnd.synod.copy', segments.data!),
-  })
-  assert.equal(copied.data?.nextOffset, 3)
 
   const body = { url: `${stubUrl}/hook` }
   const webhook = await api.PUT('/v1/topics/{topic}/webhooks/{webhook}', { params: { path }, body })

@@ -26,7 +26,7 @@ async function oddText(client: SynodClient): Promise<void> {
   })
   const seen: unknown[] = []
   for await (const record of client.stream('odd', {
-    from: 'time:2001-01-01T00:00:00+02:00',
+    from: '2001-01-01T00:00:00+02:00',
     readAfter: [receipt],
   }))
     seen.push([record.key, record.text])

@@ -163,10 +163,13 @@ export class Brokers {
   }
 }
 
-/** Parses the long poll time of a request: wait=20s, wait=500ms, or a number of seconds. */
+/** Parses the long poll time of a request: a duration such as wait=20s or wait=1m. */
 export function waitMsOf(path: string): number {
-  const [, count = '0', unit] = /[?&]wait=(\d{1,9})(ms|s)?(?:&|$)/.exec(path) ?? []
-  return Math.min(WAIT_MS_MAX, Number(count) * (unit === 'ms' ? 1 : 1_000))
+  const text = /[?&]wait=(\w+)/.exec(path)?.[1]
+  let ms = 0
+  for (const [, count, unit] of text?.matchAll(/(\d+)(ms|s|m)/g) ?? [])
+    ms += Number(count) * { ms: 1, s: 1_000, m: 60_000 }[unit as 's']
+  return Math.min(WAIT_MS_MAX, ms)
 }
 
 function noResponse(url: string): (cause: unknown) => never {

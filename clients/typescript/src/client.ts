@@ -283,7 +283,7 @@ function writingCalls(
           topic: () =>
             callJson<IngestTopic>(
               brokers,
-              { method: 'GET', path: `${pathOf(topic)}?linearizable=true` },
+              { method: 'GET', path: `${pathOf(topic)}?consistency=linearizable` },
               more,
             ),
           postBatch: (batch, headers) =>
@@ -335,9 +335,10 @@ function readingCalls(
       return new Uint8Array(await response.arrayBuffer())
     },
     async readPage(topic, more = {}) {
-      const { from, cursor, limit, order, waitMs } = checked(more, OPTIONS.readPage)
+      const { cursor, limit, order, waitMs } = checked(more, OPTIONS.readPage)
+      const from = cursor === undefined ? more.from : `cursor:${cursor}`
       const wait = waitMs === undefined ? undefined : `${Math.ceil(waitMs)}ms`
-      const path = `${pathOf(topic)}/records${queryOf({ from, cursor, limit, order, wait, ...selectionFields(more) })}`
+      const path = `${pathOf(topic)}/records${queryOf({ from, limit, order, wait, ...selectionFields(more) })}`
       return callJson(brokers, { method: 'GET', path, headers: readHeaders(more) }, more)
     },
     stream: (topic, more = {}) => streamRecords(lines(topic, more), more.signal),

@@ -7,7 +7,7 @@ import { SID } from './socket.ts'
 
 export interface FeedOptions extends ConnectorOptions, Selection {
   /**
-   * Where to begin: 'earliest' (the default here), 'latest', '-10', 'time:2026-01-31T12:00:00Z', or the next offset of each
+   * Where to begin: 'earliest' (the default here), 'latest', '-10', '2026-01-31T12:00:00Z', or the next offset of each
    * partition, {0: 17, 1: 12}; partitions that are left out begin at their earliest record.
    */
   readonly from?: string | Readonly<Record<number, number>> | undefined

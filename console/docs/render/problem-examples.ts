@@ -35,7 +35,7 @@ export const EXAMPLES: Readonly<Partial<Record<ErrorCode, Example>>> = {
   'unknown-parameter': ['', `${PAGE}?form=earliest`, "There is no parameter 'form' here."],
   'invalid-parameter': ['', `${PAGE}?limit=many`, "'many' is not a valid value for 'limit'."],
   'invalid-offset': ['', `${PAGE}?from=yesterday`, "'yesterday' is not a valid start position."],
-  'invalid-cursor': ['', `${RECORDS}?cursor=abc`, "'abc' is not a valid cursor."],
+  'invalid-cursor': ['', `${RECORDS}?from=cursor:abc`, "'abc' is not a valid cursor."],
   'origin-not-allowed': [
     "-H 'Origin: https://example.com'",
     '/v1/topics',
@@ -51,10 +51,10 @@ export const EXAMPLES: Readonly<Partial<Record<ErrorCode, Example>>> = {
     'The records before offset 1200 were trimmed.',
     { logStart: 1_200 },
   ],
-  'topic-deleted': ['', `${RECORDS}?cursor=…`, 'The cursor belongs to a different topic.'],
+  'topic-deleted': ['', `${RECORDS}?from=cursor:…`, 'The cursor belongs to a different topic.'],
   'history-lost': [
     '',
-    `${RECORDS}?cursor=…`,
+    `${RECORDS}?from=cursor:…`,
     "Partition 0 of 'orders' has lost its records from offset 17 on.",
   ],
   'method-not-allowed': [

@@ -1,3 +1,4 @@
+import { parseTimestamp } from '../../../src/base/time/timestamp.ts'
 import type { Problem, Schemas } from '../../api/types.ts'
 import type { Column } from '../values/columns.ts'
 import type { Token } from '../values/json.ts'
@@ -28,11 +29,9 @@ export function isSearch({ key, filter }: TailQuery): boolean {
   return key !== '' || filter !== ''
 }
 
-/** Parses a `time:…` start position into epoch milliseconds. Undefined for any other position. */
+/** Parses a start position that is a time into epoch milliseconds. Undefined for any other position. */
 export function timeIn(position: string | undefined): number | undefined {
-  const timeMs = position?.startsWith('time:') === true ? Date.parse(position.slice(5)) : Number.NaN
-  // Brokers accept only the years 1970 to 9999, and report any other time as an error themselves.
-  return timeMs >= 0 && timeMs < Date.UTC(10_000, 0) ? timeMs : undefined
+  return parseTimestamp(position ?? '')
 }
 
 /** Which rows the page shows, and how. */

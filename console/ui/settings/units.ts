@@ -1,3 +1,4 @@
+import { SIZE_UNITS } from '../../../src/base/sizes.ts'
 import { countText } from '../format.ts'
 
 export type Unit = readonly [name: string, size: number]
@@ -9,13 +10,7 @@ const TIME: readonly Unit[] = [
   ['hours', 3_600_000],
   ['days', 86_400_000],
 ]
-const SIZE: readonly Unit[] = [
-  ['bytes', 1],
-  ...['k', 'M', 'G', 'T'].flatMap((prefix, index): Unit[] => [
-    [`${prefix}B`, 1_000 ** (index + 1)],
-    [`${prefix.toUpperCase()}iB`, 1_024 ** (index + 1)],
-  ]),
-]
+const SIZE: readonly Unit[] = [['bytes', 1], ...SIZE_UNITS]
 const COUNT: readonly Unit[] = [['', 1]]
 
 /** The units to offer for a setting. Its name shows whether it is a time (`…Ms`), a size (`…Bytes`) or a count. */

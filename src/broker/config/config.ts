@@ -3,9 +3,9 @@ import { totalmem } from 'node:os'
 import { parse as parseYaml } from 'yaml'
 import type { ZodError } from 'zod'
 import { isJsonObject } from '../../base/json.ts'
+import { parseSize } from '../../base/sizes.ts'
 import {
   budgetWithin,
-  bytesOfSize,
   MEMORY_BYTES_MIN,
   memoryLimitBytes,
   memoryShares,
@@ -86,7 +86,7 @@ export function loadConfig(input: ConfigInput): LoadedConfig {
     warnings.push(
       `memory ${parsed.data.memory} does not fit the container's limit of ${sizeText(limitBytes)}, so the broker uses ${settings.memory}. Lower the setting or raise the limit.`,
     )
-  if (sources.get('memory') !== 'default' && (bytesOfSize(settings.memory) ?? 0) > totalmem())
+  if (sources.get('memory') !== 'default' && (parseSize(settings.memory) ?? 0) > totalmem())
     warnings.push(
       `memory ${settings.memory} is more than the ${sizeText(totalmem())} of this machine, so the system may kill the broker under load. Lower the setting.`,
     )
@@ -100,7 +100,7 @@ function memoryWithin(limitBytes: number, memory: string): string {
     throw invalid([
       `The container's memory limit of ${sizeText(limitBytes)} is too low: a broker needs at least 160MiB.`,
     ])
-  return (bytesOfSize(memory) ?? 0) > budget ? sizeText(budget) : memory
+  return (parseSize(memory) ?? 0) > budget ? sizeText(budget) : memory
 }
 
 /**
@@ -130,7 +130,11 @@ function gather(input: ConfigInput) {
   const sources = new Map<string, ConfigSource>(fields.map((field) => [field.path, 'default']))
   const raw = input.file === undefined ? {} : readFile(input.file)
 
-  for (const { path } of fields) if (valueAt(raw, path) !== undefined) sources.set(path, 'file')
+  for (const { path } of fields) {
+    const value = valueAt(raw, path)
+    if (value !== undefined) sources.set(path, 'file')
+    if (typeof value === 'string' && path.endsWith('Ms')) setAt(raw, path, valueOfText(path, value))
+  }
   for (const [name, text] of Object.entries(input.env)) {
     // Shells and containers use an empty variable to mean 'not set'.
     if (!name.startsWith('SYNOD_') || text === undefined || text === '') continue
@@ -222,7 +226,7 @@ function check(settings: ValidSettings, warnings: readonly string[]): BrokerConf
       `suspectMs ${settings.suspectMs} must be at least three times heartbeatMs ${settings.heartbeatMs}.`,
     )
   }
-  const memoryBytes = bytesOfSize(settings.memory)
+  const memoryBytes = parseSize(settings.memory)
   if (memoryBytes === undefined) report(`memory '${settings.memory}' is not a size such as 512MiB or 2GiB.`)
   else if (memoryBytes < MEMORY_BYTES_MIN) report(`memory ${settings.memory} is below the minimum of 128MiB.`)
   if (problems.length > 0) throw invalid([...warnings, ...problems])

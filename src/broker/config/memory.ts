@@ -86,11 +86,3 @@ export function budgetWithin(limitBytes: number): number {
 export function sizeText(bytes: number): string {
   return `${Math.floor(bytes / MIB)}MiB`
 }
-
-const UNITS: Readonly<Record<string, number>> = { MiB: MIB, GiB: 1024 * MIB }
-
-/** Parses a size such as '512MiB' or '2GiB'. Undefined if it is invalid. */
-export function bytesOfSize(text: string): number | undefined {
-  const [, count = '', unit = ''] = /^(\d{1,6})(MiB|GiB)$/.exec(text) ?? []
-  return unit === '' ? undefined : Number(count) * UNITS[unit]!
-}

@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { DEFAULT_KAFKA_OPTIONS } from '../../api/kafka/options.ts'
 import { PROCESSES_MAX } from '../../base/ids.ts'
+import { parseAmount } from '../../base/sizes.ts'
 import { PARTITIONS_PER_TOPIC_MAX, REPLICATION_FACTOR_MAX } from '../../base/topic.ts'
 import { DEFAULT_MEMORY } from './memory.ts'
 
@@ -263,11 +264,11 @@ export const SCHEMA = z.strictObject({
     .max(60_000)
     .default(1_000)
     .describe('A peer that is silent for this long is suspected to be down.'),
-  scrubIntervalHours: z
+  scrubIntervalMs: z
     .int()
     .min(0)
-    .max(500)
-    .default(24)
+    .max(20 * 86_400_000)
+    .default(86_400_000)
     .describe('Interval between disk scans for corrupt entries. 0 disables them.'),
   leaderBalance: z
     .enum(['on', 'off'])
@@ -342,8 +343,7 @@ export function valueOfText(path: string, text: string): unknown {
   const schema = SETTINGS.get(path)
   const inner = schema === undefined ? undefined : core(schema)
   if (inner instanceof z.ZodBoolean) return BOOLEANS.get(text) ?? text
-  if (inner instanceof z.ZodNumber || inner instanceof z.ZodUnion)
-    return /^-?\d+$/.test(text) ? Number(text) : text
+  if (inner instanceof z.ZodNumber || inner instanceof z.ZodUnion) return parseAmount(path, text) ?? text
   if (inner instanceof z.ZodArray)
     return text
       .split(',')

@@ -1,5 +1,5 @@
 // The keys and issuers of a backup.
-import type { Schemas } from 'synod-client/api'
+import type { Schemas } from 'synod-client/internal/tools-api'
 import { allItems, dataOf, type ClusterClient } from '../client/cluster-client.ts'
 import { isProblemWith, withHint } from '../client/errors.ts'
 import { namesText } from '../process/text.ts'

@@ -1,5 +1,5 @@
 // The checks that a saved topic must pass to be restored. Shared by the restore, its dry run and `verify`.
-import type { Schemas } from 'synod-client/api'
+import type { Schemas } from 'synod-client/internal/tools-api'
 import { parseJsonIfValid } from '../../base/json.ts'
 import { hasCode } from '../../base/errors.ts'
 import { topicSettings } from '../../base/topic-settings.ts'

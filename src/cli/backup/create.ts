@@ -1,6 +1,6 @@
 import { REPLICATION_FACTOR_DEFAULT } from '../../base/topic.ts'
 import { dataOf } from '../client/cluster-client.ts'
-import { RETRY_SECONDS } from '../process/arguments.ts'
+import { RETRY_MS } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import { namesText } from '../process/text.ts'
 import { NO_ACCESS, saveAccess } from './access.ts'
@@ -27,7 +27,7 @@ export interface BackupOptions {
   readonly keep?: number | undefined
   readonly full?: boolean | undefined
   /** How long the backup waits for a partition to learn the outcome of a transaction. */
-  readonly retrySeconds?: number
+  readonly retryFor?: number
 }
 
 export interface CreatedBackup extends BackupSummary, Pruned {
@@ -56,7 +56,7 @@ export async function createBackup(job: BackupJob, options: BackupOptions): Prom
       selection,
       earlier: await latestPartitions(job, source.id, options.full === true),
       defaultFactor: Math.min(REPLICATION_FACTOR_DEFAULT, source.brokerCount),
-      markerTimeoutMs: Math.max(1, options.retrySeconds ?? RETRY_SECONDS) * 1_000,
+      markerTimeoutMs: Math.max(1_000, options.retryFor ?? RETRY_MS),
     })
     const omitted = [...cut.omitted]
     const topics = cut.topics.filter((topic) => {

@@ -40,7 +40,7 @@ export async function chosenTopics(
   cluster: ClusterClient,
   patterns: readonly string[] | undefined,
 ): Promise<LiveTopic[]> {
-  const all = await listTopics(cluster, '', { linearizable: 'true' })
+  const all = await listTopics(cluster, '', { consistency: 'linearizable' })
   return all.filter(({ name }) => !isInternalTopic(name) && isTopicChosen(name, patterns))
 }
 

@@ -2,7 +2,7 @@
 import { createHash, randomBytes } from 'node:crypto'
 import { promisify } from 'node:util'
 import { gunzip, gzip } from 'node:zlib'
-import type { Schemas } from 'synod-client/api'
+import type { Schemas } from 'synod-client/internal/tools-api'
 import { jsonFieldsOf } from '../../base/json.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import type { BackupStore } from './stores/store.ts'

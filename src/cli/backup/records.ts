@@ -1,5 +1,5 @@
 // Copies the records of one partition from its blocks into a cluster.
-import type { Schemas } from 'synod-client/api'
+import type { Schemas } from 'synod-client/internal/tools-api'
 import { COPY_SEGMENTS_MAX, COPY_TYPE, type Segment } from '../../services/log/port/copy.ts'
 import { segmentsWithout } from '../../services/log/records/segments.ts'
 import { dataOf, given, type ClusterClient } from '../client/cluster-client.ts'

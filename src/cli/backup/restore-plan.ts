@@ -76,7 +76,7 @@ export async function planRestore(job: BackupJob, backup: Manifest, spec: Restor
   const options = sh`--backup ${backup.id} ${until === undefined ? [] : ['--until', until]}`
   const originOf = ({ name }: SavedTopic) => `restore ${options} (${sha256Of(name).slice(0, 8)})`
   // List linearizably: a lagging broker would still show a topic that was deleted to make way for the restore.
-  const listed = await listTopics(job.cluster, '', { linearizable: 'true' })
+  const listed = await listTopics(job.cluster, '', { consistency: 'linearizable' })
   const existing = new Map(listed.map((topic) => [topic.name, topic]))
   const wanted = saved.map((topic) => ({ saved: topic, name: nameOf(topic.name), origin: originOf(topic) }))
   checkAnyLeft(wanted, existing)

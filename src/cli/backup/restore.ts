@@ -166,12 +166,12 @@ async function warnOfExpiry(
 ): Promise<void> {
   const retentionMs = retentionMsOf(config)
   if (retentionMs > Date.now()) return
-  const at = `time:${new Date(Date.now() - retentionMs).toISOString()}`
+  const at = new Date(Date.now() - retentionMs).toISOString()
   let count = 0
   for (const partition of saved.partitions.keys()) {
     const path = { topic: name, partition }
     const { logStart } = await readBounds(cluster, path)
-    count += (await resolveOffset(cluster, path, { at, linearizable: 'true' })) - logStart
+    count += (await resolveOffset(cluster, path, { at, consistency: 'linearizable' })) - logStart
   }
   if (count > 0)
     reporter.warn(

@@ -1,6 +1,6 @@
 // Copies the records of one partition into backup files, except those of transactions that were still open at the snapshot.
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Schemas } from 'synod-client/api'
+import type { Schemas } from 'synod-client/internal/tools-api'
 import { durationText } from '../../base/time/duration.ts'
 import { isCompacted } from '../../base/topic-settings.ts'
 import { segmentsOf, type Segment, type TransactionSpan } from '../../services/log/port/copy.ts'

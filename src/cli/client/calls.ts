@@ -78,7 +78,7 @@ export function getTopic({ api }: ClusterClient, topic: string): Promise<Schemas
 export async function listTopics(
   { api }: ClusterClient,
   prefix = '',
-  options: { readonly linearizable?: 'true' } = {},
+  options: { readonly consistency?: 'linearizable' } = {},
 ): Promise<Schemas['TopicSummary'][]> {
   const filter = { limit: 1_000, ...options, ...(prefix === '' ? {} : { prefix }) }
   const load = (page: object) => dataOf(api.GET('/v1/topics', { params: { query: { ...filter, ...page } } }))
@@ -120,11 +120,11 @@ export function groupStateText({ state }: Schemas['GroupVerdict']): string {
   return GROUP_STATES[state]?.title ?? state
 }
 
-/** Resolves a position such as `latest` or `time:…` to an offset. */
+/** Resolves a position such as `latest` or a time to an offset. */
 export async function resolveOffset(
   { api }: ClusterClient,
   path: { readonly topic: string; readonly partition: number },
-  query: { readonly at: string; readonly linearizable?: 'true' | 'false' },
+  query: { readonly at: string; readonly consistency?: 'local' | 'linearizable' },
 ): Promise<number> {
   const params = { path, query }
   return (await dataOf(api.GET('/v1/topics/{topic}/partitions/{partition}/offsets', { params }))).offset!

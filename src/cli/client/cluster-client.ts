@@ -1,4 +1,5 @@
-import { createApi, pages } from 'synod-client/api'
+import { pages } from 'synod-client/api'
+import { createToolsApi } from 'synod-client/internal/tools-api'
 import {
   createSynodClient,
   NoResponse,
@@ -21,7 +22,7 @@ export interface CallSettings extends Pick<SendOptions, 'tryMs' | 'signal' | 'is
 
 /** How long a broker may take to respond. The timeout is shorter if there is another broker to fail over to. */
 const TRY_MS = { alone: 60_000, withOthers: 15_000 }
-const NO_RETRY: RetryPolicy = { seconds: 0, note: () => {} }
+const NO_RETRY: RetryPolicy = { forMs: 0, note: () => {} }
 
 /**
  * The client library, set up for commands. The library fails over, and decides which requests are safe to repeat. This class adds
@@ -31,7 +32,7 @@ export class ClusterClient {
   readonly urls: readonly string[]
   readonly credentials: ClientCredentials
   /** Every operation of the API, typed: `await dataOf(cluster.api.GET('/v1/brokers'))`. */
-  readonly api: ReturnType<typeof createApi>
+  readonly api: ReturnType<typeof createToolsApi>
   #settings: CallSettings = {}
   /** The library's client, created lazily so that `doctor` can report invalid credentials. Copies made by `with` share it. */
   #shared: { client?: SynodClient } = {}
@@ -39,7 +40,7 @@ export class ClusterClient {
   constructor(urls: readonly string[], credentials: ClientCredentials) {
     this.urls = [...new Set(urls.map((url) => url.replace(/\/+$/, '')))]
     this.credentials = credentials
-    this.api = createApi(this.urls[0]!, { fetch: (request) => this.#send(request) })
+    this.api = createToolsApi({ baseUrl: this.urls[0]!, fetch: (request) => this.#send(request) })
   }
 
   /** The broker that gets the next request. After a call, this is the one that responded. */

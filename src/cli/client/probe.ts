@@ -1,6 +1,6 @@
 // Checks whether individual brokers are running. Unlike in API calls, a 503 is a valid answer here, and the headers matter.
 import { Access } from 'synod-client/internal/access'
-import type { Schemas } from 'synod-client/api'
+import type { Schemas } from 'synod-client/internal/tools-api'
 import { NO_CREDENTIALS, type ClientCredentials } from './credentials.ts'
 import { handshakeError } from './errors.ts'
 

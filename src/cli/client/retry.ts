@@ -6,7 +6,7 @@ import { isProblemWith, isWorthRetrying, isAuthFailure, UnreachableError } from 
 /** How long to continue after transient failures. */
 export interface RetryPolicy {
   /** How long to retry, counted from the start or from the last progress. */
-  readonly seconds: number
+  readonly forMs: number
   /** Called with the reason for the wait. */
   readonly note: (text: string) => void
 }
@@ -27,17 +27,17 @@ export class RetryBudget {
 
   /** Whether another attempt should follow this error after `pauseMs`. */
   allows(error: unknown, pauseMs: number): boolean {
-    const { seconds, note } = this.#policy
-    const isEndless = seconds === Infinity
+    const { forMs, note } = this.#policy
+    const isEndless = forMs === Infinity
     const nowMs = performance.now()
     this.#limitedSinceMs = isProblemWith(error, 'rate-limited') ? (this.#limitedSinceMs ?? nowMs) : undefined
     const endMs = isEndless
       ? (this.#limitedSinceMs ?? Infinity) + RATE_LIMITED_SECONDS_MAX * 1_000
-      : this.#sinceMs + seconds * 1_000
+      : this.#sinceMs + forMs
     if (!isWorthRetrying(error) || nowMs + pauseMs >= endMs) return false
     // Print each new connection failure. With endless retries, print other errors too, because the user would otherwise never see them.
     if (error.message !== this.#reported && (isEndless || error instanceof UnreachableError)) {
-      note(`${error.message} Retrying${isEndless ? '' : ` for up to ${seconds} s`}.`)
+      note(`${error.message} Retrying${isEndless ? '' : ` for up to ${forMs / 1_000} s`}.`)
       this.#reported = error.message
     }
     return true

@@ -1,11 +1,12 @@
 import type { Command } from 'commander'
+import { bytesText } from '../../base/sizes.ts'
 import { checkStop, stopCheckText } from '../client/calls.ts'
 import { dataOf } from '../client/cluster-client.ts'
 import { withRetries } from '../client/retry.ts'
 import { parseWhole } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import type { Output } from '../process/output.ts'
-import { bytesText, table } from '../process/text.ts'
+import { table } from '../process/text.ts'
 import { waitFor, type WaitOptions } from './operation.ts'
 import { withAdminOptions, type ClientOptions } from './options.ts'
 
@@ -24,7 +25,7 @@ export function addBroker(program: Command, output: Output): void {
       .argument('<broker>', 'broker id', parseWhole)
       .option('--wait', 'wait until they would'),
   ).action((id: number, options: WaitOptions) =>
-    withRetries({ seconds: options.wait === true ? Infinity : 0, note: output.note }, () =>
+    withRetries({ forMs: options.wait === true ? Infinity : 0, note: output.note }, () =>
       stopCheck(id, options, output),
     ),
   )

@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
 import { SCHEDULES_TOPIC } from '../../base/topic.ts'
 import { sh } from '../../base/codec/shell-word.ts'
-import type { Schemas } from 'synod-client/api'
+import type { Schemas } from 'synod-client/internal/tools-api'
 import { readCluster, type ClusterOverview } from '../client/calls.ts'
 import { dataOf, given } from '../client/cluster-client.ts'
 import { parseWhole } from '../process/arguments.ts'

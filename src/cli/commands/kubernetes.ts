@@ -11,7 +11,7 @@ interface NodeJson {
 }
 
 const ZONE_LABEL = 'topology.kubernetes.io/zone'
-const RETRY_SECONDS = 60
+const RETRY_MS = 60_000
 
 export function addKubernetes(program: Command, output: Output): void {
   const kubernetes = program
@@ -30,7 +30,7 @@ export function addKubernetes(program: Command, output: Output): void {
     .argument('<file>', 'where to write the zone')
     .action(async (node: string, file: string) => {
       const read = () => callKubernetes<NodeJson>('GET', `/api/v1/nodes/${node}`)
-      const zone = (await withRetries({ seconds: RETRY_SECONDS, note: output.note }, read)).metadata.labels?.[
+      const zone = (await withRetries({ forMs: RETRY_MS, note: output.note }, read)).metadata.labels?.[
         ZONE_LABEL
       ]
       if (zone === undefined)

@@ -21,7 +21,7 @@ export interface WaitOptions extends ClientOptions {
 
 const POLL_INTERVAL_MS = 500
 /** Stop waiting for an operation if no broker responds for this long. */
-const SILENCE_SECONDS_MAX = 30
+const SILENCE_MS_MAX = 30_000
 /** After this timeout, the next broker is polled. */
 const POLL_TIMEOUT_MS = 5_000
 
@@ -125,7 +125,7 @@ async function untilEnded(
 ): Promise<Operation> {
   if (operation.state !== 'running') return operation
   const brokers = (await withAllBrokers(cluster.with({ tryMs: POLL_TIMEOUT_MS }))).with({
-    retry: { seconds: SILENCE_SECONDS_MAX, note: output.note },
+    retry: { forMs: SILENCE_MS_MAX, note: output.note },
   })
   const bar = progressBar(`${operation.kind} {bar} {value}/{total}`, operation.stepsTotal)
   bar?.update(operation.stepsDone)

@@ -10,7 +10,7 @@ import { postBatch } from '../client/calls.ts'
 import { isOutcomeUnknown } from '../client/errors.ts'
 import { schedulePath, storeSchedule, type DueOptions } from '../client/schedules.ts'
 import { inheritedTrace } from '../client/trace.ts'
-import { countUpTo, parseWhole, retrySecondsOption } from '../process/arguments.ts'
+import { countUpTo, parseWhole, retryForOption } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import { BATCH_LIMITS, LineSource } from '../process/line-source.ts'
 import type { Output } from '../process/output.ts'
@@ -23,7 +23,7 @@ export interface ProduceOptions extends ClientOptions, DueOptions {
   readonly partition?: number
   readonly text?: boolean
   readonly batch: number
-  readonly retrySeconds: number
+  readonly retryFor: number
 }
 
 /** The records stored so far, with their offset range per partition. */
@@ -49,7 +49,7 @@ export function addProduce(program: Command, output: Output): void {
         countUpTo(BATCH_RECORDS_MAX),
         BATCH_RECORDS_MAX,
       )
-      .addOption(retrySecondsOption()),
+      .addOption(retryForOption()),
   ).action(async (topic: string, options: ProduceOptions) => {
     if (process.stdin.isTTY) output.note('Type one record per line. Press Ctrl-D to finish.')
     await produce(topic, options, process.stdin, output)
@@ -99,7 +99,7 @@ async function scheduleLines(
   source: LineSource,
   output: Output,
 ): Promise<void> {
-  const cluster = options.cluster.with({ retry: { seconds: options.retrySeconds, note: output.note } })
+  const cluster = options.cluster.with({ retry: { forMs: options.retryFor, note: output.note } })
   for (let lineNumber = 1; ; lineNumber++) {
     const [text] = await source.take({ ...BATCH_LIMITS, countMax: 1 })
     if (text === undefined) return
@@ -154,7 +154,7 @@ async function send(
   options: ProduceOptions,
   output: Output,
 ): Promise<readonly Schemas['Receipt'][]> {
-  const cluster = options.cluster.with({ retry: { seconds: options.retrySeconds, note: output.note } })
+  const cluster = options.cluster.with({ retry: { forMs: options.retryFor, note: output.note } })
   try {
     return await postBatch(cluster, topic, records, { 'idempotency-key': randomUUID(), ...inheritedTrace() })
   } catch (error) {

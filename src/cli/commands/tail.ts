@@ -51,7 +51,7 @@ export function addTail(program: Command, output: Output): void {
       .argument('<topic>', "a name, or a pattern such as 'orders-*'")
       .option(
         '--from <position>',
-        'earliest, latest, -N (the last N of each partition), an offset, 0@17,1@12 or time:2026-01-31T12:00:00Z',
+        'earliest, latest, -N (the last N of each partition), an offset, 0@17,1@12 or 2026-01-31T12:00:00Z',
       )
       .addOption(
         new Option('--newest <count>', 'print the newest records of the whole topic, and stop')
@@ -134,7 +134,7 @@ export async function tail(name: string, options: TailOptions, output: Output): 
     const hint = 'Run the command again to read the present records.'
     history = historyOf(await checkSameHistory(cluster, name, history, next, hint))
   }
-  await withRetries({ seconds: Infinity, note: output.note }, async (onProgress) => {
+  await withRetries({ forMs: Infinity, note: output.note }, async (onProgress) => {
     const from = next.size === 0 ? start : [...next].map((pair) => pair.join('@')).join(',')
     for await (const records of cluster.stream(name, { from, partition, follow, onOpen })) {
       for (const { record } of records) next.set(record.partition, record.offset + 1)

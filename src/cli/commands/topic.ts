@@ -1,15 +1,16 @@
 import { InvalidArgumentError, type Command } from 'commander'
 import { sh } from '../../base/codec/shell-word.ts'
 import { plural } from '../../base/display/words.ts'
+import { bytesText } from '../../base/sizes.ts'
 import { durationText } from '../../base/time/duration.ts'
 import { DEFAULT_TOPIC_CONFIG, hasKeyIndex, type TopicConfig } from '../../base/topic-settings.ts'
 import { getTopic, listTopicNames } from '../client/calls.ts'
 import { dataOf, given } from '../client/cluster-client.ts'
 import { withSelectionOptions } from '../client/selection.ts'
-import { collectValues, parseWhole, retrySecondsOption, setting } from '../process/arguments.ts'
+import { collectValues, parseWhole, retryForOption, setting } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import type { Output } from '../process/output.ts'
-import { bytesText, settingsText, table } from '../process/text.ts'
+import { settingsText, table } from '../process/text.ts'
 import { exportTopic, type ExportOptions } from '../transfer/export.ts'
 import { importTopic, type ImportOptions } from '../transfer/import.ts'
 import {
@@ -24,7 +25,7 @@ import { withClientOptions, type ClientOptions } from './options.ts'
 interface CreateOptions extends ClientOptions {
   readonly partitions?: number
   readonly replicationFactor?: number
-  readonly config?: Readonly<Record<string, unknown>>
+  readonly set?: Readonly<Record<string, unknown>>
 }
 
 interface ConfirmedOptions extends ClientOptions {
@@ -56,7 +57,7 @@ export function addTopic(program: Command, output: Output): void {
   withClientOptions(topic.command('create').description('create a topic').argument('<name>'))
     .option('--partitions <count>', 'number of partitions', parseWhole)
     .option('--replication-factor <count>', 'copies of each partition', parseWhole)
-    .option('--config <name=value>', 'a topic setting, such as keyIndex=true; can be repeated', setting)
+    .option('--set <name=value>', 'a topic setting, such as keyIndex=true; can be repeated', setting)
     .addHelpText('after', settingsHelp)
     .action((name: string, options: CreateOptions) => create(name, options, output))
   withClientOptions(
@@ -119,7 +120,7 @@ async function list(options: ClientOptions & { prefix: string }, output: Output)
 }
 
 async function create(name: string, options: CreateOptions, output: Output): Promise<void> {
-  const { partitions, replicationFactor, config } = options
+  const { partitions, replicationFactor, set: config } = options
   const body = given({ partitions, replicationFactor, config })
   const { data, response } = await options.cluster.api.PUT(TOPIC, { params: { path: { topic: name } }, body })
   const topic = data!
@@ -235,17 +236,13 @@ function addExport(topic: Command, output: Output): void {
         .argument('<name>'),
     ),
   )
-    .option(
-      '--from <position>',
-      'earliest, an offset, 0@17,1@12, -N or time:2026-01-31T12:00:00Z',
-      'earliest',
-    )
+    .option('--from <position>', 'earliest, an offset, 0@17,1@12, -N or 2026-01-31T12:00:00Z', 'earliest')
     .option('--until <position>', 'stop before this position; same forms as --from', 'latest')
     .option('--partition <number>', 'only this partition', parseWhole)
     .option('-o, --output <file>', 'file to create (default: standard output)')
     .option('--resume', 'resume an interrupted export into a file')
     .option('--local', 'export what one broker has; works without a majority')
-    .addOption(retrySecondsOption())
+    .addOption(retryForOption())
     .action((name: string, options: ExportOptions) => exportTopic(name, options, output))
 }
 
@@ -259,7 +256,7 @@ function addImport(topic: Command, output: Output): void {
   )
     .option('--id <id>', 'identifies the import when it is repeated (default: a hash of the file)')
     .option('--repartition', 'choose partitions by key and ignore those in the file')
-    .addOption(retrySecondsOption())
+    .addOption(retryForOption())
     .action((name: string, file: string | undefined, options: ImportOptions) =>
       importTopic(name, file, options, output),
     )

@@ -9,7 +9,7 @@ import { onOneLine } from '../../base/json.ts'
 import { pageWithLines } from '../client/calls.ts'
 import { given } from '../client/cluster-client.ts'
 import { isProblemWith, withHint } from '../client/errors.ts'
-import { retrySecondsOption } from '../process/arguments.ts'
+import { retryForOption } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import type { Output } from '../process/output.ts'
 import { printable, recordText } from '../process/text.ts'
@@ -19,7 +19,7 @@ interface WriteOptions extends ClientOptions {
   readonly ifMatch?: string
   readonly ifAbsent?: boolean
   readonly contentType?: string
-  readonly retrySeconds: number
+  readonly retryFor: number
 }
 
 export function addValue(program: Command, output: Output): void {
@@ -31,7 +31,7 @@ export function addValue(program: Command, output: Output): void {
   const writing = (name: string, description: string) =>
     ofKey(name, description)
       .option('--if-match <etag>', 'only if the key has not changed since `value get --json` gave this etag')
-      .addOption(retrySecondsOption())
+      .addOption(retryForOption())
 
   ofKey('get', 'print the latest value of a key').action(
     (topic: string, key: string, options: ClientOptions) =>
@@ -65,7 +65,7 @@ export function addValue(program: Command, output: Output): void {
 function explain(topic: string): (error: unknown) => never {
   return (error) => {
     const near = isProblemWith(error, 'topic-not-found') ? error.problem['suggestion'] : undefined
-    const create = sh`it: synod topic create ${topic} --config keyIndex=true`
+    const create = sh`it: synod topic create ${topic} --set keyIndex=true`
     throw withHint(error, {
       'topic-not-found':
         typeof near === 'string' ? `Did you mean '${near}'? If not, create ${create}` : `Create ${create}`,
@@ -119,7 +119,7 @@ async function write(
   output: Output,
 ): Promise<void> {
   checkKey(key)
-  const cluster = options.cluster.with({ retry: { seconds: options.retrySeconds, note: output.note } })
+  const cluster = options.cluster.with({ retry: { forMs: options.retryFor, note: output.note } })
   // Put back the quotes around a pasted ETag, which the shell has removed.
   const ifMatch = options.ifMatch?.replace(/^[\w-]+$/, '"$&"')
   const receipt = await cluster.call((client, more) => {

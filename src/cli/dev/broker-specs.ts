@@ -2,9 +2,9 @@ import { mkdirSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
 import { isLoopback } from '../../base/loopback.ts'
+import { parseSize } from '../../base/sizes.ts'
 import {
   budgetWithin,
-  bytesOfSize,
   DEFAULT_MEMORY,
   MEMORY_BYTES_MIN,
   memoryLimitBytes,
@@ -35,7 +35,7 @@ export function brokerSpecs(
 ): BrokerSpec[] {
   const seeds = cluster.brokers.map(({ id, internalPort }) => `${id}=127.0.0.1:${internalPort}`).join(',')
   // The brokers themselves report a `memory` that is invalid or too small.
-  const wantedBytes = Math.min(bytesOfSize(memory ?? DEFAULT_MEMORY) ?? 0, budgetWithin(memoryLimitBytes()))
+  const wantedBytes = Math.min(parseSize(memory ?? DEFAULT_MEMORY) ?? 0, budgetWithin(memoryLimitBytes()))
   const given = { execArgv: [], env: brokerEnvironment(cluster.clusterSecret) }
   const { execArgv, env } = brokerProcess(given, Math.max(wantedBytes, MEMORY_BYTES_MIN))
   return cluster.brokers.map(({ id, publicPort, internalPort, kafkaPort = 0 }) => {

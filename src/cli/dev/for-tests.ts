@@ -18,7 +18,7 @@ import { secretCredentials } from './cluster-file.ts'
 import { prepareCluster, type ClusterRequest } from './prepare.ts'
 import { untilReady } from './watch.ts'
 
-const LEADER_RETRY = { seconds: 10, note: () => {} }
+const LEADER_RETRY = { forMs: 10_000, note: () => {} }
 
 /** Runs until the standard input closes, which it also does when the test's process is killed. Then removes the brokers and their data. */
 export async function runForTests(options: BrokerOptions & ClusterRequest, output: Output): Promise<void> {
@@ -100,7 +100,7 @@ async function leaderOf(
   // The secret also works after a test has closed the cluster by creating an API key.
   const urls = running.map(({ url }) => url)
   const { api } = new ClusterClient(urls, secretCredentials(clusterSecret))
-  const params = { path: { topic: checkedSegment(topic) }, query: { linearizable: 'true' as const } }
+  const params = { path: { topic: checkedSegment(topic) }, query: { consistency: 'linearizable' as const } }
   return withRetries(LEADER_RETRY, async () => {
     const { partitions } = await dataOf(api.GET('/v1/topics/{topic}', { params }))
     if (partitions[partition] === undefined)

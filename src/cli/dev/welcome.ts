@@ -23,7 +23,7 @@ export interface DevCluster {
   readonly clusterSecret: string
 }
 
-const QUIET_RETRY = { seconds: 30, note: () => {} }
+const QUIET_RETRY = { forMs: 30_000, note: () => {} }
 
 function adminKeyPath(folder: string): string {
   return join(folder, 'admin.key')

@@ -1,5 +1,5 @@
 import { sh } from '../../base/codec/shell-word.ts'
-import type { Schemas } from 'synod-client/api'
+import type { Schemas } from 'synod-client/internal/tools-api'
 import { plural } from '../../base/display/words.ts'
 import { groupStateText } from '../client/calls.ts'
 import { dataOf, type ClusterClient } from '../client/cluster-client.ts'

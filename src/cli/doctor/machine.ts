@@ -3,8 +3,8 @@ import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { access, constants, open, rm, statfs } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { messageOf } from '../../base/errors.ts'
+import { bytesText } from '../../base/sizes.ts'
 import { isPortFree } from '../dev/ports.ts'
-import { bytesText } from '../process/text.ts'
 import { ok, problem, warning, type Finding } from './finding.ts'
 
 const NODE_MIN = { major: 20, minor: 19 }

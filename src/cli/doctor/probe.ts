@@ -1,5 +1,5 @@
 // Collects the data for the doctor's cluster checks.
-import type { Schemas } from 'synod-client/api'
+import type { Schemas } from 'synod-client/internal/tools-api'
 import { getTopic, listTopicNames, readCluster } from '../client/calls.ts'
 import { dataOf, type ClusterClient } from '../client/cluster-client.ts'
 import { isDowngrade } from '../client/credentials.ts'

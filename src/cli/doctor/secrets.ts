@@ -1,6 +1,6 @@
 import { messageOf } from '../../base/errors.ts'
 import { sh } from '../../base/codec/shell-word.ts'
-import type { Schemas } from 'synod-client/api'
+import type { Schemas } from 'synod-client/internal/tools-api'
 import { EXPIRY_WARNING_MS, loadCertificates } from '../../base/listener/certificates.ts'
 import { TLS_PORTS } from '../../base/listener/tls-options.ts'
 import { durationText } from '../../base/time/duration.ts'
@@ -74,9 +74,9 @@ function checkEncryption(brokers: readonly SecretsView[]): Finding[] {
 function checkCertificates(brokers: readonly SecretsView[]): Finding[] {
   const findings = brokers
     .flatMap(({ id, report }) => report?.certificates.map((certificate) => ({ id, ...certificate })) ?? [])
-    .toSorted((a, b) => a.expiresInSeconds - b.expiresInSeconds)
-    .map(({ id, listener, expiresInSeconds }) =>
-      checkExpiry(`The ${listener} certificate of broker ${id}`, expiresInSeconds * 1_000),
+    .toSorted((a, b) => a.expiresInMs - b.expiresInMs)
+    .map(({ id, listener, expiresInMs }) =>
+      checkExpiry(`The ${listener} certificate of broker ${id}`, expiresInMs),
     )
   const faults = findings.filter(({ level }) => level !== 'ok')
   if (faults.length > 0) return faults

@@ -1,10 +1,11 @@
 // Parsers of the values on a command line.
 import { InvalidArgumentError, Option } from 'commander'
-import { parseDuration } from '../../base/time/duration.ts'
+import { parseAmount } from '../../base/sizes.ts'
+import { A_DURATION, parseDuration } from '../../base/time/duration.ts'
 import { CommandError, EXIT } from './errors.ts'
 
 /** Where a consumer group can start. */
-export const POSITIONS = 'earliest, latest, -N, time:RFC3339 or 0@17,1@12'
+export const POSITIONS = 'earliest, latest, -N, a time, an age such as 2h, or 0@17,1@12'
 
 export function parseWhole(text: string): number {
   if (!/^\d{1,9}$/.test(text)) throw new InvalidArgumentError(`'${text}' is not a whole number.`)
@@ -24,25 +25,20 @@ export function collectValues(text: string, before: readonly string[] = []): str
   return [...before, text]
 }
 
-export const RETRY_SECONDS = 30
-
-export function retrySecondsOption(): Option {
-  return new Option('--retry-seconds <count>', 'how long to retry while the cluster is unavailable')
-    .argParser(parseWhole)
-    .default(RETRY_SECONDS)
+/** Parses a duration to milliseconds. */
+export function durationArgument(text: string): number {
+  const ms = parseDuration(text)
+  if (ms === undefined) throw new InvalidArgumentError(`Use ${A_DURATION}.`)
+  return ms
 }
 
-const UNITS_BYTES: Readonly<Record<string, number>> = {
-  KiB: 2 ** 10,
-  MiB: 2 ** 20,
-  GiB: 2 ** 30,
-  TiB: 2 ** 40,
-}
+export const RETRY_MS = 30_000
 
-/** '2KiB' -> 2_048. Undefined unless the text is a positive integer with an optional unit. */
-export function sizeOf(text: string): number | undefined {
-  const [, count, unit = ''] = /^([1-9]\d{0,14})([KMGT]iB)?$/.exec(text) ?? []
-  return count === undefined ? undefined : Number(count) * (UNITS_BYTES[unit] ?? 1)
+/** The value of the option, `retryFor`, is in milliseconds. */
+export function retryForOption(): Option {
+  return new Option('--retry-for <duration>', 'how long to retry while the cluster is unavailable')
+    .argParser(durationArgument)
+    .default(RETRY_MS, '30s')
 }
 
 /** Parses `name=value`. Integers, sizes such as 20MiB, durations such as 7d, booleans and null are converted; any other value is a string. */
@@ -55,9 +51,9 @@ export function setting(
     throw new InvalidArgumentError(`'${text}' is not of the form name=value.`)
   return {
     ...before,
-    [name]: /^(true|false|null|-?\d+)$/.test(value)
+    [name]: /^(true|false|null)$/.test(value)
       ? (JSON.parse(value) as unknown)
-      : ((name.endsWith('Ms') ? parseDuration(value) : sizeOf(value)) ?? value),
+      : (parseAmount(name, value) ?? value),
   }
 }
 

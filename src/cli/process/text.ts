@@ -19,18 +19,6 @@ export function table(header: readonly string[], rows: readonly (readonly string
   return [outColors.bold(format(header)), ...rows.map(format)].join('\n')
 }
 
-/** 1536 -> '1.5 KiB'. */
-export function bytesText(bytes: number): string {
-  const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB']
-  let value = bytes
-  let unit = 0
-  while (value >= 1024 && unit < units.length - 1) {
-    value /= 1024
-    unit++
-  }
-  return `${unit === 0 ? value : value.toFixed(1)} ${units[unit]}`
-}
-
 /** 'a, b and c', or 'a, b, c and 7 more'. */
 export function namesText(names: readonly string[]): string {
   return listText(names.length > 4 ? [...names.slice(0, 3), `${names.length - 3} more`] : names)

@@ -22,13 +22,13 @@ export interface ExportOptions extends SelectionOptions {
   readonly output?: string
   readonly resume?: boolean
   readonly local?: boolean
-  readonly retrySeconds: number
+  readonly retryFor: number
 }
 
 /** Exports a topic as JSON lines. Exit codes: `usage` if the file exists or options conflict, `refused` if records get trimmed. */
 export async function exportTopic(name: string, options: ExportOptions, output: Output): Promise<void> {
   const { output: path, resume = false } = options
-  const cluster = options.cluster.with({ retry: { seconds: options.retrySeconds, note: output.note } })
+  const cluster = options.cluster.with({ retry: { forMs: options.retryFor, note: output.note } })
   if (path === undefined && resume) throw new CommandError(EXIT.usage, '--resume requires --output.')
   const saved = path !== undefined && resume ? readProgress(path) : undefined
   if (path !== undefined && resume && saved === undefined && existsSync(path))
@@ -84,7 +84,7 @@ async function planExport(topic: Schemas['Topic'], options: ExportOptions): Prom
     }
     const listed = parseOffsets(position)
     const at = listed === undefined ? position : ifUnlisted
-    const query = { at, linearizable: options.local === true ? 'false' : 'true' } as const
+    const query = { at, consistency: options.local === true ? 'local' : 'linearizable' } as const
     return listed?.get(partition) ?? resolveOffset(options.cluster, { topic: topic.name, partition }, query)
   }
   const ranges: ExportRange[] = []
@@ -123,7 +123,7 @@ async function copy(
   }
   try {
     for (const range of ranges)
-      await withRetries({ seconds: options.retrySeconds, note: output.note }, (onProgress) =>
+      await withRetries({ forMs: options.retryFor, note: output.note }, (onProgress) =>
         copyRange(range, onProgress),
       )
     return recordCount

@@ -21,7 +21,7 @@ export interface ImportOptions {
   readonly json?: boolean
   readonly id?: string
   readonly repartition?: boolean
-  readonly retrySeconds: number
+  readonly retryFor: number
 }
 
 interface Counts {
@@ -47,7 +47,7 @@ export async function importTopic(
   if (options.id !== undefined && !ID_PATTERN.test(options.id))
     throw new CommandError(EXIT.usage, `Invalid id '${options.id}'. Use 1 to 64 visible ASCII characters.`)
   const sizeBytes = file === undefined ? undefined : repeatableSize(file)
-  const cluster = options.cluster.with({ retry: { seconds: options.retrySeconds, note: output.note } })
+  const cluster = options.cluster.with({ retry: { forMs: options.retryFor, note: output.note } })
   const { partitions, config } = await getTopic(cluster, name).catch((error: unknown) => {
     const hint = sh`Create it with as many partitions as the exported topic had: synod topic create ${name} --partitions N`
     throw withHint(error, { 'topic-not-found': hint })

@@ -19,10 +19,6 @@ export const REQUIREMENTS = {
   consume: [['read', 'join']],
   'create-group': [['read', 'join'], ['manage']],
   'see-group': [['read', 'join'], ['manage'], ['observe']],
-  'read-parked': [
-    ['read', 'join'],
-    ['read', 'manage'],
-  ],
   'copy-groups': [
     ['read', 'observe'],
     ['read', 'manage'],

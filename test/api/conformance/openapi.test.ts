@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
-import { parse } from 'yaml'
 
+import { TOOL_TAGS } from '../../../src/api/http/api/endpoint.ts'
 import { ERROR_CODES } from '../../../src/base/error-codes.ts'
 import { ENDPOINTS } from '../../../src/api/http/routes/index.ts'
 import { openapiDocument, toYaml } from '../../../src/api/http/docs/document.ts'
@@ -11,6 +11,7 @@ import {
   CLIENT_FRAMES,
   SERVER_FRAMES,
 } from '../../../src/api/http/ws/session/session-frames.ts'
+import { wholeDocument } from '../http/support/document-check.ts'
 import { openGateway } from '../http/support/open-gateway.ts'
 import { test } from '../../support/runner/tiers.ts'
 
@@ -32,15 +33,15 @@ interface Document {
 
 /** Tests run at the project's root, from the sources' compiled form. */
 const checkedIn = readFileSync('openapi/openapi.yaml', 'utf8')
-const document = parse(checkedIn) as Document
+const document = wholeDocument() as Document
 const operations = Object.entries(document.paths).flatMap(([path, methods]) =>
   Object.entries(methods).map(([method, operation]) => ({ path, method: method.toUpperCase(), operation })),
 )
 
-test('the checked-in OpenAPI document is up to date @long', () => {
+test('the checked-in OpenAPI documents are up to date @long', () => {
   assert.equal(
-    checkedIn,
-    toYaml(openapiDocument(ENDPOINTS)),
+    checkedIn + readFileSync('openapi/tools.yaml', 'utf8'),
+    toYaml(openapiDocument(ENDPOINTS)) + toYaml(openapiDocument(ENDPOINTS, TOOL_TAGS)),
     'Run `npm run generate -- api` and look at the difference.',
   )
 })

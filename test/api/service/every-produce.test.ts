@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
-import { crc32 } from 'node:zlib'
 
+import { hashPartition } from '../../../src/services/log/port/partitioner.ts'
 import { eventually } from '../../support/eventually.ts'
 import { pluck } from '../../support/lists.ts'
 import { failWith, gate } from '../http/support/test-ports.ts'
@@ -50,7 +50,11 @@ const CASES: Readonly<Record<string, (produce: Produce, scene: Scene) => Promise
     await produce(X, producer(0, 0))
     for (let turn = 0; turn < 6; turn++) await produce(X)
     const partitions = pluck(log.appends, 'partition')
-    assert.deepEqual(partitions.slice(0, 3), [4, crc32('é') % 6, crc32('till-3') % 6])
+    assert.deepEqual(partitions.slice(0, 3), [
+      4,
+      hashPartition('murmur2', 'é', 6),
+      hashPartition('murmur2', 'till-3', 6),
+    ])
     assert.equal(new Set(partitions.slice(3)).size, 6)
   },
 

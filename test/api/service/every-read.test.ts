@@ -123,7 +123,7 @@ const CASES: Readonly<Record<string, Case>> = {
       await eventually(() => assert.ok(Date.now() > beforeMs + 1))
       const time = new Date(beforeMs + 1).toISOString()
       await put(scene, 3)
-      const forms = { earliest: 0, '0@1': 1, [`time:${time}`]: 2, '-2': 3, [cursorAt(scene.topic.id, 4)]: 4 }
+      const forms = { earliest: 0, '0@1': 1, [`${time}`]: 2, '-2': 3, [cursorAt(scene.topic.id, 4)]: 4 }
       for (const [from, offset] of Object.entries(forms))
         assert.equal((await read({ from })).records[0]?.offset, offset, from)
       for (const from of ['seven', '1@2']) {

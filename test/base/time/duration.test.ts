@@ -1,20 +1,15 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
-import {
-  DURATION_SYNTAX,
-  durationText,
-  parseDuration,
-  roughDurationText,
-} from '../../../src/base/time/duration.ts'
+import { durationText, parseDuration, roughDurationText } from '../../../src/base/time/duration.ts'
 
-test('each syntax of durations accepts only its own spellings', () => {
-  const parsed = (syntax: RegExp) =>
-    ['20', '500ms', '0s', '2m', '1m30s', '1.5s'].map((text) => parseDuration(text, syntax) ?? '-').join(' ')
-  assert.equal(parsed(DURATION_SYNTAX.parameter), '20000 500 0 - - -')
-  assert.equal(parsed(DURATION_SYNTAX.delay), '- 500 0 120000 90000 -')
-  assert.equal(parsed(DURATION_SYNTAX.argument), '20000 500 0 120000 - -')
-  assert.equal(parsed(DURATION_SYNTAX.lifetime), '- - - 120000 - -')
+test('a duration needs its unit, unless it is 0', () => {
+  assert.deepEqual(
+    ['0', '500ms', '2m', '1m30s', '1d'].map(parseDuration),
+    [0, 500, 120_000, 90_000, 86_400_000],
+  )
+  for (const text of ['', '20', '1.5s', '-1s', '1h30', '1 h'])
+    assert.equal(parseDuration(text), undefined, text)
 })
 
 test('a duration is shown in the largest unit that fits twice', () => {

@@ -160,7 +160,7 @@ describe('memory', () => {
   })
 
   test('rejects an invalid or too small size', () => {
-    for (const memory of ['', '1', '512MB', '-1MiB', '0.5GiB', 'MiB'])
+    for (const memory of ['', '512mb', '-1MiB', '0.5GiB', 'MiB'])
       assert.match(
         problems({ flags: { brokerId: '1', memory } })[0] ?? '',
         /is not a size such as 512MiB or 2GiB/,

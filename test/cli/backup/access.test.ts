@@ -50,25 +50,25 @@ test('keys and issuers return only by choice, and revoked ones are marked @long'
   assert.equal(asked.code, 64)
   assert.match(asked.err, /\nintern +\w+ +.*read:\*.* REVOKED LATER\n.*\nlogin +jwt/s)
   assert.match(asked.err, /\nops +\w+ +admin\n/)
-  assert.match((await restore(fresh, '', '--keys ops,nope')).err, /has no key or issuer nope/)
+  assert.match((await restore(fresh, '', '--api-keys ops,nope')).err, /has no key or issuer nope/)
   assert.equal(await fresh.direct('topic list'), '')
 
-  const chosen = await restore(fresh, '', '--keys ops,login')
+  const chosen = await restore(fresh, '', '--api-keys ops,login')
   assert.match(chosen.out, /\nops .*\nlogin .*Restored 1 topic, 1 record, 1 key, 1 issuer/s)
   assert.match(chosen.err, /The cluster was open/)
   assert.deepEqual([await isKnown(fresh, ops), await isKnown(fresh, intern)], [true, false])
   assert.doesNotMatch((await synod(fresh, ops, 'api-key list')).out, /backup-restore/)
 
-  const rest = await restore(fresh, ops, '--only-keys --keys all --json')
+  const rest = await restore(fresh, ops, '--only-api-keys --api-keys all --json')
   const { keys, issuers } = JSON.parse(rest.out) as { keys: { name: string }[]; issuers: string[] }
   assert.deepEqual([pluck(keys, 'name'), issuers], [['intern'], []])
   assert.doesNotMatch(rest.out, /hash|scram/)
   assert.match(rest.err, /brings back intern, revoked.*already has ops and login/s)
   assert.ok(await isKnown(fresh, intern))
-  assert.match((await restore(fresh, intern, '--only-keys --keys all')).err, /needs the grant admin/)
+  assert.match((await restore(fresh, intern, '--only-api-keys --api-keys all')).err, /needs the grant admin/)
 
   const open = await startSite(t)
-  assert.match((await restore(open, '', '--keys none')).out, /No key was restored/)
+  assert.match((await restore(open, '', '--api-keys none')).out, /No key was restored/)
   assert.match((await restore(open, '', '--topics orders --rename orders=again')).out, /No key was restored/)
   assert.equal(await open.direct('topic list'), 'again\norders')
 })
@@ -86,7 +86,7 @@ test('a schedule returns to its key, so one whose key was revoked stays stopped 
   }
   const before = await schedule(source, 'mails')
   await synod(source, ops, `backup create ${folder}`)
-  await synod(fresh, '', `backup restore ${folder} --keys all`)
+  await synod(fresh, '', `backup restore ${folder} --api-keys all`)
   assert.deepEqual(await schedule(fresh, 'mails'), before)
   assert.match((await synod(fresh, ops, 'api-key take-over ops anonymous')).out, /owns no schedule/)
 
@@ -106,7 +106,7 @@ test('a restore leaves out a stopped webhook, and names the owners whose schedul
   await synod(source, ops, 'schedule set mails later hello --delay 1h')
   await synod(source, ops, 'api-key revoke app')
   await synod(source, ops, `backup create ${folder}`)
-  const { out, err } = await synod(fresh, '', `backup restore ${folder} --keys none`)
+  const { out, err } = await synod(fresh, '', `backup restore ${folder} --api-keys none`)
   assert.match(out, /NOT restored: 1 webhook/)
   assert.match(err, /webhook out of mails is NOT restored.*was revoked/)
   assert.match(err, /schedules that api-key:\w+ had in mails now belong to you/)
@@ -123,7 +123,7 @@ test('the copying of dead letters stays stopped after a restore @long', async (t
   }
   await synod(source, ops, 'api-key revoke app')
   await synod(source, ops, `backup create ${folder}`)
-  const { err } = await synod(fresh, '', `backup restore ${folder} --keys none`)
+  const { err } = await synod(fresh, '', `backup restore ${folder} --api-keys none`)
   assert.match(err, /group stopped of jobs copies no dead letters/)
   const isStopped = async (group: string) =>
     (await fresh.direct(`group show jobs ${group} --json`)).includes('has no owner')

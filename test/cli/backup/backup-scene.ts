@@ -25,7 +25,7 @@ export async function timeBetween(): Promise<string> {
 export async function startSite(t: TestContext, size = 1, flags: BrokerFlags = {}) {
   const broker = (await startLocalCluster(t, size, flags))[0]!
   const url = broker.publicUrl
-  const cluster = clusterAt(url).with({ retry: { seconds: 30, note: () => {} } })
+  const cluster = clusterAt(url).with({ retry: { forMs: 30_000, note: () => {} } })
   const proxy = await startFaultyProxy(t, url)
   const direct = commandsAt(url)
   const put = (topic: string, ...records: readonly object[]) =>

@@ -24,7 +24,7 @@ test('whatever the live cluster has allowed is restored, although it would now b
   const { source, fresh, backUp, restore } = await startBackupScene(t)
   for (const name of ['jobs', 'compacted', 'deleted']) await source.topic(name, 0)
   for (const name of ['compacted', 'deleted'])
-    await source.direct(`group create jobs ${name} --mode queue --config deadLetterTopic=${name}`)
+    await source.direct(`group create jobs ${name} --mode queue --set deadLetterTopic=${name}`)
   await source.direct(`schedule set compacted long ${'x'.repeat(999)} --delay 1h`)
   const body = { config: { cleanup: 'compact', maxRecordBytes: 500 } } as const
   await source.api.PATCH('/v1/topics/{topic}', { params: { path: { topic: 'compacted' } }, body })
@@ -39,7 +39,7 @@ test('each topic fails alone, a temporary error drops nothing, and the same comm
   const { source, fresh, folder, backUp, restore, manifest, flipBit } = await startBackupScene(t)
   for (const name of ['busy', 'damaged', 'good']) await source.topic(name, 2)
   await source.direct('group create busy mailer')
-  await source.topic('far', 0, '--config origin=x')
+  await source.topic('far', 0, '--set origin=x')
   await fetch(`${source.url}/v1/topics/far/partitions/0/copy?start=${COPY_OFFSET_MAX}`, { method: 'POST' })
   await source.direct('topic set far origin=null')
   const lastWithFar = await backUp()
@@ -71,7 +71,7 @@ test('each topic fails alone, a temporary error drops nothing, and the same comm
     folder,
     '--url',
     fresh.proxy.url,
-    '--retry-seconds',
+    '--retry-for',
     '0',
     '--json',
   ])

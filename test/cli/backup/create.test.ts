@@ -86,7 +86,7 @@ test('a response that breaks is read again at another broker, and a failed backu
   await source.topic('orders', 0)
   await source.put('orders', { text: 'one' })
   source.proxy.fault = (request) => (isRecordRead(request) ? NO_QUORUM : undefined)
-  await assert.rejects(backUp('--retry-seconds 0'), { exitCode: 75 })
+  await assert.rejects(backUp('--retry-for 0'), { exitCode: 75 })
   assert.match((await runHere(['backup', 'list', folder])).err, /holds no backup/)
   assert.deepEqual(readdirSync(join(folder, 'running')), [])
 

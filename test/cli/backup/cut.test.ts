@@ -69,7 +69,7 @@ test('a backup waits for the marker of a committed transaction, or names it and 
   beforeMarkers(t, (each) => (each === group ? released : undefined))
   const finishing = finishJob(source, ['near', 'far'])
   await eventually(async () => assert.deepEqual(await textsOf(source, 'near'), ['v0']))
-  await assert.rejects(backUp('--retry-seconds 0'), {
+  await assert.rejects(backUp('--retry-for 0'), {
     exitCode: 75,
     message: /The transaction \S+ .*far\/0 has not learned/,
   })
@@ -162,7 +162,7 @@ test('a complete list has the schedules that move, are replaced or are created b
 
 test('compaction during a backup loses no key, and splits no transaction @long', async (t) => {
   const { source, fresh, backUp, restore } = await startBackupScene(t)
-  await source.topic('table', 0, '--config cleanup=compact --config compactWithinMs=1s')
+  await source.topic('table', 0, '--set cleanup=compact --set compactWithinMs=1s')
   await source.topic('ledger', 0)
   const writes = {
     plain: () => source.put('table', { key: 'ada', text: 'plain' }),

@@ -24,8 +24,8 @@ async function createQueue({ api }: Site, topic: string, config = {}): Promise<v
 
 test('a restore brings back records, settings and groups, and workers continue where they were @long', async (t) => {
   const { source, fresh, backUp, restore } = await startBackupScene(t)
-  await source.topic('jobs', 4, '--partitions 2 --config retentionMs=7d')
-  await source.topic('table', 0, '--config cleanup=compact')
+  await source.topic('jobs', 4, '--partitions 2 --set retentionMs=7d')
+  await source.topic('table', 0, '--set cleanup=compact')
   await source.put('table', { key: 'ada', base64: '/wD+', headers: { a: 'b' } }, { key: 'bob' })
   await source.direct('topic set table closed=true')
   await source.topic('emptied', 3)
@@ -54,7 +54,7 @@ test('a restore brings back records, settings and groups, and workers continue w
   }
   assert.equal((await fresh.put('emptied', { text: 'next' }))[0]!.offset, 3)
   assert.deepEqual(pluck((await fetchJobs(fresh, 'jobs', 10)).records, 'offset'), [2, 3])
-  assert.match(await fresh.direct('group parked jobs mailer'), /0@0 v0\n.*no address/)
+  assert.match(await fresh.direct('group records jobs mailer --state parked'), /0@0 v0\n.*no address/)
 })
 
 test('a restore checks names and dead-letter topics before it writes anything @long', async (t) => {
@@ -108,7 +108,7 @@ test('a restore continues after an interruption at any of its writes @long', asy
   for (let isWhole = false; !isWhole; stopCount++) {
     let writesLeft = stopCount
     fresh.proxy.fault = ({ method }) => (method !== 'GET' && writesLeft-- <= 0 ? NO_QUORUM : undefined)
-    isWhole = await restore('--retry-seconds 0').then(
+    isWhole = await restore('--retry-for 0').then(
       () => true,
       (error: { hint: string }) => (assert.match(error.hint, /run the command again with --backup/), false),
     )
@@ -188,7 +188,7 @@ test('a topic whose name someone has taken meanwhile fails alone @long', async (
   for (const name of ['a', 'b']) await source.topic(name, 2)
   await backUp()
   fresh.proxy.fault = ({ method }) => (method === 'POST' ? NO_QUORUM : undefined)
-  await assert.rejects(restore('--retry-seconds 0'), { exitCode: 75 })
+  await assert.rejects(restore('--retry-for 0'), { exitCode: 75 })
   fresh.proxy.fault = () => {}
   await fresh.direct('topic delete a --yes')
   await fresh.topic('a', 5)
@@ -205,7 +205,7 @@ test('a topic whose name someone has taken meanwhile fails alone @long', async (
 
 test('--backup takes a day or yesterday, and records that have expired need --retention @long', async (t) => {
   const { source, fresh, folder, backUp, restore, manifest } = await startBackupScene(t)
-  await source.topic('logs', 2, '--config retentionMs=1h')
+  await source.topic('logs', 2, '--set retentionMs=1h')
   const today = await manifest((await backUp()).id)
   await assert.rejects(restore('--backup 2020-01-31'), /holds no backup of 2020-01-31/)
   // The second one is yesterday's if the test runs over midnight.
@@ -237,7 +237,7 @@ test('replicas fit a cluster of another size @long', async (t) => {
   await three.topic(
     'strict',
     1,
-    '--replication-factor 2 --config minInSync=2 --config leaderDomains=broker-2,broker-1',
+    '--replication-factor 2 --set minInSync=2 --set leaderDomains=broker-2,broker-1',
   )
   await backUp()
   assert.match(

@@ -39,7 +39,7 @@ test('schedules return, and one that came due fires once, also if the restore is
   await backUp()
 
   fresh.proxy.fault = ({ method }) => (method === 'PATCH' ? NO_QUORUM : undefined)
-  await assert.rejects(restore('--retry-seconds 0'), { exitCode: 75 })
+  await assert.rejects(restore('--retry-for 0'), { exitCode: 75 })
   fresh.proxy.fault = () => {}
   assert.match(await restore(), /1 record, 22 schedules.*1 schedule of mails came due/s)
   assert.deepEqual(await listed(fresh), await listed(source))
@@ -67,7 +67,7 @@ test('schedules with the same due time keep their order, also after an interrupt
   }
   await backUp()
   fresh.proxy.fault = (request) => (request.path.endsWith('/s6') ? NO_QUORUM : undefined)
-  await assert.rejects(restore('--retry-seconds 0'), { exitCode: 75 })
+  await assert.rejects(restore('--retry-for 0'), { exitCode: 75 })
   // The retry of this request arrives long after the requests that were sent with it.
   let failureCount = 0
   fresh.proxy.fault = (request) =>

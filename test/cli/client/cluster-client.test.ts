@@ -95,7 +95,7 @@ test('a call of a command', async (t) => {
       const faults = ['lost-response', 'lost-response', NO_QUORUM] as Fault[]
       proxy.fault = () => faults.shift()
       const { output, notes } = collectOutput()
-      const cluster = clusterAt(proxy.url).with({ retry: { seconds: 30, note: output.note } })
+      const cluster = clusterAt(proxy.url).with({ retry: { forMs: 30_000, note: output.note } })
       assert.equal((await getTopic(cluster, name)).name, name)
       assert.match(notes.join('\n'), /^No broker responds at .*\. Retrying for up to 30 s\.$/)
       await assert.rejects(getTopic(cluster, 'missing'), ProblemError)
@@ -105,7 +105,7 @@ test('a call of a command', async (t) => {
 
   await t.test('waits as long as a rate limit asks, and gives up on one that lasts a minute', async (t) => {
     const { name, proxy } = await scene(t)
-    const retry = { seconds: Infinity, note: () => {} }
+    const retry = { forMs: Infinity, note: () => {} }
     const cluster = clusterAt(proxy.url, DEAD_URL)
     for (const call of [
       () => getTopic(cluster.with({ retry }), name),

@@ -13,11 +13,11 @@ test('synod group @long', async (t) => {
     const { name } = await scene([3])
     assert.match(await run('list'), /^No groups/)
     assert.match(
-      await run(`create ${name} g --mode queue --from -2 --config retryMs=7`),
+      await run(`create ${name} g --mode queue --from -2 --set retryMs=7`),
       /^Created .* queue mode/,
     )
     assert.match(await run(`create ${name} g`), /already exists/)
-    await assert.rejects(run(`create ${name} g --config retryMs=8`), { hint: /synod group set/ })
+    await assert.rejects(run(`create ${name} g --set retryMs=8`), { hint: /synod group set/ })
     assert.match(
       await run(`set ${name} g leaseMs=9000 maxAttempts=null`),
       /leaseMs=9000 .*maxAttempts=null +retryMs=7/,

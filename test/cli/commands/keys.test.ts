@@ -33,8 +33,8 @@ test('the commands for record keys @long', async (t) => {
     )
 
   await t.test('value gets, puts, deletes and lists, with conditions and exact numbers', async () => {
-    await assert.rejects(run('value list carts'), { hint: /synod topic create carts --config keyIndex=true/ })
-    await run('topic create carts --config keyIndex=true')
+    await assert.rejects(run('value list carts'), { hint: /synod topic create carts --set keyIndex=true/ })
+    await run('topic create carts --set keyIndex=true')
     assert.equal(
       await run(`value set carts eu/ada ${LONG} --if-absent`),
       "Stored the value of 'eu/ada' in carts (0@0).",
@@ -98,9 +98,7 @@ test('the commands for record keys @long', async (t) => {
   })
 
   await t.test('an export ends and resumes in gaps, and its import keeps the latest values', async () => {
-    await run(
-      'topic create state --config cleanup=compact --config compactWithinMs=1000 --config tombstoneMs=1000',
-    )
+    await run('topic create state --set cleanup=compact --set compactWithinMs=1000 --set tombstoneMs=1000')
     await put('state', 'a', 'b', 'c', 'a', 'd', 'c')
     await run('value delete state d')
     // The tombstone goes too, so a gap ends the log.
@@ -122,11 +120,11 @@ test('the commands for record keys @long', async (t) => {
     )
     await run('topic export state --resume -o', file)
     assert.deepEqual(offsetsIn(readFileSync(file, 'utf8')), [1, 3, 5])
-    await run('topic create copy --config cleanup=compact')
+    await run('topic create copy --set cleanup=compact')
     await run('topic import copy', file)
     assert.equal(await run('value list copy'), '0@0 b {"n":1}\n0@1 a {"n":3}\n0@2 c {"n":5}')
 
-    await run('topic create wider --partitions 4 --config cleanup=compact')
+    await run('topic create wider --partitions 4 --set cleanup=compact')
     await assert.rejects(run('topic import wider', file), { exitCode: 1, hint: /Use --repartition/ })
     writeFileSync(file, '{"key":"a","value":1}\n{"value":2}\n')
     await assert.rejects(run('topic import wider', file), /Line 2 has no key/)

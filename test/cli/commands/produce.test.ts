@@ -16,7 +16,7 @@ test('synod produce @long', async (t) => {
   const scene = async (inner: typeof t, counts?: readonly number[]) => {
     const topic = await openTopic(inner, counts)
     const { output, lines } = collectOutput()
-    const defaults = { cluster: clusterAt(topic.proxy.url), batch: 1_000, retrySeconds: 30 }
+    const defaults = { cluster: clusterAt(topic.proxy.url), batch: 1_000, retryFor: 30_000 }
     const send = (text: string, options: Partial<ProduceOptions> = {}) =>
       produce(topic.name, { ...defaults, ...options }, Readable.from([Buffer.from(text)]), output)
     return { ...topic, send, lines }
@@ -107,10 +107,10 @@ test('synod produce @long', async (t) => {
     await assert.rejects(send('a\n', { key: text }), { message: /is a credential/ })
   })
 
-  await t.test('gives up after --retry-seconds, and at once when trying again cannot help', async (t) => {
+  await t.test('gives up after --retry-for, and at once when trying again cannot help', async (t) => {
     const { name, send, direct, proxy } = await scene(t)
     proxy.fault = () => NO_QUORUM
-    await assert.rejects(send('a\n', { retrySeconds: 0 }), { exitCode: EXIT.tryAgain })
+    await assert.rejects(send('a\n', { retryFor: 0 }), { exitCode: EXIT.tryAgain })
     proxy.fault = () => {}
     await direct(`topic set ${name} closed=true`)
     await assert.rejects(send('a\n'), { exitCode: EXIT.refused, message: /closed/ })
@@ -124,7 +124,7 @@ test('synod produce @long', async (t) => {
       message: / The records may still have been stored\.$/,
       hint: /synod tail/,
     }
-    const once = (...urls: string[]) => send('a\n', { cluster: clusterAt(...urls), retrySeconds: 0 })
+    const once = (...urls: string[]) => send('a\n', { cluster: clusterAt(...urls), retryFor: 0 })
     await assert.rejects(once(DEAD_URL), { exitCode: EXIT.unavailable })
     proxy.fault = () => 'lost-response'
     await assert.rejects(once(proxy.url, DEAD_URL), mayBeStored)

@@ -42,7 +42,7 @@ test('synod schedule @long', async (t) => {
   await t.test('produce --at schedules each line, in order', async (t) => {
     const { name, cluster, stored } = await openTopic(t)
     const { output, lines } = collectOutput()
-    const options = { cluster, batch: 1_000, retrySeconds: 30, at: '2020-01-01T00:00:00Z' }
+    const options = { cluster, batch: 1_000, retryFor: 30_000, at: '2020-01-01T00:00:00Z' }
     await produce(name, options, Readable.from([Buffer.from('one\n[2]\n')]), output)
     assert.equal(lines.filter((line) => line.startsWith('Created schedule ')).length, 2)
     await eventually(async () => assert.deepEqual(await stored(), ['0@0 one', '0@1 [2]']))

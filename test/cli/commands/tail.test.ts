@@ -64,8 +64,7 @@ test('synod tail @long', async (t) => {
         )
         const storedMs = Date.now()
         await eventually(() => assert.ok(Date.now() > storedMs))
-        const from =
-          { time: `time:${new Date().toISOString()}`, cursor: `cursor:${cursor}` }[kind] ?? '0@3,1@3'
+        const from = { time: new Date().toISOString(), cursor: `cursor:${cursor}` }[kind] ?? '0@3,1@3'
         await put({ partition: 0, text: 'x' })
         const { prints } = follow({ from })
         await prints('0@3 x')

@@ -11,7 +11,7 @@ test('synod topic @long', async (t) => {
 
   await t.test('creates a topic with only the given options, and reports that it exists', async (t) => {
     const { run, proxy } = await scene(t)
-    const create = 'topic create orders --partitions 2 --config retentionMs=1m --config closed=false'
+    const create = 'topic create orders --partitions 2 --set retentionMs=1m --set closed=false'
     assert.equal(await run(create), 'Created orders with 2 partitions.')
     assert.deepEqual(JSON.parse(proxy.requests[0]!.body), {
       partitions: 2,

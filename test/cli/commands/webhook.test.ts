@@ -15,7 +15,7 @@ test('synod webhook takes a webhook through its life @long', async (t) => {
   assert.match(await synod('webhook list'), /^No webhooks found/)
 
   const created = await synod(
-    `webhook set t1 shop ${receiver.url}/in --from earliest --config maxAttempts=1 --header`,
+    `webhook set t1 shop ${receiver.url}/in --from earliest --set maxAttempts=1 --header`,
     'X-Key: a b',
   )
   const [secret] = /whsec_\S+/.exec(created)!

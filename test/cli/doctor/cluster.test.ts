@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import type { Schemas } from 'synod-client/api'
+import type { Schemas } from 'synod-client/internal/tools-api'
 import type { BrokerReadiness } from '../../../src/cli/client/probe.ts'
 import { checkCluster } from '../../../src/cli/doctor/cluster.ts'
 import type { Finding } from '../../../src/cli/doctor/finding.ts'

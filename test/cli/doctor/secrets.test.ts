@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Schemas } from 'synod-client/api'
+import type { Schemas } from 'synod-client/internal/tools-api'
 import type { Finding } from '../../../src/cli/doctor/finding.ts'
 import { checkCertificateFiles, checkSecrets } from '../../../src/cli/doctor/secrets.ts'
 import { tempDir } from '../../support/temp-dir.ts'
@@ -45,7 +45,7 @@ test('a rotation may continue only when every broker has the same secrets in the
 test('reports the certificates of running brokers from 14 days before they expire', () => {
   const days = (...counts: number[]) =>
     check(
-      counts.map((count) => ({ certificates: [{ listener: 'internal', expiresInSeconds: count * 86_400 }] })),
+      counts.map((count) => ({ certificates: [{ listener: 'internal', expiresInMs: count * 86_400_000 }] })),
     )
   assert.match(days(90, 15), /^ok: The internal certificate of broker 2 expires in 15 days\. No other/)
   assert.match(

@@ -24,7 +24,7 @@ test('synod topic export @long', async (t) => {
     /** Leaves a file with two records. */
     const interrupt = async () => {
       proxy.fault = ({ path }) => (path.includes('/stream') ? { breakAfterLines: 2 } : undefined)
-      await assert.rejects(run('-o', file, '--retry-seconds', '0'), UnreachableError)
+      await assert.rejects(run('-o', file, '--retry-for', '0'), UnreachableError)
       proxy.fault = () => {}
     }
     const whole = `${await topic.direct(`topic export ${name}`)}\n`
@@ -35,7 +35,7 @@ test('synod topic export @long', async (t) => {
     const { run, proxy, put } = await scene(t)
     assert.deepEqual(placesIn(await run('--from', '0@1', '--until', '0@2')), ['0@1', '1@0'])
     assert.equal(await run('--partition', '1', '--from', '1'), '')
-    assert.ok(proxy.requests.some(({ path }) => path.includes('linearizable=true')))
+    assert.ok(proxy.requests.some(({ path }) => path.includes('consistency=linearizable')))
     await assert.rejects(run('--from', '0@x'), { exitCode: EXIT.usage })
     proxy.fault = async ({ path }) =>
       void (path.includes('/stream') && (await put({ partition: 1, text: 'late' })))

@@ -118,7 +118,7 @@ test('synod topic import @long', async (t) => {
     const { name, load, proxy, stored, direct } = await scene(t)
     const faults: Fault[] = [NO_QUORUM, NO_QUORUM, 'lost-response']
     proxy.fault = ({ method }) => (method === 'POST' ? faults.shift() : undefined)
-    await assert.rejects(load(['{"text":"a"}'], '--retry-seconds', '0'), {
+    await assert.rejects(load(['{"text":"a"}'], '--retry-for', '0'), {
       hint: /run the same import again\.$/,
     })
     await load(['{"text":"a"}'])

@@ -187,7 +187,7 @@ export class GroupScene {
   }
 
   async parked(): Promise<readonly { readonly offset: number; readonly reason: string }[]> {
-    return (await this.call('GET', '/parked'))['items'] as { offset: number; reason: string }[]
+    return (await this.call('GET', '/records?state=parked'))['items'] as { offset: number; reason: string }[]
   }
 
   until(isReached: (status: GroupStatus) => boolean): Promise<void> {

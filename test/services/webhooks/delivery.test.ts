@@ -324,7 +324,7 @@ test('a webhook is slowed to the present limit on read bytes of its owner @long'
   const free = await hooked()
   const { topic, produce } = await scene([0])
   const receiver = await startReceiver(t)
-  const { id, key } = await newKey('slow')
+  const { id, secret: key } = await newKey('slow')
   await api
     .put(`${topic}/webhooks/slow`)
     .set('authorization', `Bearer ${key}`)

@@ -14,17 +14,7 @@ import { asTestContext, type FuzzTarget } from './target.ts'
 export const PROTOCOLS = ['synod.v1.json', 'synod.v1.bin'] as const
 const SIDS = ['a', 'b', 'c']
 const TOPICS = ['t', 't', 'u', 'nowhere']
-const FROMS = [
-  'earliest',
-  'latest',
-  '0',
-  '-3',
-  '0@1',
-  '5@0',
-  'cursor:x',
-  'time:2026-01-31T12:00:00Z',
-  '99999',
-]
+const FROMS = ['earliest', 'latest', '0', '-3', '0@1', '5@0', 'cursor:x', '2026-01-31T12:00:00Z', '99999']
 /** Close codes for protocol violations. 1005 means that the client closed the session. */
 const CLOSE_CODES = [1002, 1005, 1007, 1009, 4500, 4505, 4506]
 const CREDIT_MAX = Number.MAX_SAFE_INTEGER

@@ -67,7 +67,7 @@ export class EndClients {
     while (!this.#isOver) {
       const partition = random.integer(partitions)
       const callNs = this.#history.nowNs()
-      const path = `/v1/topics/${topic}/partitions/${partition}/offsets?linearizable=true`
+      const path = `/v1/topics/${topic}/partitions/${partition}/offsets?consistency=linearizable`
       const answer = await ask(random.pick(urls) + path, {})
       if (answer !== 'unknown' && answer.status === 200) {
         const offset = Number(answer.body['latest'])

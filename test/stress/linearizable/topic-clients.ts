@@ -59,7 +59,7 @@ async function operate(
       ? await ask(path, { method: 'PUT' })
       : action === 'delete'
         ? await ask(path, { method: 'DELETE' })
-        : await ask(`${path}?linearizable=true`, {})
+        : await ask(`${path}?consistency=linearizable`, {})
   if (answer === 'unknown') return action === 'get' ? undefined : { action, outcome: 'unknown' }
   const { status, body } = answer
   const id = String(body['id'])

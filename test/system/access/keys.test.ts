@@ -201,7 +201,7 @@ test('keys and tokens in a cluster of three brokers', async (t) => {
       cluster.kill('3')
       // The killed broker may have been the controller.
       await eventually(async () =>
-        assert.equal((await as(admin, 'GET /v1/topics/news?linearizable=true')).status, 200),
+        assert.equal((await as(admin, 'GET /v1/topics/news?consistency=linearizable')).status, 200),
       )
       assert.deepEqual((await as(admin, `DELETE /v1/api-keys/${id}`)).body['brokersBehind'], ['3'])
       const first = await within(30_000, async () => {

@@ -152,7 +152,7 @@ test('limits in a cluster of three brokers', async (t) => {
       assert.doesNotMatch(seen, /secret/)
       assert.match(JSON.stringify((await list(key)).body), /secret/)
       assertLimited(await list(key), 'readBytesPerSecond')
-      assertLimited(await as(key, `GET ${topic}/groups/g/parked`), 'readBytesPerSecond')
+      assertLimited(await as(key, `GET ${topic}/groups/g/records?state=parked`), 'readBytesPerSecond')
     },
   )
 

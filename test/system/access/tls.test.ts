@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { mkdtempSync, rmSync } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
 import { request } from 'node:https'
 import { tmpdir } from 'node:os'
@@ -12,10 +12,10 @@ import { connect } from 'node:tls'
 import { promisify } from 'node:util'
 import { WebSocket } from 'ws'
 import supertest from 'supertest'
-import { parse } from 'yaml'
 import { freePorts } from '../../../src/cli/dev/ports.ts'
 import { FORM_PATH, HELLO_PATH } from '../../../src/replication/transport/bootstrap-endpoints.ts'
 import { LANE_PATH } from '../../../src/replication/transport/lanes/lane-handshake.ts'
+import { wholeDocument } from '../../api/http/support/document-check.ts'
 import { within } from '../../support/eventually.ts'
 import { bothPorts, launchTlsCluster, type TlsBroker } from '../../support/tls/tls-cluster.ts'
 import { tlsCall } from '../../support/tls/tls-call.ts'
@@ -157,7 +157,7 @@ test('a pipeline that is too long ends its connection in the middle of a read, a
 })
 
 test('no public operation exists on the internal or the management port, and no internal one on the public port', async () => {
-  const { paths } = parse(readFileSync('openapi/openapi.yaml', 'utf8')) as { paths: Record<string, object> }
+  const { paths } = wholeDocument() as { paths: Record<string, object> }
   const monitoring = ['/livez', '/readyz', '/writez', '/startupz', '/metrics']
   for (const [template, operations] of Object.entries(paths)) {
     const path = template.replaceAll(/\{\w+\}/g, '1')

@@ -132,7 +132,7 @@ test('the records of a topic', WITH_BROWSER, async (t) => {
     await page.getByText(/^309 records from/).waitFor()
     await page.mouse.up()
     await page.getByText(/^309 records read$/).waitFor()
-    assert.match(page.url(), /#from=time:.+&to=time:/)
+    assert.match(page.url(), /#from=20.+Z&to=20.+Z/)
     await page.getByRole('button', { name: /^From/ }).click()
     await dialog.getByRole('button', { name: 'Offset' }).click()
     await dialog.getByRole('spinbutton', { name: 'Offset' }).fill('17')

@@ -40,7 +40,7 @@ test('Consistent reads see the latest write on every broker, and cursors work on
   const seen: string[] = []
   let cursor: string | undefined
   for (let step = 0; seen.length < 10; step++) {
-    const place = cursor === undefined ? '' : `&cursor=${cursor}`
+    const place = cursor === undefined ? '' : `&from=cursor:${cursor}`
     const answer = await call(urls[step % 3]!, `/v1/topics/orders/records?limit=3&wait=5s${place}`)
     const page = answer.body as unknown as Page
     seen.push(...page.records.map(({ text }) => text))

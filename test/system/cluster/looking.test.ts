@@ -5,6 +5,7 @@ import { test, type TestContext } from 'node:test'
 import { Registry } from '../../../src/replication/hosting/registry.ts'
 import type { AnyReplica } from '../../../src/replication/hosting/group-kind.ts'
 import { LogFollower } from '../../../src/services/groups/coordinator/log-follower.ts'
+import { wholeDocument } from '../../api/http/support/document-check.ts'
 import { WireMember } from '../../api/kafka/groups/wire-member.ts'
 import { startKafkaCluster } from '../../api/kafka/support/kafka-cluster.ts'
 import type { WireClient } from '../../api/kafka/support/wire-client.ts'
@@ -66,7 +67,7 @@ function expand(template: string): string[] {
 
 /** Returns how many requests have succeeded. */
 async function lookOverHttp(url: string): Promise<number> {
-  const { paths } = (await call(url, '/openapi.json')).body as { paths: Record<string, { get?: object }> }
+  const { paths } = wholeDocument() as { paths: Record<string, { get?: object }> }
   const all = Object.keys(paths).flatMap((path) => (paths[path]!.get === undefined ? [] : expand(path)))
   const looks = [...all, '/v1/groups?sort=worst', '/v1/topics/table/groups/queue/records?state=waiting'].map(
     async (path) => {

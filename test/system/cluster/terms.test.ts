@@ -207,7 +207,7 @@ test('one data folder that is moved begins no term, although the other brokers h
   await first!.stop()
   cpSync(join(root, '0'), join(root, 'moved'), { recursive: true })
   const { api } = topicAt((await start(0, 'moved')).publicUrl)
-  assert.equal((await api.get('').query({ linearizable: true })).body.terms.length, 1)
+  assert.equal((await api.get('').query({ consistency: 'linearizable' })).body.terms.length, 1)
 })
 
 test('a group repeats nothing after its folder has moved to a machine whose clock is behind', async (t) => {

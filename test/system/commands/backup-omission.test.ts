@@ -7,7 +7,7 @@ import { within } from '../../support/eventually.ts'
 test('a topic whose compaction overtakes every pass fails alone', async (t) => {
   const { source, fresh, backUp, restore } = await startBackupScene(t)
   await source.topic('other', 2)
-  await source.topic('table', 0, '--config cleanup=compact --config compactWithinMs=1s')
+  await source.topic('table', 0, '--set cleanup=compact --set compactWithinMs=1s')
   await source.put('table', { key: 'ada', text: 'old' })
   source.proxy.fault = async ({ path }) => {
     if (path !== '/v1/copy/transactions') return

@@ -192,7 +192,7 @@ const CASES: Cases = {
     await areGone(await pidsOf(worker))
     await worker.prints(/terminated[^]*0@0 parked: .*time limit/)
     await within(PATIENCE_MS, async () =>
-      assert.match(JSON.stringify((await scene.group('GET', '/parked')).body), /timeoutMs/),
+      assert.match(JSON.stringify((await scene.group('GET', '/records?state=parked')).body), /timeoutMs/),
     )
   },
 

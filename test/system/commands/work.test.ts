@@ -143,7 +143,10 @@ const CASES: Cases = {
       '0@0 released: postponed by 10 min',
       '0@1 parked: exit code 65: no address',
     ])
-    assert.match(JSON.stringify((await scene.group('GET', '/parked')).body), /"exit code 65: no address"/)
+    assert.match(
+      JSON.stringify((await scene.group('GET', '/records?state=parked')).body),
+      /"exit code 65: no address"/,
+    )
   },
 
   async 'a batch is lines of JSON, and its command can decide each record'(t, url) {
@@ -183,7 +186,7 @@ const CASES: Cases = {
       worker.ctrlC()
       assert.equal(await worker.code, 0)
       assert.match(worker.said.err, /^0@0 done$[^]*^0@1 parked: no stock$[^]*Stopped: 1 done, 2 parked/m)
-      const { body } = await scene.group('GET', '/parked')
+      const { body } = await scene.group('GET', '/records?state=parked')
       assert.match(JSON.stringify(body), /"offset":1,.*"no stock".*"offset":2,.*time limit.*"total":2/)
     }
   },
@@ -230,7 +233,10 @@ const CASES: Cases = {
     )
     await scene.synod('work reason --group mailer -- ./send-mail').prints(/connecting\nmailbox full\n/)
     await within(PATIENCE_MS, async () =>
-      assert.match(JSON.stringify((await scene.group('GET', '/parked')).body), /"exit code 3: mailbox full"/),
+      assert.match(
+        JSON.stringify((await scene.group('GET', '/records?state=parked')).body),
+        /"exit code 3: mailbox full"/,
+      ),
     )
   },
 

@@ -5,13 +5,14 @@ import { WebSocket } from 'ws'
 import { parse } from 'yaml'
 import { operationsOf, type ApiDocument, type Operation } from '../../../console/docs/openapi.ts'
 import { clusterSecretToken } from '../../../src/services/access/tokens.ts'
+import { wholeDocument } from '../../api/http/support/document-check.ts'
 import { bearer, devSecret } from '../access/secured-cluster.ts'
 import { startDev } from '../../support/dev-cluster.ts'
 import { eventually, within } from '../../support/eventually.ts'
 import { pluck } from '../../support/lists.ts'
 import { call, json } from '../api.ts'
 
-const operations = operationsOf(parse(readFileSync('openapi/openapi.yaml', 'utf8')) as ApiDocument)
+const operations = operationsOf(wholeDocument() as ApiDocument)
 
 /** Values from earlier responses, which replace the examples. */
 interface Known {

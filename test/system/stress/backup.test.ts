@@ -37,8 +37,8 @@ function synod({ urls }: ChaosCluster, ...words: string[]) {
     ...words,
     '--url',
     urls.join(','),
-    '--retry-seconds',
-    '90',
+    '--retry-for',
+    '90s',
     '--json',
   ])
 }

@@ -22,7 +22,8 @@ _WAIT_MAX = 60.0
 """Limits a long poll. The wait of a call is added to its timeouts."""
 _CALLS_MAX = 100
 """Limits concurrent calls. A stream counts only until its response starts."""
-_WAIT = re.compile(r"[?&]wait=(\d{1,9})(ms|s)?(?:&|$)")
+_WAIT = re.compile(r"[?&]wait=(\w+)")
+_UNIT_MS = {"ms": 1, "s": 1_000, "m": 60_000}
 
 Query = Mapping[str, str | int | Sequence[str] | None]
 
@@ -178,11 +179,12 @@ def topic_path(topic: str) -> str:
 
 
 def wait_of(path: str) -> float:
-    """Parses the long poll time of a request into seconds: wait=20s, wait=500ms, or a plain number."""
+    """Parses the long poll time of a request into seconds: a duration such as wait=20s or wait=1m."""
     match = _WAIT.search(path)
     if match is None:
         return 0.0
-    return min(_WAIT_MAX, int(match[1]) / (1000 if match[2] == "ms" else 1))
+    parts = re.findall(r"(\d{1,12})(ms|s|m)", match[1])
+    return min(_WAIT_MAX, sum(int(count) * _UNIT_MS[unit] for count, unit in parts) / 1000)
 
 
 def is_unclear(error: SynodError) -> bool:

@@ -248,7 +248,8 @@ class SynodClient(GroupCalls):
         """
         timeout = CALL_TIMEOUT + wait if timeout is None else timeout
         wait_text = f"{round(wait * 1000)}ms" if wait else None
-        where = {"from": start, "cursor": cursor, "order": order, **selection_query(selection)}
+        start = start if cursor is None else f"cursor:{cursor}"
+        where = {"from": start, "order": order, **selection_query(selection)}
         query: Query = {**where, "limit": limit, "wait": wait_text}
         path, headers = f"{topic_path(topic)}/records", _read_headers(read_after)
         answer = await self._brokers.request("GET", path, query=query, headers=headers, timeout=timeout)
@@ -303,7 +304,7 @@ class SynodClient(GroupCalls):
     ) -> Subscription:
         """
         Follows the topic: see Subscription. `start`: 'earliest', 'latest', '-10',
-        'time:2026-01-31T12:00:00Z', or the next offset of each partition, {0: 17, 1: 12}. `cursor`: that of a batch or page
+        '2026-01-31T12:00:00Z', or the next offset of each partition, {0: 17, 1: 12}. `cursor`: that of a batch or page
         to resume after; takes precedence over `start`.
         """
         feed = Feed(self._brokers, topic, credit or Credit(), start, cursor, partitions, selection)

@@ -33,7 +33,7 @@ export interface paths {
         };
         /**
          * Show a topic with the live state of its partitions
-         * @description The partition leaders report the live state; values that do not arrive in time are omitted. The topic and its settings come from this broker’s metadata, unless `linearizable` is set. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
+         * @description The partition leaders report the live state; values that do not arrive in time are omitted. The topic and its settings come from this broker’s metadata, unless `consistency` is `linearizable`. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
          */
         get: operations["getTopic"];
         /**
@@ -56,26 +56,6 @@ export interface paths {
         patch: operations["alterTopic"];
         trace?: never;
     };
-    "/v1/topics/{topic}/terms": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        get?: never;
-        put?: never;
-        /**
-         * Begin a new term at the present end of each partition
-         * @description Use it after the topic was set back in time, before clients return. Cursors and ETags of the lost records are then refused, and new records get new names. Recoveries and `synod backup restore` do this by themselves. Without `inherited`, it also needs the grant `operate`. Needs `manage:{topic}`.
-         */
-        post: operations["openTerm"];
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
     "/v1/topics/{topic}/records": {
         parameters: {
             query?: never;
@@ -85,7 +65,7 @@ export interface paths {
         };
         /**
          * Read a page of records from all partitions
-         * @description Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the returned cursor to get the next page. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+         * @description Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the returned cursor as `from=cursor:…` to get the next page. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
          */
         get: operations["readTopic"];
         put?: never;
@@ -453,49 +433,9 @@ export interface paths {
         };
         /**
          * Show the offset range of a partition, and resolve a position
-         * @description Both ends can change at any time. A replica responds with the offsets that it knows are committed, unless `linearizable` is set. Needs `read:{topic}`.
+         * @description Both ends can change at any time. A replica responds with the offsets that it knows are committed, unless `consistency` is `linearizable`. Needs `read:{topic}`.
          */
         get: operations["getOffsets"];
-        put?: never;
-        post?: never;
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/v1/topics/{topic}/partitions/{partition}/paxos": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /**
-         * Show the live Paxos state of a partition
-         * @description Returns the leader’s view, or the responding broker’s view if the leader is unreachable. Needs `observe`.
-         */
-        get: operations["getPaxos"];
-        put?: never;
-        post?: never;
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/v1/topics/{topic}/partitions/{partition}/paxos/events": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /**
-         * Follow the Paxos messages of a partition, as server-sent events
-         * @description Each `PaxosEvent` has the messages and disk writes of all replicas for one election, one catch-up or one slot, on one clock. The stream starts with what the brokers have kept. Then it adds each election and catch-up, and about one slot per second. It never contains the contents of records. Each event is one JSON object with a `type` and a `time`. The broker sends a comment every 15 seconds. A failure ends the stream with a `problem` event. Sessions get the same events with a `watch` frame. Needs `observe`.
-         */
-        get: operations["followPaxos"];
         put?: never;
         post?: never;
         delete?: never;
@@ -538,70 +478,6 @@ export interface paths {
          * @description Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log. Needs `manage:{topic}`.
          */
         post: operations["trimPartition"];
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/v1/topics/{topic}/partitions/{partition}/copy/bounds": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /**
-         * Show which offsets a backup of a partition must cover
-         * @description Linearizable. During a restore, `end` is the offset at which it continues. Needs `read:{topic}`.
-         */
-        get: operations["getCopyBounds"];
-        put?: never;
-        post?: never;
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/v1/topics/{topic}/partitions/{partition}/copy": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /**
-         * Read records in their stored form, for a backup
-         * @description Returns about 1 MiB of binary segments, which cover the offsets from `from` up to `Copy-Next`, gaps included. Repeat it from there until it reaches `until`. The bodies can be concatenated. The read is linearizable, and never shows the records of an aborted transaction. Needs `read:{topic}`.
-         */
-        get: operations["readCopy"];
-        put?: never;
-        /**
-         * Restore records with their offsets and times
-         * @description Only for a topic with the setting `origin`. The body has consecutive segments from a read of a copy: at most 4096, in 16 MiB. The partition skips what it already has, so a retry is always safe. A body that begins beyond its end gets `offset-mismatch`. After an error, it may have a part of the body. Needs `manage:{topic}`.
-         */
-        post: operations["appendCopy"];
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/v1/copy/transactions": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /**
-         * Show which transactions a backup must hold
-         * @description Linearizable. A backup holds all records of the transactions that were committed at this moment, and none of the others. The response has only numbers, and names no topic and no caller. Needs credentials, but no particular grant.
-         */
-        get: operations["getCopyCut"];
-        put?: never;
-        post?: never;
         delete?: never;
         options?: never;
         head?: never;
@@ -740,26 +616,6 @@ export interface paths {
         patch: operations["alterGroup"];
         trace?: never;
     };
-    "/v1/topics/{topic}/groups/{group}/lag": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /**
-         * Show the lag of a consumer group over the last 15 minutes
-         * @description The coordinator samples active groups and keeps the samples in memory. The history is therefore shorter if the group was idle or the coordinator has changed. This call starts the sampling of an idle group. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
-         */
-        get: operations["getGroupLag"];
-        put?: never;
-        post?: never;
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
     "/v1/topics/{topic}/groups/{group}/members/{member}": {
         parameters: {
             query?: never;
@@ -824,26 +680,6 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
-    "/v1/topics/{topic}/groups/{group}/parked": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /**
-         * List the parked records
-         * @description Short for `records?state=parked`. Needs `read:{topic}` and `join:{group}`, or `read:{topic}` and `manage:{topic}`.
-         */
-        get: operations["listParkedRecords"];
-        put?: never;
-        post?: never;
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
     "/v1/topics/{topic}/groups/{group}/errors": {
         parameters: {
             query?: never;
@@ -857,46 +693,6 @@ export interface paths {
          */
         get: operations["listGroupErrors"];
         put?: never;
-        post?: never;
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/v1/topics/{topic}/copy/groups": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /**
-         * Read the consumer groups of a topic, for a backup
-         * @description Sorted by name, including the groups of Kafka’s consumers. Each copy shows its group at one moment, with leased records as waiting. Read the groups before the bounds of any partition, so that the backup has all that they have done. Needs `read:{topic}` and `observe`, or `read:{topic}` and `manage:{topic}`.
-         */
-        get: operations["listGroupCopies"];
-        put?: never;
-        post?: never;
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/v1/topics/{topic}/copy/groups/{group}": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        get?: never;
-        /**
-         * Restore a consumer group
-         * @description Only for a topic with the setting `origin`. It replaces a group of that name. Restore the records first: a position beyond the end of its partition moves back to that end. Needs `manage:{topic}`.
-         */
-        put: operations["restoreGroup"];
         post?: never;
         delete?: never;
         options?: never;
@@ -1036,46 +832,6 @@ export interface paths {
         patch: operations["alterCluster"];
         trace?: never;
     };
-    "/v1/cluster/health": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /**
-         * Show what each broker knows about its health
-         * @description Asks every member for its own view, over the internal port, and has it probe its links. `report` is omitted if a broker does not respond, so its health is unknown. With broken links, the call can take 25 seconds. `synod doctor` compares and explains the views. Needs `observe`.
-         */
-        get: operations["getClusterHealth"];
-        put?: never;
-        post?: never;
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/v1/cluster/events": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /**
-         * Follow what happens in the cluster, as server-sent events
-         * @description Starts with a `SnapshotEvent` and the recent history. Then come `BrokerEvent`, `LeaderEvent`, `ControllerEvent`, `ReplicaEvent`, `TopicEvent` and `OperationEvent`, and a new snapshot whenever the state changes. It covers only the topics that the caller may see, and also works without a majority. Each event is one JSON object with a `type` and a `time`. The broker sends a comment every 15 seconds. A failure ends the stream with a `problem` event. Sessions get the same events with a `watch` frame. Needs credentials, but no particular grant.
-         */
-        get: operations["followCluster"];
-        put?: never;
-        post?: never;
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
     "/v1/cluster/upgrade": {
         parameters: {
             query?: never;
@@ -1160,26 +916,6 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
-    "/v1/brokers/{broker}/kill": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        get?: never;
-        put?: never;
-        /**
-         * Kill a broker of a development cluster
-         * @description Sends SIGKILL to the broker’s process, so that you can watch a failover. This exists only under `synod dev`, which starts the broker again after 5 seconds. `GET /v1/cluster` then has the field `dev`. Needs `operate`.
-         */
-        post: operations["killBroker"];
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
     "/v1/brokers/{broker}/drain": {
         parameters: {
             query?: never;
@@ -1199,146 +935,6 @@ export interface paths {
          * @description Allows new replicas on the broker again. Does nothing if the broker is not drained. Needs `operate`.
          */
         delete: operations["undrainBroker"];
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/livez": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /**
-         * Check whether the broker is alive
-         * @description The liveness probe. A slow or isolated broker still counts as alive.
-         */
-        get: operations["getLive"];
-        put?: never;
-        post?: never;
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/readyz": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /**
-         * Check whether the broker accepts requests
-         * @description The readiness probe. It passes if the broker has recovered, has reached a controller, and is not shutting down. It still passes without a majority, because reads continue. On a port that several processes share, it passes only if all of them are ready.
-         */
-        get: operations["getReady"];
-        put?: never;
-        post?: never;
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/writez": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /**
-         * Check whether the broker can store records
-         * @description The probe for load balancers. It passes if the broker is ready, has working links to a majority whose disks respond, and reaches a disk that is not full. A single partition may still lack its own majority.
-         */
-        get: operations["getWritable"];
-        put?: never;
-        post?: never;
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/startupz": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /**
-         * Check whether the broker has started
-         * @description The startup probe. It fails while the broker recovers its data from disk, which can take a while.
-         */
-        get: operations["getStarted"];
-        put?: never;
-        post?: never;
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/metrics": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /**
-         * Show metrics in the Prometheus text format
-         * @description Returns the counters, gauges and histograms of this broker only. A port that several processes share has no metrics. Needs `observe`.
-         */
-        get: operations["getMetrics"];
-        put?: never;
-        post?: never;
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/v1/rates": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /**
-         * Show the records stored per second in the last minutes
-         * @description Counts only the topics that the caller may see. Every replica keeps the history of its partition in memory, so the history survives as long as one replica keeps running. Needs credentials, but no particular grant.
-         */
-        get: operations["getRates"];
-        put?: never;
-        post?: never;
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/v1/topics/{topic}/histogram": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /**
-         * Count the records of a topic over time
-         * @description Counts the retained records by the time at which they were appended. The counts are exact, and come from the index without reading any record. An empty range has no buckets. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
-         */
-        get: operations["getHistogram"];
-        put?: never;
-        post?: never;
-        delete?: never;
         options?: never;
         head?: never;
         patch?: never;
@@ -1660,30 +1256,6 @@ export interface paths {
         patch: operations["alterApiKey"];
         trace?: never;
     };
-    "/v1/copy/api-keys": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /**
-         * Read the keys with their hashes, for a backup
-         * @description Sorted by id. It includes `anonymous` if that entry was changed. The audit log records each request. The items of one page fit into one restore. Needs `admin`.
-         */
-        get: operations["listApiKeyCopies"];
-        put?: never;
-        /**
-         * Restore keys, so that their secrets work again
-         * @description Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. A body can have 64 KiB. If further requests follow, create an admin key for them first. Needs `admin`.
-         */
-        post: operations["restoreApiKeys"];
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
     "/v1/issuers/{issuer}": {
         parameters: {
             query?: never;
@@ -1732,26 +1304,6 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
-    "/.well-known/oauth-protected-resource": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /**
-         * Show where OAuth clients can get a token
-         * @description Protected resource metadata (RFC 9728). It exists only while the cluster accepts JWTs.
-         */
-        get: operations["getProtectedResource"];
-        put?: never;
-        post?: never;
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
     "/v1/owners/{owner}": {
         parameters: {
             query?: never;
@@ -1786,66 +1338,6 @@ export interface paths {
          * @description Those that were stopped go on where they were, and records that are overdue are appended at once. The key needs the grants for all of them. The request is safe to repeat. Needs `admin`.
          */
         post: operations["transferOwnedWork"];
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/openapi.json": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /**
-         * Show this document as JSON
-         * @description For tools that read JSON.
-         */
-        get: operations["getOpenapiJson"];
-        put?: never;
-        post?: never;
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/openapi.yaml": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /**
-         * Show this document as YAML
-         * @description For tools and people that read YAML.
-         */
-        get: operations["getOpenapiYaml"];
-        put?: never;
-        post?: never;
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/asyncapi.json": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /**
-         * Show the AsyncAPI document of WebSocket sessions
-         * @description Describes the frames of `/v1/ws`.
-         */
-        get: operations["getAsyncapiJson"];
-        put?: never;
-        post?: never;
         delete?: never;
         options?: never;
         head?: never;
@@ -2870,7 +2362,7 @@ export interface components {
             timestamp: string;
             /**
              * Format: date-time
-             * @description The time of the append, which `from=time:` uses, if `timestamp` is another. Not sent to groups.
+             * @description The time of the append, which a time in `from` uses, if `timestamp` is another. Not sent to groups.
              */
             appendedAt?: string;
             key?: string;
@@ -3765,10 +3257,6 @@ export interface components {
             partitions?: number;
             config?: components["schemas"]["TopicConfigChange"];
         };
-        NewTerm: {
-            /** @description For a topic that is being restored: the `terms` of the saved topic. Its records then keep their names. A repetition has no effect. */
-            inherited?: components["schemas"]["Term"][];
-        };
         ScheduleReceipt: {
             /**
              * @description The name of a topic.
@@ -4227,150 +3715,6 @@ export interface components {
              */
             offset?: number;
         };
-        Paxos: {
-            /**
-             * @description The name of a topic.
-             * @example orders
-             */
-            topic: string;
-            /**
-             * Format: int64
-             * @description The partition number, starting at 0.
-             */
-            partition: number;
-            /**
-             * @description The broker that reported this state.
-             * @example 1
-             */
-            answeredBy: string;
-            /** @description The current ballot. */
-            ballot: string;
-            /**
-             * @description Omitted until the replicas elect a leader.
-             * @example 1
-             */
-            leader?: string;
-            /** @enum {string} */
-            role: "leader" | "candidate" | "follower" | "retired";
-            /** @description The highest ballot promised. */
-            promised: string;
-            /** @description The ballot of the last accepted entry. */
-            accepted: string;
-            /**
-             * Format: int64
-             * @description The last slot accepted.
-             */
-            acceptedSlot: number;
-            /**
-             * Format: int64
-             * @description The highest slot known to be chosen.
-             */
-            chosen: number;
-            /**
-             * Format: int64
-             * @description The first offset that is not yet readable.
-             */
-            highWatermark: number;
-            replicas: components["schemas"]["Replica"][];
-            /** @description A majority of them decides. */
-            voters: string[];
-            /**
-             * Format: int64
-             * @description Writes need this many replicas in sync: a majority, or `minInSync` if that is higher.
-             */
-            inSyncNeeded: number;
-            /**
-             * Format: int64
-             * @description A replica that lags by more milliseconds is not in sync.
-             */
-            maxLagMs: number;
-            /**
-             * Format: int64
-             * @description A replica that lags by more slots is not in sync.
-             */
-            maxLagSlots: number;
-            /** @description The last 16 elections that running brokers have seen, newest first. */
-            leaderships: components["schemas"]["Leadership"][];
-            /** @description The proposers of the last 64 chosen slots, oldest first. It omits slots that are older than all running brokers. */
-            logEnd: components["schemas"]["SlotRun"][];
-        };
-        Replica: {
-            /**
-             * @description The broker that holds the replica.
-             * @example 1
-             */
-            broker: string;
-            /**
-             * Format: int64
-             * @description The last slot that the replica accepted.
-             */
-            acceptedSlot: number;
-            /**
-             * Format: int64
-             * @description The lag behind the leader, in milliseconds.
-             */
-            lagMs: number;
-            /**
-             * Format: int64
-             * @description The lag behind the leader, in log entries.
-             */
-            lagSlots: number;
-            inSync: boolean;
-            /** @enum {string} */
-            state: "leader" | "synced" | "preparing" | "syncing" | "learner" | "unreachable";
-        };
-        Leadership: {
-            /**
-             * @description The ballot of the new leader.
-             * @example 1.2.3
-             */
-            ballot: string;
-            /**
-             * @description The new leader.
-             * @example 1
-             */
-            leader: string;
-            /**
-             * @description The leader before it, if there was one.
-             * @example 1
-             */
-            previous?: string;
-            /**
-             * @description `created`: the first election. `failure`: the previous leader died or was unreachable. `shutdown`: it was stopped in an orderly way. `transfer`: it handed over, on request or for balance. `stepped-down`: it lost its majority, or its disk stalled. `reconfiguration`: the replicas changed. `restart`: the new leader had just started, and found no leader.
-             * @enum {string}
-             */
-            reason: "created" | "failure" | "shutdown" | "transfer" | "stepped-down" | "reconfiguration" | "restart";
-            /**
-             * Format: int64
-             * @description How long there was no leader, if that is known. After a failure, it counts from the last message of the previous leader.
-             */
-            leaderlessMs?: number;
-            /**
-             * Format: date-time
-             * @description When it was elected.
-             * @example 2026-01-31T12:00:00.000Z
-             */
-            since: string;
-        };
-        SlotRun: {
-            /**
-             * Format: int64
-             * @description The first of these slots.
-             */
-            firstSlot: number;
-            /**
-             * Format: int64
-             * @description The last of these slots.
-             */
-            lastSlot: number;
-            /** @description The ballot in which they were proposed. */
-            ballot: string;
-            /**
-             * @description The leader of that ballot.
-             * @example 1
-             */
-            proposer: string;
-        };
         LeaderMove: {
             /**
              * @description The new leader. It must hold a replica.
@@ -4401,81 +3745,6 @@ export interface components {
              * @description The first offset to keep. At most the high watermark.
              */
             beforeOffset: number;
-        };
-        CopyBounds: {
-            /**
-             * Format: int64
-             * @description The first offset that can be read.
-             */
-            logStart: number;
-            /**
-             * Format: int64
-             * @description The high watermark.
-             */
-            end: number;
-            /**
-             * Format: int64
-             * @description Grows whenever compaction or an erasure may have removed records. Copies from before that may have records that are gone.
-             */
-            rewrite: number;
-            /**
-             * Format: int64
-             * @description The offset that the next record gets. It lies beyond `end` while a transaction is open.
-             */
-            logEnd: number;
-            /** @description The transactions that have records here, and whose outcome the partition does not know yet. */
-            open: {
-                /**
-                 * Format: int64
-                 * @description Its producer.
-                 */
-                producerId: number;
-                /**
-                 * Format: int64
-                 * @description Its number in its shard.
-                 */
-                serial: number;
-            }[];
-            /**
-             * Format: int64
-             * @description How many transactions have ended here.
-             */
-            markedCount: number;
-            /**
-             * Format: int64
-             * @description Compaction, an erasure or a restore has copied the records below this offset, so they no longer name their transactions.
-             */
-            copiedBelow: number;
-            /** @description Opaque. It names everything that the log has stored up to now. */
-            history?: string;
-            /** @description Whether the log has grown from the `history` of the request. Omitted if the log no longer reaches back that far. */
-            hasHistory?: boolean;
-        };
-        CopyReceipt: {
-            /**
-             * Format: int64
-             * @description The end of the partition.
-             */
-            nextOffset: number;
-            /**
-             * Format: int64
-             * @description The records of the body that the partition has now, including those that it already had.
-             */
-            recordCount: number;
-            /** @description A record has reached `before`. Send no further segments. */
-            isCut: boolean;
-        };
-        CopyCut: {
-            /** @description A transaction belongs to the shard `producerId % 6`. Empty if there has never been a transaction. */
-            shards: {
-                /**
-                 * Format: int64
-                 * @description The serial of the latest transaction that has begun.
-                 */
-                lastSerial: number;
-                /** @description The transactions up to `lastSerial` that are open, or are being aborted. */
-                uncommitted: number[];
-            }[];
         };
         Fetched: {
             /** @description An opaque token for records that were leased together. At most 200 characters. */
@@ -4970,33 +4239,6 @@ export interface components {
             /** @description Why the last attempt failed. */
             reason?: string;
         };
-        GroupLag: {
-            /**
-             * Format: int64
-             * @description The usual time between two samples.
-             */
-            intervalMs: number;
-            /** @description Oldest first. */
-            samples: components["schemas"]["GroupLagSample"][];
-        };
-        GroupLagSample: {
-            /**
-             * Format: date-time
-             * @description When the sample was taken.
-             * @example 2026-01-31T12:00:00.000Z
-             */
-            at: string;
-            /**
-             * Format: int64
-             * @description Retained records that were neither acknowledged nor parked.
-             */
-            lag: number;
-            /**
-             * Format: int64
-             * @description The members of an ordered group.
-             */
-            members: number;
-        };
         GroupInfo: {
             /**
              * @description The name of a consumer group, with at most 255 bytes.
@@ -5122,7 +4364,7 @@ export interface components {
             records: number;
         };
         GroupSeek: {
-            /** @description `earliest`, `latest`, `-N`, `time:RFC3339`, `cursor:…`, an offset (single partition only), or `0@17,1@12`, which moves only the partitions that it names. */
+            /** @description `earliest`, `latest`, `-N`, a time, an age such as `2h`, `cursor:…`, an offset (single partition only), or `0@17,1@12`, which moves only the partitions that it names. */
             to: string;
             /** @description Move only these partitions. */
             partitions?: number[];
@@ -5267,42 +4509,6 @@ export interface components {
             state?: "leased" | "waiting" | "parked";
             /** @description Only records whose last failure had this reason, or one that differs only in ids and numbers. */
             error?: string;
-        };
-        GroupCopyList: {
-            items: components["schemas"]["GroupCopy"][];
-            /** @description The `pageToken` for the next page. Omitted on the last page. */
-            nextPageToken?: string;
-        };
-        GroupCopy: {
-            /**
-             * @description The name in the source. A restore takes the one in its path.
-             * @example mailer
-             */
-            name?: string;
-            mode: components["schemas"]["GroupMode"];
-            selection?: components["schemas"]["Selection"];
-            config?: components["schemas"]["GroupConfigChange"];
-            /** @description Whether the group is paused. */
-            paused?: boolean;
-            /** @description Where the group continues. Other partitions begin at offset 0. */
-            positions: {
-                /**
-                 * Format: int64
-                 * @description The partition number, starting at 0.
-                 */
-                partition: number;
-                /**
-                 * Format: int64
-                 * @description The offset at which the group continues.
-                 */
-                nextOffset: number;
-            }[];
-            /** @description A Kafka consumer has created the group, and it expires when unused. */
-            createdByKafka?: boolean;
-            /** @description The caller that set `deadLetterTopic` has lost its rights. The restored group copies no dead letters until that is set again. */
-            deadLettersStopped?: boolean;
-            /** @description Opaque: the unfinished and parked records below the positions, their attempts, and the metadata of Kafka’s offsets. */
-            progress?: string;
         };
         /** @description The fields from `selection` on are omitted if its group is unavailable. */
         Webhook: {
@@ -5454,76 +4660,6 @@ export interface components {
         ClusterChange: {
             /** @description The new name. */
             name: string;
-        };
-        ClusterHealth: {
-            /**
-             * @description The responding broker.
-             * @example 1
-             */
-            broker: string;
-            items: components["schemas"]["BrokerHealth"][];
-        };
-        BrokerHealth: {
-            /**
-             * @description The broker’s id.
-             * @example 1
-             */
-            id: string;
-            report?: components["schemas"]["HealthReport"];
-            /** @description Its links that carry heartbeats, but not requests. Omitted if that is unknown. */
-            failedProbes?: components["schemas"]["FailedProbe"][];
-        };
-        HealthReport: {
-            /** @description Whether its `/readyz` passes. */
-            ready: boolean;
-            /** @description Why it is not ready. */
-            reason?: string;
-            /**
-             * @description Omitted if the broker reaches none.
-             * @example 1
-             */
-            controller?: string;
-            /** @description The members whose heartbeats do not arrive. */
-            unheard: string[];
-            /** @description Its unhealthy states, except those of peers and links. */
-            conditions: components["schemas"]["HealthCondition"][];
-            /** @description Of its cluster secrets. It signs with the first. */
-            fingerprints: string[];
-            /** @description A checksum of its defaults and limits for Kafka clients, if it serves them. */
-            kafkaSettings?: string;
-            /** @description How it connects to other brokers: `certificates`, `secret`, `plaintext` or `loopback`. */
-            encryption: string;
-            /** @description Of its ports that have TLS. */
-            certificates: components["schemas"]["HealthCertificate"][];
-        };
-        HealthCondition: {
-            /** @description Such as `disk-slow`. The manual’s page on monitoring lists the names. */
-            name: string;
-            /** @description What the broker has found. */
-            message: string;
-            /**
-             * Format: int64
-             * @description For how long it has lasted.
-             */
-            lastedMs: number;
-        };
-        HealthCertificate: {
-            /** @description `public` or `internal`. */
-            listener: string;
-            /** @description Negative after it has expired. */
-            expiresInSeconds: number;
-        };
-        FailedProbe: {
-            /**
-             * @description The broker to which the requests were sent.
-             * @example 1
-             */
-            peer: string;
-            /**
-             * @description `drops-large`: a small request passed, and one of 16 KiB did not.
-             * @enum {string}
-             */
-            outcome: "no-response" | "drops-large";
         };
         BrokerList: {
             items: components["schemas"]["Broker"][];
@@ -5695,79 +4831,6 @@ export interface components {
              * @description The number of its replicas.
              */
             replicaCount: number;
-        };
-        Health: {
-            /** @enum {string} */
-            status: "ok" | "unavailable";
-            /** @description Why the broker is unavailable. */
-            reason?: string;
-            /** @description Only from `/readyz`: a current or recent problem with the broker’s clock. */
-            clockWarning?: string;
-        };
-        Rates: {
-            /**
-             * Format: date-time
-             * @description The start of the first step.
-             * @example 2026-01-31T12:00:00.000Z
-             */
-            from: string;
-            /**
-             * Format: date-time
-             * @description The end of the last step, at most one step ago.
-             * @example 2026-01-31T12:00:00.000Z
-             */
-            to: string;
-            /**
-             * Format: int64
-             * @description The length of a step.
-             */
-            stepMs: number;
-            /**
-             * Format: date-time
-             * @description Values before this time may be too low, because all replicas of a partition have restarted. Usually equal to `from`.
-             * @example 2026-01-31T12:00:00.000Z
-             */
-            completeFrom: string;
-            /**
-             * Format: int64
-             * @description Partitions that are not counted, because none of their replicas responded.
-             */
-            missingPartitions: number;
-            series: components["schemas"]["RateSeries"][];
-        };
-        RateSeries: {
-            /** @description The id of the broker, or the name of the topic. */
-            name: string;
-            /**
-             * Format: double
-             * @description Records stored per second, over the last 5 to 10 seconds.
-             */
-            current: number;
-            /** @description One value per complete step, oldest first. */
-            values: number[];
-        };
-        Histogram: {
-            /**
-             * Format: date-time
-             * @description The start of the first bucket.
-             * @example 2026-01-31T12:00:00.000Z
-             */
-            from: string;
-            /**
-             * Format: date-time
-             * @description The exclusive end of the last bucket, which may be shorter than the others.
-             * @example 2026-01-31T12:00:00.000Z
-             */
-            to: string;
-            /**
-             * Format: int64
-             * @description The length of a bucket.
-             */
-            bucketMs: number;
-            /** @description One count per bucket, oldest first. */
-            counts: number[];
-            /** @description Partitions that are not counted, because none of their replicas responded. */
-            missingPartitions: number[];
         };
         Replicas: {
             /** @description The brokers that should hold the partition, preferred leader first. */
@@ -6262,62 +5325,6 @@ export interface components {
              */
             partitions?: number | null;
         };
-        ApiKeyCopyList: {
-            items: components["schemas"]["ApiKeyCopy"][];
-            /** @description The `pageToken` for the next page. Omitted on the last page. */
-            nextPageToken?: string;
-        };
-        ApiKeyCopy: {
-            /**
-             * @description The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
-             * @example KijqdREQEUr1
-             */
-            id: string;
-            /** @description A label for people. It need not be unique. */
-            name: string;
-            /**
-             * @description What the key allows.
-             * @example [
-             *       "read:orders-*"
-             *     ]
-             */
-            grants: string[];
-            limits: components["schemas"]["Limits"];
-            /**
-             * Format: date-time
-             * @description When the key was created.
-             * @example 2026-01-31T12:00:00.000Z
-             */
-            createdAt?: string;
-            /**
-             * Format: date-time
-             * @description When the key expires.
-             * @example 2026-01-31T12:00:00.000Z
-             */
-            expiresAt?: string;
-            /** @description The SHA-256 of the secret. Only `anonymous` has none. */
-            hash?: string;
-            /** @description The verifiers for Kafka’s clients. Their holder can pose as a broker towards this key’s clients. */
-            scram?: {
-                /** @description For SCRAM-SHA-256. */
-                sha256: string;
-                /** @description For SCRAM-SHA-512. */
-                sha512: string;
-            };
-        };
-        RestoredApiKeys: {
-            /** @description The ids of the keys that work again from now on. */
-            restored: string[];
-            /** @description The ids that the cluster already had. These keys are unchanged. */
-            existing: string[];
-            /** @description The change holds at all brokers except these, which are down or did not confirm it in time. */
-            brokersBehind: string[];
-            ended?: components["schemas"]["OwnedWork"];
-        };
-        ApiKeyCopies: {
-            /** @description The keys. */
-            items: components["schemas"]["ApiKeyCopy"][];
-        };
         ChangedIssuer: {
             /**
              * @description Your name for the issuer.
@@ -6480,14 +5487,6 @@ export interface components {
             /** @description Why the last fetch failed. */
             problem?: string;
         };
-        ProtectedResource: {
-            /** @description The URL of this broker. */
-            resource: string;
-            /** @description The issuers that publish their keys. */
-            authorization_servers?: string[];
-            /** @description Always `header`. */
-            bearer_methods_supported: string[];
-        };
         WorkTransfer: {
             /** @description The id of the key that becomes the owner. */
             apiKeyId: string;
@@ -6531,24 +5530,22 @@ export interface components {
     parameters: {
         /** @description The name of a topic. */
         "topic-path": string;
+        /** @description `true` returns 307 if one other broker leads all partitions of the request. */
+        "redirect-query": "true" | "false";
         /** @description The name of a consumer group, with at most 255 bytes. */
         "group-path": string;
         /** @description The `nextPageToken` of the previous page. */
         "pageToken-query": string;
-        /** @description `true` returns 307 if one other broker leads all partitions of the request. */
-        "redirect-query": "true" | "false";
-        /** @description The partition number, starting at 0. */
-        "partition-path": number;
-        /** @description The maximum number of items. */
-        "limit-query": number;
         /** @description How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. */
         "consistency-query": "local" | "leader" | "linearizable";
         /** @description A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker. */
         "read-after-header": string;
+        /** @description The maximum number of items. */
+        "limit-query": number;
+        /** @description The partition number, starting at 0. */
+        "partition-path": number;
         /** @description `all` waits for every in-sync replica, in addition to a majority. */
         "acks-query": "majority" | "all";
-        /** @description The id of a broker. */
-        "broker-path": string;
         /** @description Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys. */
         "idempotency-key-header": string;
         /** @description Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe. */
@@ -6559,7 +5556,7 @@ export interface components {
         "producer-seq-header": number;
         /** @description Append only if the first record gets this offset. */
         "expected-offset-header": number;
-        /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
+        /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), an RFC 3339 time or an age such as `2h` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
         "from-query": string;
         /** @description Only records with this key. Repeat it for several keys. */
         "key-query": string[];
@@ -6571,16 +5568,14 @@ export interface components {
         "filter-query": string;
         /** @description The name of a schedule. */
         "schedule-path": string;
-        /** @description From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected. */
-        "ticket-query": string;
         /** @description The name of a webhook. */
         "webhook-path": string;
+        /** @description The id of a broker. */
+        "broker-path": string;
         /** @description Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs. */
         "producer-gaps-header": boolean;
         /** @description List only names with this prefix. */
         "prefix-query": string;
-        /** @description `true` checks with a majority first, so the result is at least as recent as every earlier response. */
-        "linearizable-query": "true" | "false";
         /** @description The maximum size of the records. The first record is returned even if it is larger. */
         "maxBytes-query": number;
         /** @description The ETag of a cached response. */
@@ -6591,6 +5586,8 @@ export interface components {
         "keyEncoding-query": "text" | "base64url";
         /** @description Read only this partition. */
         "partition-query": number;
+        /** @description From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected. */
+        "ticket-query": string;
         /** @description Apply the request only if the group still has this ETag. */
         "if-match-header": string;
         /** @description The 12 characters after `synod_key_`, or `anonymous` for callers without credentials. */
@@ -6638,13 +5635,11 @@ export interface components {
         Location: string;
         /** @description `true` if an earlier request with this key was already stored. */
         "Idempotency-Replayed": string;
-        /** @description The id of the broker’s cluster. Empty until it has joined one. */
-        "Synod-Cluster": string;
         /** @description The broker that leads the partition. */
         "Synod-Leader": string;
         /** @description The Paxos slot that holds the records. Omitted for duplicates, and for several partitions. */
         "Record-Slot": string;
-        /** @description Identifies this revision of the topic, for If-Match. */
+        /** @description Identifies this revision of the group, for If-Match. Consuming does not change it. */
         ETag: string;
         "Cache-Control": string;
         "Record-Offset": string;
@@ -6684,8 +5679,8 @@ export interface operations {
                 sort?: "name" | "activity" | "records" | "size";
                 /** @description `true` adds `stats` to each topic, and `totals` to the page. */
                 stats?: "true" | "false";
-                /** @description `true` checks with a majority first, so the result is at least as recent as every earlier response. */
-                linearizable?: components["parameters"]["linearizable-query"];
+                /** @description `linearizable` checks with a majority first, so the result is at least as recent as every earlier response. */
+                consistency?: "local" | "linearizable";
             };
             header?: never;
             path?: never;
@@ -6708,8 +5703,8 @@ export interface operations {
     getTopic: {
         parameters: {
             query?: {
-                /** @description `true` checks with a majority first, so the result is at least as recent as every earlier response. */
-                linearizable?: components["parameters"]["linearizable-query"];
+                /** @description `linearizable` checks with a majority first, so the result is at least as recent as every earlier response. */
+                consistency?: "local" | "linearizable";
             };
             header?: never;
             path: {
@@ -6723,7 +5718,8 @@ export interface operations {
             /** @description The topic. */
             200: {
                 headers: {
-                    ETag: components["headers"]["ETag"];
+                    /** @description Identifies this revision of the topic, for If-Match. */
+                    ETag: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -6760,7 +5756,8 @@ export interface operations {
             /** @description A matching topic already exists. */
             200: {
                 headers: {
-                    ETag: components["headers"]["ETag"];
+                    /** @description Identifies this revision of the topic, for If-Match. */
+                    ETag: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -6770,7 +5767,8 @@ export interface operations {
             /** @description Created. */
             201: {
                 headers: {
-                    ETag: components["headers"]["ETag"];
+                    /** @description Identifies this revision of the topic, for If-Match. */
+                    ETag: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -6834,37 +5832,8 @@ export interface operations {
             /** @description Changed. */
             200: {
                 headers: {
-                    ETag: components["headers"]["ETag"];
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["Topic"];
-                };
-            };
-            default: components["responses"]["Problem"];
-        };
-    };
-    openTerm: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path: {
-                /** @description The name of a topic. */
-                topic: components["parameters"]["topic-path"];
-            };
-            cookie?: never;
-        };
-        requestBody?: {
-            content: {
-                /** @example {} */
-                "application/json": components["schemas"]["NewTerm"];
-            };
-        };
-        responses: {
-            /** @description The topic with its terms. */
-            200: {
-                headers: {
-                    ETag: components["headers"]["ETag"];
+                    /** @description Identifies this revision of the topic, for If-Match. */
+                    ETag: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -6877,10 +5846,8 @@ export interface operations {
     readTopic: {
         parameters: {
             query?: {
-                /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
+                /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), an RFC 3339 time or an age such as `2h` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
                 from?: components["parameters"]["from-query"];
-                /** @description The cursor of the previous page. Use it instead of `from`. */
-                cursor?: string;
                 /** @description How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. */
                 consistency?: components["parameters"]["consistency-query"];
                 /** @description `true` returns 307 if one other broker leads all partitions of the request. */
@@ -7517,7 +6484,7 @@ export interface operations {
     readPage: {
         parameters: {
             query?: {
-                /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
+                /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), an RFC 3339 time or an age such as `2h` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
                 from?: components["parameters"]["from-query"];
                 /** @description The end position (exclusive), in any form of `from`. A complete page between two offsets has an ETag and omits the high watermark. If one end is a cursor, which names the topic’s history, the page is also `immutable`. */
                 until?: string;
@@ -7674,8 +6641,8 @@ export interface operations {
         parameters: {
             query?: {
                 /** @description List only keys with this prefix. */
-                prefix?: string;
-                /** @description The `nextPageToken` of the previous page. Repeat `prefix` with it. */
+                keyPrefix?: string;
+                /** @description The `nextPageToken` of the previous page. Repeat `keyPrefix` with it. */
                 pageToken?: string;
                 /** @description The maximum number of records. */
                 limit?: number;
@@ -7912,7 +6879,7 @@ export interface operations {
     streamTopic: {
         parameters: {
             query?: {
-                /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
+                /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), an RFC 3339 time or an age such as `2h` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
                 from?: components["parameters"]["from-query"];
                 /** @description `false` stops at the current end of the topic, and makes `earliest` the default for `from`. */
                 follow?: "true" | "false";
@@ -7966,7 +6933,7 @@ export interface operations {
     followEvents: {
         parameters: {
             query?: {
-                /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
+                /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), an RFC 3339 time or an age such as `2h` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
                 from?: components["parameters"]["from-query"];
                 /** @description Read only this partition. */
                 partition?: components["parameters"]["partition-query"];
@@ -8024,7 +6991,7 @@ export interface operations {
     subscribeTopic: {
         parameters: {
             query?: {
-                /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
+                /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), an RFC 3339 time or an age such as `2h` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
                 from?: components["parameters"]["from-query"];
                 /** @description Read only this partition. */
                 partition?: components["parameters"]["partition-query"];
@@ -8110,10 +7077,10 @@ export interface operations {
     getOffsets: {
         parameters: {
             query?: {
-                /** @description The position to resolve: `earliest`, `latest`, an offset, `-N` (the last N records), `time:RFC3339` (the first record appended at or after that time), or `cursor:…`. */
+                /** @description The position to resolve: `earliest`, `latest`, an offset, `-N` (the last N records), a time, an age such as `2h` (the first record appended at or after that time), or `cursor:…`. */
                 at?: string;
-                /** @description `true` checks with a majority first, so the result is at least as recent as every earlier response. */
-                linearizable?: components["parameters"]["linearizable-query"];
+                /** @description `linearizable` checks with a majority first, so the result is at least as recent as every earlier response. */
+                consistency?: "local" | "linearizable";
                 /** @description `true` returns 307 if one other broker leads all partitions of the request. */
                 redirect?: components["parameters"]["redirect-query"];
             };
@@ -8144,63 +7111,6 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content?: never;
-            };
-            default: components["responses"]["Problem"];
-        };
-    };
-    getPaxos: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path: {
-                /** @description The name of a topic. */
-                topic: components["parameters"]["topic-path"];
-                /** @description The partition number, starting at 0. */
-                partition: components["parameters"]["partition-path"];
-            };
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description The state of the Paxos group. */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["Paxos"];
-                };
-            };
-            default: components["responses"]["Problem"];
-        };
-    };
-    followPaxos: {
-        parameters: {
-            query?: {
-                /** @description Asks the `paxos` feed for the path of this slot, such as the `Record-Slot` of a receipt. */
-                slot?: number;
-                /** @description From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected. */
-                ticket?: components["parameters"]["ticket-query"];
-            };
-            header?: never;
-            path: {
-                /** @description The name of a topic. */
-                topic: components["parameters"]["topic-path"];
-                /** @description The partition number, starting at 0. */
-                partition: components["parameters"]["partition-path"];
-            };
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description The events. */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "text/event-stream": string;
-                };
             };
             default: components["responses"]["Problem"];
         };
@@ -8270,129 +7180,6 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["Trimmed"];
-                };
-            };
-            default: components["responses"]["Problem"];
-        };
-    };
-    getCopyBounds: {
-        parameters: {
-            query?: {
-                /** @description The `history` of earlier bounds. */
-                history?: string;
-            };
-            header?: never;
-            path: {
-                /** @description The name of a topic. */
-                topic: components["parameters"]["topic-path"];
-                /** @description The partition number, starting at 0. */
-                partition: components["parameters"]["partition-path"];
-            };
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description The bounds. */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["CopyBounds"];
-                };
-            };
-            default: components["responses"]["Problem"];
-        };
-    };
-    readCopy: {
-        parameters: {
-            query?: {
-                /** @description The first offset. Default: the start of the log. */
-                from?: number;
-                /** @description The end (exclusive). Default: the high watermark. */
-                until?: number;
-                /** @description `true` reads up to `logEnd`, including the records of open transactions. The body then begins with a JSON array, which has `[from, next, producerId, serial]` for each range of offsets that a transaction has written. */
-                transactions?: boolean;
-            };
-            header?: never;
-            path: {
-                /** @description The name of a topic. */
-                topic: components["parameters"]["topic-path"];
-                /** @description The partition number, starting at 0. */
-                partition: components["parameters"]["partition-path"];
-            };
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description The segments. */
-            200: {
-                headers: {
-                    /** @description The offset at which the next read begins. */
-                    "Copy-Next": string;
-                    /** @description The byte of the body at which the segments begin. */
-                    "Copy-Segments-At": string;
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/vnd.synod.copy": string;
-                };
-            };
-            default: components["responses"]["Problem"];
-        };
-    };
-    appendCopy: {
-        parameters: {
-            query?: {
-                /** @description The `logStart` of the source. The partition is trimmed to this offset, which may lie beyond its end. */
-                start?: number;
-                /** @description The restore ends at the first record that was appended at or after this time. */
-                before?: string;
-            };
-            header?: never;
-            path: {
-                /** @description The name of a topic. */
-                topic: components["parameters"]["topic-path"];
-                /** @description The partition number, starting at 0. */
-                partition: components["parameters"]["partition-path"];
-            };
-            cookie?: never;
-        };
-        requestBody?: {
-            content: {
-                /** @example  */
-                "application/vnd.synod.copy": string;
-            };
-        };
-        responses: {
-            /** @description A majority of the replicas has the records. */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["CopyReceipt"];
-                };
-            };
-            default: components["responses"]["Problem"];
-        };
-    };
-    getCopyCut: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description The state of each shard of transactions. */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["CopyCut"];
                 };
             };
             default: components["responses"]["Problem"];
@@ -8663,8 +7450,7 @@ export interface operations {
             /** @description The group. */
             200: {
                 headers: {
-                    /** @description Identifies this revision of the group, for If-Match. Consuming does not change it. */
-                    ETag: string;
+                    ETag: components["headers"]["ETag"];
                     [name: string]: unknown;
                 };
                 content: {
@@ -8704,8 +7490,7 @@ export interface operations {
             /** @description A matching group already exists. */
             200: {
                 headers: {
-                    /** @description Identifies this revision of the group, for If-Match. Consuming does not change it. */
-                    ETag: string;
+                    ETag: components["headers"]["ETag"];
                     [name: string]: unknown;
                 };
                 content: {
@@ -8715,8 +7500,7 @@ export interface operations {
             /** @description Created. */
             201: {
                 headers: {
-                    /** @description Identifies this revision of the group, for If-Match. Consuming does not change it. */
-                    ETag: string;
+                    ETag: components["headers"]["ETag"];
                     [name: string]: unknown;
                 };
                 content: {
@@ -8784,38 +7568,11 @@ export interface operations {
             /** @description Changed. */
             200: {
                 headers: {
-                    /** @description Identifies this revision of the group, for If-Match. Consuming does not change it. */
-                    ETag: string;
+                    ETag: components["headers"]["ETag"];
                     [name: string]: unknown;
                 };
                 content: {
                     "application/json": components["schemas"]["GroupInfo"];
-                };
-            };
-            default: components["responses"]["Problem"];
-        };
-    };
-    getGroupLag: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path: {
-                /** @description The name of a topic. */
-                topic: components["parameters"]["topic-path"];
-                /** @description The name of a consumer group, with at most 255 bytes. */
-                group: components["parameters"]["group-path"];
-            };
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description The samples. */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["GroupLag"];
                 };
             };
             default: components["responses"]["Problem"];
@@ -8877,8 +7634,7 @@ export interface operations {
             /** @description The old and new positions. */
             200: {
                 headers: {
-                    /** @description Identifies this revision of the group, for If-Match. Consuming does not change it. */
-                    ETag: string;
+                    ETag: components["headers"]["ETag"];
                     [name: string]: unknown;
                 };
                 content: {
@@ -8959,37 +7715,6 @@ export interface operations {
             default: components["responses"]["Problem"];
         };
     };
-    listParkedRecords: {
-        parameters: {
-            query?: {
-                /** @description The maximum number of items. */
-                limit?: components["parameters"]["limit-query"];
-                /** @description The `nextPageToken` of the previous page. */
-                pageToken?: components["parameters"]["pageToken-query"];
-            };
-            header?: never;
-            path: {
-                /** @description The name of a topic. */
-                topic: components["parameters"]["topic-path"];
-                /** @description The name of a consumer group, with at most 255 bytes. */
-                group: components["parameters"]["group-path"];
-            };
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description A page of records. */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["UnfinishedRecordList"];
-                };
-            };
-            default: components["responses"]["Problem"];
-        };
-    };
     listGroupErrors: {
         parameters: {
             query: {
@@ -9014,77 +7739,6 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["GroupErrorList"];
-                };
-            };
-            default: components["responses"]["Problem"];
-        };
-    };
-    listGroupCopies: {
-        parameters: {
-            query?: {
-                /** @description The `nextPageToken` of the previous page. */
-                pageToken?: components["parameters"]["pageToken-query"];
-            };
-            header?: never;
-            path: {
-                /** @description The name of a topic. */
-                topic: components["parameters"]["topic-path"];
-            };
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description A page of groups. */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["GroupCopyList"];
-                };
-            };
-            default: components["responses"]["Problem"];
-        };
-    };
-    restoreGroup: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path: {
-                /** @description The name of a topic. */
-                topic: components["parameters"]["topic-path"];
-                /** @description The name of a consumer group, with at most 255 bytes. */
-                group: components["parameters"]["group-path"];
-            };
-            cookie?: never;
-        };
-        requestBody: {
-            content: {
-                /**
-                 * @example {
-                 *       "mode": "queue",
-                 *       "config": {
-                 *         "leaseMs": 60000
-                 *       },
-                 *       "positions": [
-                 *         {
-                 *           "partition": 0,
-                 *           "nextOffset": 17
-                 *         }
-                 *       ]
-                 *     }
-                 */
-                "application/json": components["schemas"]["GroupCopy"];
-            };
-        };
-        responses: {
-            /** @description Restored. */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["GroupInfo"];
                 };
             };
             default: components["responses"]["Problem"];
@@ -9351,56 +8005,6 @@ export interface operations {
             default: components["responses"]["Problem"];
         };
     };
-    getClusterHealth: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description One entry per member. */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["ClusterHealth"];
-                };
-            };
-            default: components["responses"]["Problem"];
-        };
-    };
-    followCluster: {
-        parameters: {
-            query?: {
-                /** @description The last id received, to continue after it. */
-                after?: string;
-                /** @description From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected. */
-                ticket?: components["parameters"]["ticket-query"];
-            };
-            header?: {
-                /** @description The last id received. Overrides `after`. */
-                "last-event-id"?: string;
-            };
-            path?: never;
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description The events. */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "text/event-stream": string;
-                };
-            };
-            default: components["responses"]["Problem"];
-        };
-    };
     finishUpgrade: {
         parameters: {
             query?: never;
@@ -9518,28 +8122,6 @@ export interface operations {
             default: components["responses"]["Problem"];
         };
     };
-    killBroker: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path: {
-                /** @description The id of a broker. */
-                broker: components["parameters"]["broker-path"];
-            };
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description The broker is about to be killed. */
-            202: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content?: never;
-            };
-            default: components["responses"]["Problem"];
-        };
-    };
     drainBroker: {
         parameters: {
             query?: never;
@@ -9584,216 +8166,6 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content?: never;
-            };
-            default: components["responses"]["Problem"];
-        };
-    };
-    getLive: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description The check passed. */
-            200: {
-                headers: {
-                    "Synod-Cluster": components["headers"]["Synod-Cluster"];
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["Health"];
-                };
-            };
-            /** @description The check failed. See `reason`. */
-            503: {
-                headers: {
-                    "Synod-Cluster": components["headers"]["Synod-Cluster"];
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["Health"];
-                };
-            };
-            default: components["responses"]["Problem"];
-        };
-    };
-    getReady: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description The check passed. */
-            200: {
-                headers: {
-                    "Synod-Cluster": components["headers"]["Synod-Cluster"];
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["Health"];
-                };
-            };
-            /** @description The check failed. See `reason`. */
-            503: {
-                headers: {
-                    "Synod-Cluster": components["headers"]["Synod-Cluster"];
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["Health"];
-                };
-            };
-            default: components["responses"]["Problem"];
-        };
-    };
-    getWritable: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description The check passed. */
-            200: {
-                headers: {
-                    "Synod-Cluster": components["headers"]["Synod-Cluster"];
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["Health"];
-                };
-            };
-            /** @description The check failed. See `reason`. */
-            503: {
-                headers: {
-                    "Synod-Cluster": components["headers"]["Synod-Cluster"];
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["Health"];
-                };
-            };
-            default: components["responses"]["Problem"];
-        };
-    };
-    getStarted: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description The check passed. */
-            200: {
-                headers: {
-                    "Synod-Cluster": components["headers"]["Synod-Cluster"];
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["Health"];
-                };
-            };
-            /** @description The check failed. See `reason`. */
-            503: {
-                headers: {
-                    "Synod-Cluster": components["headers"]["Synod-Cluster"];
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["Health"];
-                };
-            };
-            default: components["responses"]["Problem"];
-        };
-    };
-    getMetrics: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description The metrics. */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "text/plain": string;
-                };
-            };
-            default: components["responses"]["Problem"];
-        };
-    };
-    getRates: {
-        parameters: {
-            query?: {
-                /** @description `broker`: one series per broker, with the records that it stored as the leader. `topic`: one series per topic in `topics`, or else for the 100 most active topics. */
-                by?: "broker" | "topic";
-                /** @description Count only these topics: up to 100 names, separated by commas. Unknown names are ignored. */
-                topics?: string;
-                /** @description How far back the series reach. */
-                minutes?: number;
-            };
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description The rates. */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["Rates"];
-                };
-            };
-            default: components["responses"]["Problem"];
-        };
-    };
-    getHistogram: {
-        parameters: {
-            query?: {
-                /** @description The start of the range. Default: the time of the first record, rounded down to a round bucket length. */
-                from?: string;
-                /** @description The exclusive end of the range. Default: just after the last record. */
-                to?: string;
-                /** @description The maximum number of buckets. It is lowered if buckets times partitions would exceed 10,000. */
-                buckets?: number;
-                /** @description Count only this partition. */
-                partition?: number;
-            };
-            header?: never;
-            path: {
-                /** @description The name of a topic. */
-                topic: components["parameters"]["topic-path"];
-            };
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description The counts. */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["Histogram"];
-                };
             };
             default: components["responses"]["Problem"];
         };
@@ -10324,70 +8696,6 @@ export interface operations {
             default: components["responses"]["Problem"];
         };
     };
-    listApiKeyCopies: {
-        parameters: {
-            query?: {
-                /** @description The `nextPageToken` of the previous page. */
-                pageToken?: components["parameters"]["pageToken-query"];
-            };
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description A page of keys. */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["ApiKeyCopyList"];
-                };
-            };
-            default: components["responses"]["Problem"];
-        };
-    };
-    restoreApiKeys: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        requestBody: {
-            content: {
-                /**
-                 * @example {
-                 *       "items": [
-                 *         {
-                 *           "id": "KijqdREQEUr1",
-                 *           "name": "shop",
-                 *           "grants": [
-                 *             "produce:orders"
-                 *           ],
-                 *           "limits": {},
-                 *           "hash": "n4bQgYhMfWWaL-qgxVrQFaO_TxsrC4Is0V1sFbDwCgg"
-                 *         }
-                 *       ]
-                 *     }
-                 */
-                "application/json": components["schemas"]["ApiKeyCopies"];
-            };
-        };
-        responses: {
-            /** @description Restored. */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["RestoredApiKeys"];
-                };
-            };
-            default: components["responses"]["Problem"];
-        };
-    };
     getIssuer: {
         parameters: {
             query?: never;
@@ -10530,27 +8838,6 @@ export interface operations {
             default: components["responses"]["Problem"];
         };
     };
-    getProtectedResource: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description The metadata. */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["ProtectedResource"];
-                };
-            };
-            default: components["responses"]["Problem"];
-        };
-    };
     getOwnedWork: {
         parameters: {
             query?: never;
@@ -10603,73 +8890,6 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["OwnedWork"];
-                };
-            };
-            default: components["responses"]["Problem"];
-        };
-    };
-    getOpenapiJson: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description The document. */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": {
-                        [key: string]: unknown;
-                    };
-                };
-            };
-            default: components["responses"]["Problem"];
-        };
-    };
-    getOpenapiYaml: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description The document. */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/yaml": string;
-                };
-            };
-            default: components["responses"]["Problem"];
-        };
-    };
-    getAsyncapiJson: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description The document. */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": {
-                        [key: string]: unknown;
-                    };
                 };
             };
             default: components["responses"]["Problem"];

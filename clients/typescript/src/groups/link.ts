@@ -10,7 +10,7 @@ export interface GroupOptions extends Selection {
   readonly group: string
   /** Default: the group's mode, or 'ordered' for a new group. If the group has the other mode: `group-config-differs`. */
   readonly mode?: GroupMode | undefined
-  /** Where a new group begins: 'earliest' (the default), 'latest', '-10' or 'time:2026-01-31T12:00:00Z'. */
+  /** Where a new group begins: 'earliest' (the default), 'latest', '-10' or '2026-01-31T12:00:00Z'. */
   readonly from?: string | undefined
   /** In ordered mode, a process that restarts under this name after a crash keeps its partitions. In a queue, it is only a label. */
   readonly member?: string | undefined

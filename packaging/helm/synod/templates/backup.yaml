@@ -39,7 +39,7 @@ spec:
                 - {{ $backup.target | quote }}
                 - --keep={{ int $backup.keep }}
                 - --config=/etc/synod/broker.yaml
-                - --retry-seconds=300
+                - --retry-for=300s
                 {{- range untilStep 1 (int (add1 .Values.replicas)) 1 }}
                 - --url=https://{{ $.Release.Name }}-{{ . }}.{{ include "synod.domain" $ }}:8080
                 {{- end }}

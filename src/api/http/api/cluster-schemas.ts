@@ -2,9 +2,9 @@
 import { z } from '@hono/zod-openapi'
 
 import { mapStages, STAGES } from '../../../base/observability/stages.ts'
+import { timeText } from '../../../base/time/timestamp.ts'
 import { LEADERSHIP_REASONS, type TermStart } from '../../../consensus/trace/leadership.ts'
 import type { Operation } from '../../../services/metadata/port/operation.ts'
-import { timeText } from '../records/timestamp.ts'
 import {
   brokerIdSchema,
   count,

@@ -9,11 +9,31 @@ import type { ApiRequest, Exchange } from '../server/context.ts'
 import { sendResponse, type TextResponse } from '../server/response.ts'
 import { inputReader, type RouteInput } from './validation.ts'
 
+/** The sections of the document from which users generate clients. */
+export const USER_TAGS = {
+  topics: 'Topics and their partitions',
+  records: 'Producing and reading',
+  values: 'The latest value of each key',
+  transactions: 'Writes to several topics, all or nothing',
+  schedules: 'Records for later',
+  groups: 'Consumer groups: workers that share the records of a topic',
+  webhooks: 'Records that the brokers send to a URL',
+  cluster: 'The cluster and its brokers',
+  operations: 'Long-running changes to replica placement',
+  access: 'API keys, tokens, and the identity of the caller',
+}
+
+/** The sections that applications do not need. They have a document of their own, openapi/tools.yaml. */
+export const TOOL_TAGS = {
+  tools: 'For the synod command and the console. These operations may change in any release',
+  management: 'Probes, metrics and the documents of the API',
+}
+
 /** The OpenAPI description of an endpoint. `hide` keeps it out of the document. */
 export type Route = RouteConfig & {
   readonly operationId: string
   /** The section of the API reference. */
-  readonly tags: ['topics' | 'records' | 'groups' | 'cluster' | 'operations' | 'access' | 'management']
+  readonly tags: [keyof typeof USER_TAGS | keyof typeof TOOL_TAGS]
   /** The right that the caller needs. The first path parameter is taken as the topic, and the second as the group. */
   readonly access: AccessRule
   /** Records this operation in the audit log, even though operations with its `access` rule normally are not. */

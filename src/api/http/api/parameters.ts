@@ -1,6 +1,6 @@
 import { z } from '@hono/zod-openapi'
 
-import { DURATION_SYNTAX, parseDuration } from '../../../base/time/duration.ts'
+import { DURATION, durationText, parseDuration } from '../../../base/time/duration.ts'
 import type { Freshness } from '../../../services/log/port/log.ts'
 import { SELECTION_LIMITS, type Selection } from '../../../services/log/port/selection.ts'
 import type { FreshnessOf, TargetRequest } from '../../service/read/start.ts'
@@ -62,16 +62,16 @@ export function integerParameter(
     })
 }
 
-/** A schema for an optional duration parameter. It converts `20s`, `500ms` or plain seconds to milliseconds. */
+/** A schema for an optional duration parameter. Its value is in milliseconds. */
 export function durationParameter(description: string, example: string, maxMs: number) {
-  const expected = `expected a duration of at most ${maxMs / 1000}s, such as 20s or 500ms`
+  const expected = `expected a duration with its unit, such as 20s or 500ms, of at most ${durationText(maxMs)}`
   return z
     .string()
-    .regex(DURATION_SYNTAX.parameter, expected)
-    .transform((text) => parseDuration(text, DURATION_SYNTAX.parameter)!)
+    .regex(DURATION, expected)
+    .transform((text) => parseDuration(text)!)
     .refine((valueMs) => valueMs <= maxMs, expected)
     .optional()
-    .openapi({ type: 'string', description, pattern: '^[0-9]+(ms|s)?$', example })
+    .openapi({ type: 'string', description, pattern: DURATION.source, example })
 }
 
 /** A schema that parses an optional `true` or `false` parameter. The OpenAPI document shows it as a boolean. */
@@ -112,7 +112,7 @@ export const from = z
     description:
       'The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions ' +
       'start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), ' +
-      '`time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ' +
+      'an RFC 3339 time or an age such as `2h` (the first record appended at or after that time), or `cursor:…` (where an earlier read ' +
       'ended).',
     example: 'earliest',
   })
@@ -188,10 +188,12 @@ export function freshnessOf(
   return (partition) => ({ consistency: level, afterOffset: after.get(partition) })
 }
 
-export const linearizable = booleanParameter(
-  '`true` checks with a majority first, so the result is at least as recent as every earlier response.',
-  'false',
-)
+/** `consistency` for what any broker knows by itself: the metadata, and the ends of a partition. */
+export const lookupConsistency = z.enum(['local', 'linearizable']).optional().openapi({
+  description:
+    '`linearizable` checks with a majority first, so the result is at least as recent as every earlier response.',
+  default: 'local',
+})
 
 /** The partitions, the start and the selection that a read asks for. `fallback` is the default for `from`. */
 export function targetRequest(

@@ -1,14 +1,14 @@
 import { z } from '@hono/zod-openapi'
 
 import { SynodError } from '../../../base/errors.ts'
-import { DURATION_SYNTAX, parseDuration } from '../../../base/time/duration.ts'
+import { A_DURATION, DURATION, parseDuration } from '../../../base/time/duration.ts'
+import { parseTimestamp, timeText } from '../../../base/time/timestamp.ts'
 import { SCHEDULE_NAME } from '../../../services/schedules/port/name.ts'
 import {
   SCHEDULE_YEARS_MAX,
   type DueTime,
   type ScheduleChange,
 } from '../../../services/schedules/port/schedules.ts'
-import { parseTimestamp, timeText } from '../records/timestamp.ts'
 import type { ApiRequest } from '../server/context.ts'
 import { commonHeaders, type TextResponse } from '../server/response.ts'
 import { EXPECTED_TIME, time, topicNameSchema } from './schemas.ts'
@@ -25,7 +25,7 @@ export const scheduleNameSchema = z
 export const dueShape = {
   delay: z
     .string()
-    .regex(DURATION_SYNTAX.delay, 'expected a duration with its unit, such as 500ms, 30s, 10m, 1h30m or 7d')
+    .regex(DURATION, `expected ${A_DURATION}`)
     .optional()
     .describe('Append the record after this time, such as `30s`, `10m`, `1h30m` or `7d`.'),
   at: z
@@ -34,7 +34,7 @@ export const dueShape = {
       format: 'date-time',
       description: `Append the record at this time, within ${SCHEDULE_YEARS_MAX} years. A time in the past means now.`,
     })
-    .refine((text) => dueMsOf(text) !== undefined, EXPECTED_TIME)
+    .refine((text) => parseTimestamp(text) !== undefined, EXPECTED_TIME)
     .optional(),
 }
 
@@ -59,15 +59,10 @@ export function timingOf(
   { delay, at }: { readonly delay?: string | undefined; readonly at?: string | undefined },
   code: 'invalid-parameter' | 'invalid-field',
 ): DueTime {
-  if (delay === undefined) return { atMs: at === undefined ? undefined : dueMsOf(at) }
+  if (delay === undefined) return { atMs: at === undefined ? undefined : parseTimestamp(at) }
   if (at !== undefined)
     throw new SynodError(code, "The request has both 'delay' and 'at'.", { hint: 'Give one of the two.' })
-  return { delayMs: parseDuration(delay, DURATION_SYNTAX.delay)! }
-}
-
-/** Parses the `at` timestamp. Restores the '+' of its time zone, which arrives as a space if a query did not percent-encode it. */
-function dueMsOf(text: string): number | undefined {
-  return parseTimestamp(text.replace(/ (?=\d\d:\d\d$)/, '+'))
+  return { delayMs: parseDuration(delay)! }
 }
 
 export function scheduleReceipt(

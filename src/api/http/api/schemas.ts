@@ -2,10 +2,10 @@ import { z } from '@hono/zod-openapi'
 
 import { ERROR_CODES } from '../../../base/error-codes.ts'
 import type { ChangeOf, Setting, Settings } from '../../../base/settings.ts'
+import { parseTimestamp } from '../../../base/time/timestamp.ts'
 import { TOPIC_NAME, TOPIC_NAME_HINT } from '../../../base/topic.ts'
 import { SELECTION_LIMITS } from '../../../services/log/port/selection.ts'
 import { BATCH_RECORDS_MAX } from '../../service/produce/record-limits.ts'
-import { parseTimestamp } from '../records/timestamp.ts'
 
 const INTEGER_MAX = Number.MAX_SAFE_INTEGER
 

@@ -6,7 +6,7 @@ import { isNamedRight, type Right } from '../../../services/access/grants.ts'
 import { acceptsKeyGrants, nameFor, REQUIREMENTS } from '../../../services/access/requirements.ts'
 import { ERROR_CODES } from '../../../base/error-codes.ts'
 import { VERSION } from '../../../base/version.ts'
-import type { Endpoint, Route } from '../api/endpoint.ts'
+import { USER_TAGS, type Endpoint, type Route } from '../api/endpoint.ts'
 import { COMMON_CODES } from '../api/responses.ts'
 import { problemSchema } from '../api/schemas.ts'
 import { EVENT_SCHEMAS } from '../feeds/feeds.ts'
@@ -23,16 +23,6 @@ const DESCRIPTION =
   'description gives null a meaning. Every response has the headers `Request-Id`, which identifies the request ' +
   'in the broker’s log, and `Synod-Broker`, the id of the responding broker.'
 
-const TAGS = [
-  { name: 'topics', description: 'Topics and their partitions' },
-  { name: 'records', description: 'Producing and reading' },
-  { name: 'groups', description: 'Consumer groups: workers that share the records of a topic' },
-  { name: 'cluster', description: 'The cluster and its brokers' },
-  { name: 'operations', description: 'Long-running changes to replica placement' },
-  { name: 'access', description: 'Keys, tokens, and the identity of the caller' },
-  { name: 'management', description: 'Probes, metrics and this document' },
-]
-
 const INFO = {
   openapi: '3.1.0',
   info: {
@@ -45,7 +35,6 @@ const INFO = {
   servers: [{ url: '/', description: 'The broker that serves this document' }],
   // Credentials are optional, because a cluster may require none, or give grants to anonymous callers.
   security: OPTIONAL_CREDENTIALS,
-  tags: TAGS,
 }
 
 const codeList = (codes: readonly string[]) => codes.map((code) => `\`${code}\``).join(', ')
@@ -63,7 +52,11 @@ const PROBLEM_RESPONSE = {
   'x-problems': COMMON_CODES,
 }
 
-export function openapiDocument(endpoints: readonly Endpoint[]): object {
+/** The document of the endpoints that have one of the tags. */
+export function openapiDocument(
+  endpoints: readonly Endpoint[],
+  tags: Readonly<Record<string, string>> = USER_TAGS,
+): object {
   const app = new OpenAPIHono()
   app.openAPIRegistry.registerComponent('securitySchemes', 'bearer', {
     type: 'http',
@@ -74,12 +67,17 @@ export function openapiDocument(endpoints: readonly Endpoint[]): object {
   app.openAPIRegistry.register('Problem', problemSchema)
   app.openAPIRegistry.registerComponent('responses', 'Problem', PROBLEM_RESPONSE)
   for (const { route } of endpoints)
-    if (route.hide !== true) app.openAPIRegistry.registerPath(operationOf(route))
-  // Register the WebSocket frame schemas too. No operation references them, but generated clients need their types.
+    if (route.hide !== true && route.tags[0] in tags) app.openAPIRegistry.registerPath(operationOf(route))
+  if ('records' in tags) registerFrames(app)
+  const info = { ...INFO, tags: Object.entries(tags).map(([name, description]) => ({ name, description })) }
+  return withSharedParts(app.getOpenAPI31Document(info) as unknown as Document)
+}
+
+/** Registers the frames and events of WebSocket sessions. No operation references them, but generated clients need their types. */
+function registerFrames(app: OpenAPIHono): void {
   for (const [name, frame] of Object.entries({ ...CLIENT_FRAMES, ...SERVER_FRAMES, ...BINARY_FRAMES }))
     app.openAPIRegistry.register(frameSchemaName(name), frame)
   for (const [name, event] of Object.entries(EVENT_SCHEMAS)) app.openAPIRegistry.register(name, event)
-  return withSharedParts(app.getOpenAPI31Document(INFO) as unknown as Document)
 }
 
 /** Converts a route to an OpenAPI operation: `problems` becomes `x-problems`, and `access` a sentence or a security requirement. */

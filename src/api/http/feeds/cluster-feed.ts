@@ -1,5 +1,6 @@
 import { z } from '@hono/zod-openapi'
 
+import { timeText } from '../../../base/time/timestamp.ts'
 import { permits } from '../../../services/access/requirements.ts'
 import type {
   BrokerSummary,
@@ -14,7 +15,6 @@ import {
   operationSchema,
 } from '../api/cluster-schemas.ts'
 import { brokerIdSchema, count, partitionNumber, time, topicNameSchema } from '../api/schemas.ts'
-import { timeText } from '../records/timestamp.ts'
 import type { FeedDefinition } from './feed.ts'
 
 /** The most events per batch. A long history is split, so that a client that does not read holds only one batch in memory. */

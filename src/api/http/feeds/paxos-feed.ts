@@ -1,10 +1,10 @@
 import { z } from '@hono/zod-openapi'
 
 import { SynodError } from '../../../base/errors.ts'
+import { timeText } from '../../../base/time/timestamp.ts'
 import type { Episode, TraceEvent } from '../../../consensus/trace/event.ts'
 import { ROLES, TRACED_MESSAGES } from '../../../consensus/trace/packed.ts'
 import { brokerIdSchema, count, time } from '../api/schemas.ts'
-import { timeText } from '../records/timestamp.ts'
 import { findPartition, findTopic } from '../../service/topics.ts'
 import type { FeedDefinition } from './feed.ts'
 

@@ -1,9 +1,9 @@
 import { z } from '@hono/zod-openapi'
 
 import { invalidField } from '../../../base/errors.ts'
+import { timeText } from '../../../base/time/timestamp.ts'
 import { followPattern, PATTERN_TOPICS_MAX } from '../../service/read/topic-pattern.ts'
 import { time } from '../api/schemas.ts'
-import { timeText } from '../records/timestamp.ts'
 import type { FeedDefinition } from './feed.ts'
 
 export const topicPatternSchema = z.string().max(250).optional().openapi({

@@ -3,6 +3,7 @@ import { asBuffer } from '../../../base/codec/bytes.ts'
 import { OPEN_BRACKET, skipBlank } from '../../../base/codec/json-syntax.ts'
 import { suggestName, unknownNameHint } from '../../../base/did-you-mean.ts'
 import { SynodError } from '../../../base/errors.ts'
+import { parseTimestamp } from '../../../base/time/timestamp.ts'
 import { NO_VALUE } from '../../../services/log/port/keys.ts'
 import {
   CONTENT_TYPE_BYTES_MAX,
@@ -22,7 +23,6 @@ import {
 import type { TopicDraft } from '../../service/transact.ts'
 import { isJson, parseEnvelope, withoutBom, type Envelope, type Sliced } from './json-slices.ts'
 import { isJsonType, parseBase64, parseKey } from './record-draft.ts'
-import { parseTimestamp } from './timestamp.ts'
 import { keyConditionOf } from './key-etag.ts'
 
 const PLAIN_FIELDS = [

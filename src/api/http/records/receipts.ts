@@ -1,10 +1,10 @@
 import { SynodError } from '../../../base/errors.ts'
+import { timeText } from '../../../base/time/timestamp.ts'
 import type { Topic } from '../../../base/topic.ts'
 import type { AppendPlan } from '../../service/produce/plan.ts'
 import { receiptOf, type PartOutcome, type RecordReceipt } from '../../service/produce/write.ts'
 import { severity, toProblem } from '../problem.ts'
 import type { RequestContext } from '../server/context.ts'
-import { timeText } from './timestamp.ts'
 
 /** The receipt of one record, as JSON. Topic names need no escaping. */
 export function receiptJson(

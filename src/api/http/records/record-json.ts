@@ -1,12 +1,12 @@
 import { asBuffer } from '../../../base/codec/bytes.ts'
 import { escapeLineSeparators, onOneLine } from '../../../base/json.ts'
+import { timeText } from '../../../base/time/timestamp.ts'
 import type {
   CommittedBatch,
   RecordDraft,
   StoredRecord,
   TextOrBytes,
 } from '../../../services/log/port/record.ts'
-import { timeText } from './timestamp.ts'
 
 type Content = Omit<StoredRecord, 'offset' | 'timestampMs'>
 

@@ -1,11 +1,11 @@
 import { MalformedBytesError } from '../../../base/codec/bytes.ts'
+import { parseTimestamp, timeText } from '../../../base/time/timestamp.ts'
 import { CONTENT_TYPE_BYTES_MAX } from '../../../services/log/port/record.ts'
 import { contentFault } from '../../../services/log/port/record-content.ts'
 import { decodeScheduled, type ScheduledRecord } from '../../../services/schedules/port/scheduled-record.ts'
 import type { PlacedDraft } from '../../service/produce/plan.ts'
 import { checkHeaders, checkKey } from '../../service/produce/record-limits.ts'
 import { fieldError, inFormOfType } from './batch-body.ts'
-import { parseTimestamp, timeText } from './timestamp.ts'
 
 /** Decodes and validates a scheduled record in the `encoded` form that the list of schedules returns. Errors: 'invalid-field'. */
 export function parseEncoded(text: string): PlacedDraft {

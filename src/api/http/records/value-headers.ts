@@ -1,5 +1,6 @@
 import type { OutgoingHttpHeaders } from 'node:http'
 
+import { timeText } from '../../../base/time/timestamp.ts'
 import { isContextHeader } from '../../../services/log/port/context-headers.ts'
 import { isHeaderText } from '../../../services/log/port/record-content.ts'
 import type { RecordForm, StoredRecord } from '../../../services/log/port/record.ts'
@@ -11,7 +12,6 @@ import {
 } from '../../service/produce/record-limits.ts'
 import { toWire } from './record-draft.ts'
 import { base64Of } from './record-json.ts'
-import { timeText } from './timestamp.ts'
 
 const TYPE_OF_FORM: Readonly<Record<RecordForm, string>> = {
   json: 'application/json',

@@ -123,7 +123,7 @@ export const BROKER_ENDPOINTS: readonly Endpoint[] = [
       method: 'post',
       path: '/v1/brokers/{broker}/kill',
       operationId: 'killBroker',
-      tags: ['cluster'],
+      tags: ['tools'],
       access: 'operate',
       summary: 'Kill a broker of a development cluster',
       description:

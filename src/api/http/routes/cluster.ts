@@ -52,7 +52,7 @@ const conditionSchema = z
 const certificateSchema = z
   .object({
     listener: z.string().describe('`public` or `internal`.'),
-    expiresInSeconds: z.number().describe('Negative after it has expired.'),
+    expiresInMs: z.number().describe('Negative after it has expired.'),
   })
   .openapi('HealthCertificate')
 
@@ -144,7 +144,7 @@ export const CLUSTER_ENDPOINTS: readonly Endpoint[] = [
       method: 'get',
       path: '/v1/cluster/health',
       operationId: 'getClusterHealth',
-      tags: ['cluster'],
+      tags: ['tools'],
       access: 'observe',
       summary: 'Show what each broker knows about its health',
       description:
@@ -164,7 +164,7 @@ export const CLUSTER_ENDPOINTS: readonly Endpoint[] = [
   feedEndpoint(CLUSTER_FEED, {
     path: '/v1/cluster/events',
     operationId: 'followCluster',
-    tags: ['cluster'],
+    tags: ['tools'],
     summary: 'Follow what happens in the cluster, as server-sent events',
     description:
       'Starts with a `SnapshotEvent` and the recent history. Then come `BrokerEvent`, `LeaderEvent`, ' +
@@ -223,7 +223,7 @@ function healthJson({ id, report, failedProbes }: BrokerHealth): z.infer<typeof 
       encryption: report.encryption,
       certificates: report.certificates.map(({ listener, expiresInMs }) => ({
         listener,
-        expiresInSeconds: Math.floor(expiresInMs / 1_000),
+        expiresInMs: Math.floor(expiresInMs),
       })),
     },
     failedProbes: failedProbes?.map(({ peer, outcome }) => ({ peer: String(peer), outcome })),

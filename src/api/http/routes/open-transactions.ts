@@ -1,5 +1,6 @@
 import { z } from '@hono/zod-openapi'
 
+import { timeText } from '../../../base/time/timestamp.ts'
 import {
   parseTransactionName,
   TRANSACTION_NAME,
@@ -11,7 +12,6 @@ import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import { decodePageToken, LIST_LIMIT, pageQuery, pageTokenAfter } from '../api/paging.ts'
 import { jsonResponse, UNREACHABLE } from '../api/responses.ts'
 import { count, listSchema, ownerSchema, partitionNumber, time, topicNameSchema } from '../api/schemas.ts'
-import { timeText } from '../records/timestamp.ts'
 
 const nameSchema = z
   .string()
@@ -49,7 +49,7 @@ export const OPEN_TRANSACTION_ENDPOINTS: readonly Endpoint[] = [
       method: 'get',
       path: '/v1/transactions',
       operationId: 'listTransactions',
-      tags: ['records'],
+      tags: ['transactions'],
       access: 'credentials',
       summary: 'List the transactions that have not ended',
       description:
@@ -88,7 +88,7 @@ export const OPEN_TRANSACTION_ENDPOINTS: readonly Endpoint[] = [
       method: 'post',
       path: '/v1/transactions/{transaction}/abort',
       operationId: 'abortTransaction',
-      tags: ['records'],
+      tags: ['transactions'],
       access: 'credentials',
       isAudited: true,
       summary: 'Abort an open transaction',

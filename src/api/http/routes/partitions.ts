@@ -3,6 +3,7 @@ import { z } from '@hono/zod-openapi'
 import type { BrokerId } from '../../../base/ids.ts'
 import { inSyncNeeded } from '../../../base/majority.ts'
 import type { PaxosState } from '../../../base/status.ts'
+import { timeText } from '../../../base/time/timestamp.ts'
 import type { Topic } from '../../../base/topic.ts'
 import type { RecentHistory } from '../../../consensus/trace/recent-history.ts'
 import { PositionSearch } from '../../service/read/position-search.ts'
@@ -10,7 +11,7 @@ import { findTarget } from '../../service/read/start.ts'
 import { findPartition, findTopicWith } from '../../service/topics.ts'
 import { leadershipJson, leadershipShape } from '../api/cluster-schemas.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
-import { integerParameter, linearizable, partitionParams, redirect, ticket } from '../api/parameters.ts'
+import { integerParameter, lookupConsistency, partitionParams, redirect, ticket } from '../api/parameters.ts'
 import {
   INVALID_BODY,
   json,
@@ -21,7 +22,6 @@ import {
 } from '../api/responses.ts'
 import { brokerIdSchema, count, partitionNumber, time, topicNameSchema } from '../api/schemas.ts'
 import { PAXOS_FEED, SLOT_DESCRIPTION, SLOTS } from '../feeds/paxos-feed.ts'
-import { timeText } from '../records/timestamp.ts'
 import type { RequestContext } from '../server/context.ts'
 import { leaderAddress } from '../server/response.ts'
 import { feedEndpoint } from './feeds.ts'
@@ -126,7 +126,7 @@ export const PARTITION_ENDPOINTS: readonly Endpoint[] = [
       summary: 'Show the offset range of a partition, and resolve a position',
       description:
         'Both ends can change at any time. A replica responds with the offsets that it knows are committed, ' +
-        'unless `linearizable` is set.',
+        'unless `consistency` is `linearizable`.',
       request: {
         params: partitionParams,
         query: z.object({
@@ -136,11 +136,11 @@ export const PARTITION_ENDPOINTS: readonly Endpoint[] = [
             .optional()
             .openapi({
               description:
-                'The position to resolve: `earliest`, `latest`, an offset, `-N` (the last N records), `time:RFC3339` ' +
+                'The position to resolve: `earliest`, `latest`, an offset, `-N` (the last N records), a time, an age such as `2h` ' +
                 '(the first record appended at or after that time), or `cursor:…`.',
-              example: 'time:2026-01-31T12:00:00Z',
+              example: '2026-01-31T12:00:00Z',
             }),
-          linearizable,
+          consistency: lookupConsistency,
           redirect,
         }),
       },
@@ -160,7 +160,7 @@ export const PARTITION_ENDPOINTS: readonly Endpoint[] = [
     handle: async (c) => {
       const { log } = c.env
       const query = c.req.valid('query')
-      const { at, linearizable } = query
+      const { at, consistency = 'local' } = query
       const { topic: topicName, partition } = c.req.valid('param')
       const { topic, plan } = await findTarget(c.env, {
         topicName,
@@ -171,7 +171,7 @@ export const PARTITION_ENDPOINTS: readonly Endpoint[] = [
       const location = leaderAddress(c.env, query, topic, [partition])
       if (location !== undefined) return c.body(null, 307, { Location: location })
       const position = plan.get(partition)
-      const freshness = { consistency: linearizable === 'true' ? 'linearizable' : 'local' } as const
+      const freshness = { consistency }
       const [earliest, latest, offset] = await Promise.all([
         log.resolve(topic, partition, { kind: 'earliest' }, freshness),
         log.resolve(topic, partition, { kind: 'latest' }, freshness),
@@ -188,7 +188,7 @@ export const PARTITION_ENDPOINTS: readonly Endpoint[] = [
       method: 'get',
       path: '/v1/topics/{topic}/partitions/{partition}/paxos',
       operationId: 'getPaxos',
-      tags: ['topics'],
+      tags: ['tools'],
       access: 'observe',
       summary: 'Show the live Paxos state of a partition',
       description: 'Returns the leader’s view, or the responding broker’s view if the leader is unreachable.',
@@ -205,7 +205,7 @@ export const PARTITION_ENDPOINTS: readonly Endpoint[] = [
   feedEndpoint(PAXOS_FEED, {
     path: '/v1/topics/{topic}/partitions/{partition}/paxos/events',
     operationId: 'followPaxos',
-    tags: ['topics'],
+    tags: ['tools'],
     summary: 'Follow the Paxos messages of a partition, as server-sent events',
     description:
       'Each `PaxosEvent` has the messages and disk writes of all replicas for one election, one catch-up or one ' +

@@ -1,5 +1,6 @@
 import { z } from '@hono/zod-openapi'
 
+import { parseTimestamp } from '../../../base/time/timestamp.ts'
 import { planAppend, type AppendPlan } from '../../service/produce/plan.ts'
 import { scheduleRecord } from '../../service/produce/schedules.ts'
 import { ProduceRequest, type PartOutcome } from '../../service/produce/write.ts'
@@ -28,7 +29,6 @@ import { parseBatch } from '../records/batch-body.ts'
 import { allWithContext, contextOf, withContext } from '../records/inherited-headers.ts'
 import { resultsJson } from '../records/receipts.ts'
 import { draftFromRequest } from '../records/record-draft.ts'
-import { parseTimestamp } from '../records/timestamp.ts'
 import type { ApiRequest } from '../server/context.ts'
 import { commonHeaders, redirection, type TextResponse, type RedirectQuery } from '../server/response.ts'
 

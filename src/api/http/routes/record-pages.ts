@@ -1,7 +1,6 @@
 import type { OutgoingHttpHeaders } from 'node:http'
 import { z } from '@hono/zod-openapi'
 
-import { invalidParameter } from '../../../base/errors.ts'
 import type { Topic } from '../../../base/topic.ts'
 import { termAt } from '../../../base/terms.ts'
 import { ANONYMOUS } from '../../../services/access/principal.ts'
@@ -16,7 +15,7 @@ import {
   type PartitionPage,
   type TopicPage,
 } from '../../service/read/page.ts'
-import { fromCursor, isCursor } from '../../service/read/start-position.ts'
+import { isCursor } from '../../service/read/start-position.ts'
 import { findTarget } from '../../service/read/start.ts'
 import { readTopicPage } from '../../service/read/topic-page.ts'
 import { ALREADY_SENT, directEndpoint, endpoint, type Endpoint } from '../api/endpoint.ts'
@@ -170,17 +169,12 @@ export const RECORD_PAGE_ENDPOINTS: readonly Endpoint[] = [
       summary: 'Read a page of records from all partitions',
       description:
         'Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the ' +
-        'returned cursor to get the next page.',
+        'returned cursor as `from=cursor:…` to get the next page.',
       request: {
         params: topicParams,
         headers: readAfter,
         query: z.object({
           from,
-          cursor: z
-            .string()
-            .max(8_192)
-            .optional()
-            .describe('The cursor of the previous page. Use it instead of `from`.'),
           consistency,
           redirect,
           ...pageShape,
@@ -194,12 +188,7 @@ export const RECORD_PAGE_ENDPOINTS: readonly Endpoint[] = [
     },
     bypasses: 'app',
     async handle(exchange, { params: { topic: topicName }, query, headers }) {
-      if (query.from !== undefined && query.cursor !== undefined)
-        throw invalidParameter(
-          "'from' and 'cursor' cannot be combined.",
-          'Send only the cursor of the previous page.',
-        )
-      const from = query.cursor === undefined ? query.from : fromCursor(query.cursor)
+      const { from } = query
       const isNewest = query.order === 'newest'
       const wanted = targetRequest(topicName, { ...query, from }, isNewest ? 'latest' : 'earliest')
       const target = await findTarget(exchange, wanted)

@@ -1,5 +1,6 @@
 import { z } from '@hono/zod-openapi'
 
+import { timeText } from '../../../base/time/timestamp.ts'
 import { decodeScheduled } from '../../../services/schedules/port/scheduled-record.ts'
 import type { ListPosition, ScheduleTiming } from '../../../services/schedules/port/schedules.ts'
 import {
@@ -36,7 +37,6 @@ import { fieldError, parseRecordWith } from '../records/batch-body.ts'
 import { contextOf, withContext } from '../records/inherited-headers.ts'
 import { draftJson } from '../records/record-json.ts'
 import { parseEncoded } from '../records/scheduled-body.ts'
-import { timeText } from '../records/timestamp.ts'
 import type { ApiRequest, Exchange } from '../server/context.ts'
 import { reserveUntilSent, sendJson } from '../server/response.ts'
 import { replayedHeaders } from './produce.ts'
@@ -130,7 +130,7 @@ export const SCHEDULE_ENDPOINTS: readonly Endpoint[] = [
       method: 'put',
       path: '/v1/topics/{topic}/schedules/{schedule}',
       operationId: 'putSchedule',
-      tags: ['records'],
+      tags: ['schedules'],
       access: 'produce',
       summary: 'Create or replace a named schedule',
       description:
@@ -195,7 +195,7 @@ export const SCHEDULE_ENDPOINTS: readonly Endpoint[] = [
       method: 'get',
       path: '/v1/topics/{topic}/schedules',
       operationId: 'listSchedules',
-      tags: ['records'],
+      tags: ['schedules'],
       access: 'see-topic',
       summary: 'List the schedules of a topic by due time',
       description:
@@ -239,7 +239,7 @@ export const SCHEDULE_ENDPOINTS: readonly Endpoint[] = [
       method: 'get',
       path: '/v1/topics/{topic}/schedules/{schedule}',
       operationId: 'getSchedule',
-      tags: ['records'],
+      tags: ['schedules'],
       access: 'see-topic',
       summary: 'Show a schedule',
       description: 'A schedule without `cron` is gone once its record is appended.',
@@ -257,7 +257,7 @@ export const SCHEDULE_ENDPOINTS: readonly Endpoint[] = [
       method: 'patch',
       path: '/v1/topics/{topic}/schedules/{schedule}',
       operationId: 'moveSchedule',
-      tags: ['records'],
+      tags: ['schedules'],
       access: 'produce-keys',
       summary: 'Change when a schedule is due',
       description:
@@ -287,7 +287,7 @@ export const SCHEDULE_ENDPOINTS: readonly Endpoint[] = [
       method: 'post',
       path: '/v1/topics/{topic}/schedules/{schedule}/run',
       operationId: 'runSchedule',
-      tags: ['records'],
+      tags: ['schedules'],
       access: 'produce-keys',
       summary: 'Make a schedule due now',
       description: 'Its record is appended at once. A recurring schedule then continues with its next turn.',
@@ -306,7 +306,7 @@ export const SCHEDULE_ENDPOINTS: readonly Endpoint[] = [
       method: 'delete',
       path: '/v1/topics/{topic}/schedules/{schedule}',
       operationId: 'cancelSchedule',
-      tags: ['records'],
+      tags: ['schedules'],
       access: 'produce-keys',
       summary: 'Cancel a schedule',
       description:

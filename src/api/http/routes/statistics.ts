@@ -1,27 +1,19 @@
 import { z } from '@hono/zod-openapi'
 
 import { SynodError } from '../../../base/errors.ts'
+import { A_PAST_TIME, parsePastTime, timeText } from '../../../base/time/timestamp.ts'
 import type { Topic } from '../../../base/topic.ts'
 import type { Rates } from '../../../services/insight/port/statistics.ts'
 import { readHistogram, readRates } from '../../service/statistics.ts'
 import { findTopic, visibleTopics, visibleTopicsNamed } from '../../service/topics.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
-import { integerParameter, topicParams } from '../api/parameters.ts'
+import { durationParameter, integerParameter, topicParams } from '../api/parameters.ts'
 import { jsonResponse, TOPIC_MISSING } from '../api/responses.ts'
-import {
-  count,
-  currentRate,
-  decimal,
-  EXPECTED_TIME,
-  partitionNumber,
-  rateJson,
-  time,
-} from '../api/schemas.ts'
-import { parseTimestamp, timeText } from '../records/timestamp.ts'
+import { count, currentRate, decimal, partitionNumber, rateJson, time } from '../api/schemas.ts'
 import type { RequestContext } from '../server/context.ts'
 import { sortedTopics } from './topic-list.ts'
 
-const MINUTES = { min: 1, max: 15, default: 15 }
+const WINDOW_MS_MAX = 15 * 60_000
 const BUCKETS = { min: 1, max: 1_000, default: 100 }
 const SERIES_MAX = 100
 
@@ -45,20 +37,21 @@ const ratesQuery = z.object({
       description: `Count only these topics: up to ${SERIES_MAX} names, separated by commas. Unknown names are ignored.`,
       example: 'orders,payments',
     }),
-  minutes: integerParameter('How far back the series reach.', MINUTES),
+  window: durationParameter(
+    'How far back the series reach, rounded up to minutes. Default: `15m`.',
+    '5m',
+    WINDOW_MS_MAX,
+  ),
 })
 
 function timeParameter(description: string, example: string) {
-  return (
-    z
-      .string()
-      .max(40)
-      // Restore the '+' of a time zone offset, which arrives as a space if it was not percent-encoded.
-      .transform((text) => parseTimestamp(text.replace(' ', '+')))
-      .refine((timeMs) => timeMs !== undefined, EXPECTED_TIME)
-      .optional()
-      .openapi({ description, format: 'date-time', example })
-  )
+  return z
+    .string()
+    .max(40)
+    .transform(parsePastTime)
+    .refine((timeMs) => timeMs !== undefined, `expected ${A_PAST_TIME}`)
+    .optional()
+    .openapi({ description, format: 'date-time', example })
 }
 
 const histogramQuery = z.object({
@@ -116,7 +109,7 @@ export const STATISTICS_ENDPOINTS: readonly Endpoint[] = [
       method: 'get',
       path: '/v1/rates',
       operationId: 'getRates',
-      tags: ['cluster'],
+      tags: ['tools'],
       access: 'credentials',
       summary: 'Show the records stored per second in the last minutes',
       description:
@@ -126,10 +119,10 @@ export const STATISTICS_ENDPOINTS: readonly Endpoint[] = [
       responses: { 200: jsonResponse('The rates.', ratesSchema) },
     },
     handle: async (c) => {
-      const { by = 'broker', minutes = MINUTES.default, topics: names } = c.req.valid('query')
+      const { by = 'broker', window: windowMs = WINDOW_MS_MAX, topics: names } = c.req.valid('query')
       const { cluster } = c.env.direct
       const topics = await countedTopics(c.env, names, by)
-      const rates = await readRates(c.env, topics, { by, minutes })
+      const rates = await readRates(c.env, topics, { by, minutes: Math.max(1, Math.ceil(windowMs / 60_000)) })
       // List the current brokers, plus recently removed ones that still appear in the rate history.
       const brokers = () =>
         new Set([...cluster.brokers().map(({ id }) => String(id)), ...rates.series.keys()])
@@ -143,7 +136,7 @@ export const STATISTICS_ENDPOINTS: readonly Endpoint[] = [
       method: 'get',
       path: '/v1/topics/{topic}/histogram',
       operationId: 'getHistogram',
-      tags: ['topics'],
+      tags: ['tools'],
       access: 'see-topic',
       summary: 'Count the records of a topic over time',
       description:

@@ -1,5 +1,6 @@
 import { z } from '@hono/zod-openapi'
 
+import { timeText } from '../../../base/time/timestamp.ts'
 import { replicationFactorOf, TOPIC_NAME, type Topic } from '../../../base/topic.ts'
 import type { TopicStats } from '../../../services/insight/port/statistics.ts'
 import { readTopicStats } from '../../service/statistics.ts'
@@ -7,7 +8,7 @@ import { visibleTopics } from '../../service/topics.ts'
 import { endpoint } from '../api/endpoint.ts'
 import { topicIdSchema } from '../api/group-schemas.ts'
 import { decodePageToken, LIST_LIMIT, listQuery, pageTokenAfter } from '../api/paging.ts'
-import { booleanParameter, linearizable } from '../api/parameters.ts'
+import { booleanParameter, lookupConsistency } from '../api/parameters.ts'
 import { jsonResponse, UNREACHABLE } from '../api/responses.ts'
 import {
   brokerIdSchema,
@@ -18,7 +19,6 @@ import {
   time,
   topicNameSchema,
 } from '../api/schemas.ts'
-import { timeText } from '../records/timestamp.ts'
 import type { RequestContext } from '../server/context.ts'
 import { termsJson, termsSchema, topicConfigSchema } from './topics.ts'
 
@@ -50,7 +50,7 @@ const topicListQuery = listQuery.extend({
       default: 'name',
     }),
   stats: booleanParameter('`true` adds `stats` to each topic, and `totals` to the page.', 'false'),
-  linearizable,
+  consistency: lookupConsistency,
 })
 
 const sums = {
@@ -121,7 +121,7 @@ export const LIST_TOPICS_ENDPOINT = endpoint({
     const { prefix = '', search = '', sort = 'name', limit = LIST_LIMIT.default, pageToken } = query
     const after = pageToken === undefined ? undefined : decodePosition(pageToken, sort)
     // Bring this broker's metadata up to date. A linearizable lookup of any topic name, even an empty one, does that.
-    if (query.linearizable === 'true') await c.env.direct.topics.find('', { linearizable: true })
+    if (query.consistency === 'linearizable') await c.env.direct.topics.find('', { linearizable: true })
     if (query.stats !== 'true' && sort === 'name') {
       const range = { prefix, after: after?.name ?? '', limit: search === '' ? limit + 1 : Infinity }
       const found = matching(visibleTopics(c.env, range), search)

@@ -1,5 +1,6 @@
 import { z } from '@hono/zod-openapi'
 
+import { timeText } from '../../../base/time/timestamp.ts'
 import { topicSettings } from '../../../base/topic-settings.ts'
 import type { Topic } from '../../../base/topic.ts'
 import { TERM_ID, TERMS_MAX, allTerms } from '../../../base/terms.ts'
@@ -7,7 +8,7 @@ import { authorOf } from '../../../services/access/principal.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import { conditionalHeaders, etagOf, requiredRevision, requiredTag } from '../api/etag.ts'
 import { topicIdSchema } from '../api/group-schemas.ts'
-import { linearizable, topicParams } from '../api/parameters.ts'
+import { lookupConsistency, topicParams } from '../api/parameters.ts'
 import { INVALID_BODY, json, jsonResponse, TOPIC_MISSING, UNREACHABLE } from '../api/responses.ts'
 import {
   brokerIdSchema,
@@ -18,7 +19,6 @@ import {
   time,
   topicNameSchema,
 } from '../api/schemas.ts'
-import { timeText } from '../records/timestamp.ts'
 import { beginTerm, changeTopic, findTopic, findWholeTopic } from '../../service/topics.ts'
 import type { RequestContext } from '../server/context.ts'
 
@@ -175,16 +175,16 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
       summary: 'Show a topic with the live state of its partitions',
       description:
         'The partition leaders report the live state; values that do not arrive in time are omitted. The topic ' +
-        'and its settings come from this broker’s metadata, unless `linearizable` is set.',
+        'and its settings come from this broker’s metadata, unless `consistency` is `linearizable`.',
       request: {
         params: topicParams,
-        query: z.object({ linearizable }),
+        query: z.object({ consistency: lookupConsistency }),
       },
       responses: { 200: jsonResponse('The topic.', topicSchema, etagHeaders) },
       problems: [...TOPIC_MISSING, 'no-leader', 'no-quorum'],
     },
     handle: async (c) => {
-      const isLinearizable = c.req.valid('query').linearizable === 'true'
+      const isLinearizable = c.req.valid('query').consistency === 'linearizable'
       const topic = await findWholeTopic(c.env, c.req.valid('param').topic, isLinearizable)
       c.header('ETag', etagOf(topic))
       return c.json(await describe(c.env, topic), 200)
@@ -254,7 +254,7 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
       method: 'post',
       path: '/v1/topics/{topic}/terms',
       operationId: 'openTerm',
-      tags: ['topics'],
+      tags: ['tools'],
       access: 'manage',
       summary: 'Begin a new term at the present end of each partition',
       description:

@@ -65,7 +65,7 @@ export const TRANSACTION_ENDPOINT: Endpoint = directEndpoint({
     method: 'post',
     path: '/v1/transactions',
     operationId: 'runTransaction',
-    tags: ['records'],
+    tags: ['transactions'],
     access: 'writer',
     summary: 'Append to several topics and acknowledge their input, all or nothing',
     description:

@@ -5,8 +5,8 @@ import { BATCH_PREFIX_BYTES, TOPIC_CONFIGS, type TopicShape } from './topic-conf
 
 // Translates between Kafka's settings of a topic and Synod's (DESIGN.md#settings).
 
-/** Settings for topics that Kafka clients create, so that HTTP producers send a key to the same partition as Kafka's Java client. */
-const KAFKA_TOPIC: Partial<TopicConfig> = { partitioner: 'murmur2', keyPlacement: 'free' }
+/** Settings for topics that Kafka clients create. Each client chooses the partition of a key in its own way. */
+const KAFKA_TOPIC: Partial<TopicConfig> = { keyPlacement: 'free' }
 /** Marks the entries of `kafkaSettings` that came from the broker's `kafka.topicDefaults`. */
 const INHERITED = 'default:'
 

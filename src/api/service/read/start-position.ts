@@ -1,5 +1,6 @@
 import { SynodError } from '../../../base/errors.ts'
 import { invariant } from '../../../base/invariant.ts'
+import { parsePastTime } from '../../../base/time/timestamp.ts'
 import type { StartPosition } from '../../../services/log/port/log.ts'
 import { decodeCursor, invalidCursor, type Cursor } from './cursor.ts'
 import { requireHistory } from './history.ts'
@@ -18,18 +19,18 @@ export interface FromContext {
 const FORMS_HINT =
   'from is one of: an offset like 17 (one partition only, add &partition=0), 0@17,1@12 (partition@next offset, ' +
   'the others from the earliest), earliest, latest, -10 (the last 10 of each partition), ' +
-  'time:2026-01-31T12:00:00Z (the first appended at or after), cursor:… (where another read ended). Try ?from=earliest.'
+  '2026-01-31T12:00:00Z or an age like 2h (the first appended at or after), cursor:… (where another read ended). Try ?from=earliest.'
 
 const CURSOR_PREFIX = 'cursor:'
 const OFFSET = /^(?:0|[1-9][0-9]{0,15})$/
-const TIME = /^(\d{4}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2})(?:\.(\d{1,9}))?(Z|[+ -]\d{2}:\d{2})$/
 
 /** Parses `from` strictly, because a guessed position would silently skip or repeat records. Errors: 'invalid-offset', 'invalid-cursor'. */
 export function parseFrom(text: string | undefined, context: FromContext): StartPlan {
   invariant(context.partitions.length > 0, 'A topic has at least one partition.')
   const word = text ?? context.fallback
   if (word === 'earliest' || word === 'latest') return everywhere(context, { kind: word })
-  if (word.startsWith('time:')) return everywhere(context, { kind: 'time', timeMs: parseTime(word) })
+  const timeMs = parsePastTime(word)
+  if (timeMs !== undefined) return everywhere(context, { kind: 'time', timeMs })
   const cursor = cursorIn(word)
   if (cursor !== undefined) return cursorPositions(cursor, context)
   if (word.startsWith('-')) return everywhere(context, { kind: 'last', count: parseCount(word) })
@@ -108,18 +109,6 @@ function parseCount(word: string): number {
   if (count === undefined || count === 0)
     throw invalid(`'${shown(word)}' is not a negative integer, such as -10.`)
   return count
-}
-
-/** Rounds up to whole epoch milliseconds, so that 'at or after' never includes an earlier record. */
-function parseTime(word: string): number {
-  const [, local = '', fraction = '', zone = ''] = TIME.exec(word.slice('time:'.length).toUpperCase()) ?? []
-  // A '+' that was not percent-encoded arrives as a space.
-  const wholeSecondsMs = Date.parse(local + zone.replace(' ', '+'))
-  // Date rolls February 30 over into March. Such a time differs when it is formatted again.
-  if (Number.isNaN(wholeSecondsMs) || new Date(`${local}Z`).toJSON() !== `${local}.000Z`)
-    throw invalid(`'${shown(word)}' does not contain an RFC 3339 time.`)
-  const nanoseconds = Number(fraction.padEnd(9, '0'))
-  return wholeSecondsMs + Math.ceil(nanoseconds / 1e6)
 }
 
 function wholeNumber(text: string): number | undefined {

@@ -26,7 +26,7 @@ export interface TargetRequest {
   readonly topicName: string
   /** Default: all partitions. */
   readonly partitions: readonly number[] | undefined
-  /** The start position as the client wrote it, such as `earliest`, `-10`, `0@17,1@12`, `time:…` or `cursor:…`. */
+  /** The start position as the client wrote it, such as `earliest`, `-10`, `0@17,1@12`, a time or `cursor:…`. */
   readonly from: string | undefined
   readonly fallback: 'earliest' | 'latest'
   /** The selection as the caller sent it. */

@@ -1,12 +1,14 @@
 // `synod api-key` and `synod token`.
 import { InvalidArgumentError, Option, type Command } from 'commander'
 import type { Schemas } from 'synod-client/api'
-import { DURATION_SYNTAX, parseDuration } from '../../../base/time/duration.ts'
+import { parseAmount } from '../../../base/sizes.ts'
+import { parseDuration } from '../../../base/time/duration.ts'
+import { parseTimestamp, timeText } from '../../../base/time/timestamp.ts'
 import { GRANT, GRANT_HINT, withEncodedKey } from '../../../services/access/grants.ts'
 import { KEY_ID, KEY_PREFIX } from '../../../services/access/keys.ts'
 import { ANONYMOUS, CLUSTER_SECRET, type Limits } from '../../../services/access/principal.ts'
 import { dataOf, given } from '../../client/cluster-client.ts'
-import { sizeOf } from '../../process/arguments.ts'
+import { durationArgument } from '../../process/arguments.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
 import { errorColors, outColors, type Output } from '../../process/output.ts'
 import { table } from '../../process/text.ts'
@@ -67,7 +69,7 @@ interface AlterOptions extends KeyOptions {
 }
 
 const KEY_ARGUMENT = ['<key>', 'its id, or its name if that is unique'] as const
-const EXPIRES_OPTION = ['--expires <when>', 'a duration such as 90d, a date, or never', expiry] as const
+const EXPIRES_OPTION = ['--expires <when>', 'a duration such as 90d, a time, or never', expiry] as const
 const CREATE_HELP = `${GRANTS_HELP}
 
 Only the secret goes to standard output. Examples:
@@ -133,7 +135,7 @@ export function addToken(program: Command, output: Output): void {
   withClientOptions(token.command('create').description('create a token from the key in SYNOD_API_KEY'))
     .addOption(grantOption('--grant', 'allow only this, instead of all that the key allows'))
     .option('--subject <name>', 'the user of the token, for the audit log')
-    .option('--expires <duration>', 'the lifetime, at most 24h (default: 1h)', durationMs)
+    .option('--expires <duration>', 'the lifetime, at most 24h (default: 1h)', durationArgument)
     .addHelpText('after', TOKEN_HELP)
     .action(async ({ cluster, json, grant: grants, subject, expires: expiresInMs }: TokenOptions) => {
       const body = given({ grants, subject, expiresInMs })
@@ -331,7 +333,7 @@ function limitOption(): Option {
   return new Option('--limit <name=value>', description).argParser(
     (text, before: LimitChanges | undefined) => {
       const [, name = '', value = ''] = /^(\w+)=(.*)$/.exec(text) ?? []
-      const limit = value === 'none' ? null : sizeOf(value)
+      const limit = value === 'none' ? null : parseAmount(name, value)
       if (!LIMIT_NAMES.includes(name) || limit === undefined)
         throw new InvalidArgumentError(`Use NAME=NUMBER or NAME=none, with one of ${LIMIT_NAMES.join(', ')}.`)
       return { ...before, [name]: limit }
@@ -339,17 +341,13 @@ function limitOption(): Option {
   )
 }
 
-/** '15m' -> 900_000. */
-function durationMs(text: string): number {
-  const ms = parseDuration(text, DURATION_SYNTAX.lifetime)
-  if (ms === undefined) throw new InvalidArgumentError('Use a duration such as 30s, 15m, 12h or 90d.')
-  return ms
-}
-
-/** Parses a duration from now or a date into an RFC 3339 time, and keeps 'never'. */
+/** Parses a duration from now or a time into an RFC 3339 time, and keeps 'never'. */
 function expiry(text: string): string {
   if (text === 'never') return text
-  const atMs = /^\d{4}-\d\d-\d\d/.test(text) ? Date.parse(text) : Date.now() + durationMs(text)
-  if (Number.isNaN(atMs)) throw new InvalidArgumentError('Use a date such as 2030-01-31.')
-  return new Date(atMs).toISOString()
+  const atMs = parseTimestamp(text) ?? Date.now() + (parseDuration(text) ?? Number.NaN)
+  if (Number.isNaN(atMs))
+    throw new InvalidArgumentError(
+      'Use a duration such as 90d, a time such as 2030-01-31T00:00:00Z, or never.',
+    )
+  return timeText(atMs)
 }

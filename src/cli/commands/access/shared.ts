@@ -1,10 +1,10 @@
 // Helpers shared by the commands for keys, issuers and callers.
 import type { Schemas } from 'synod-client/api'
+import { bytesText } from '../../../base/sizes.ts'
 import { durationText } from '../../../base/time/duration.ts'
 import { ANONYMOUS } from '../../../services/access/principal.ts'
 import { allItems, dataOf, type ClusterClient } from '../../client/cluster-client.ts'
 import { errorColors, outColors, type Output } from '../../process/output.ts'
-import { bytesText } from '../../process/text.ts'
 
 export type Field = readonly [label: string, value: string | undefined]
 

@@ -1,12 +1,12 @@
 import { InvalidArgumentError, Option, type Command } from 'commander'
 import { plural } from '../../../base/display/words.ts'
-import { parseDuration } from '../../../base/time/duration.ts'
+import { A_PAST_TIME, parsePastTime, timeText } from '../../../base/time/timestamp.ts'
 import { REPLICATION_FACTOR_MAX } from '../../../base/topic.ts'
 import { chooseBackup, noBackupError, omissionText, readCatalog } from '../../backup/catalog.ts'
 import { createBackup, type BackupOptions } from '../../backup/create.ts'
 import { backupIds } from '../../backup/format.ts'
 import { verifyBackups } from '../../backup/verify.ts'
-import { countUpTo, retrySecondsOption } from '../../process/arguments.ts'
+import { countUpTo, retryForOption } from '../../process/arguments.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
 import type { Output } from '../../process/output.ts'
 import { withAdminOptions } from '../options.ts'
@@ -37,7 +37,7 @@ producer's retries, and the secrets and header values of webhooks.`
 const RESTORE_HELP = `
 Examples:
   Yesterday's backup, into a new cluster:
-    synod backup restore ./backups --backup yesterday --keys all
+    synod backup restore ./backups --backup yesterday --api-keys all
   One topic as it was two hours ago, next to the present one:
     synod backup restore ./backups --topics orders --until 2h \\
       --rename orders=orders-before --no-schedules
@@ -61,7 +61,7 @@ export function addBackup(program: Command, output: Output): void {
       .option('--keep <count>', 'then delete all but this many backups of this cluster', countUpTo(Infinity))
       .option('--full', 'write all records again, even those that the target has'),
   )
-    .addOption(retrySecondsOption())
+    .addOption(retryForOption())
     .addHelpText('after', CREATE_HELP)
     .action((target: string, options: BackupOptions & ClusterRunOptions) =>
       takeBackup(target, options, output),
@@ -79,13 +79,13 @@ export function addBackup(program: Command, output: Output): void {
     subcommand('restore', 'bring back topics with their offsets and groups, and keys')
       .option('--backup <which>', `${WHICH} (default: the newest)`)
       .option(
-        '--keys <which>',
+        '--api-keys <which>',
         'all, none, or names and ids of keys and issuers; without it, they are listed',
         commaList,
       )
       .option('--topics <patterns>', "only these topics, such as 'orders*,users'", commaList)
       .addOption(
-        new Option('--only-keys', 'restore the chosen keys, and no topics').conflicts([
+        new Option('--only-api-keys', 'restore the chosen keys, and no topics').conflicts([
           'topics',
           'rename',
           'until',
@@ -111,7 +111,7 @@ export function addBackup(program: Command, output: Output): void {
       .option('--no-schedules', 'leave out the schedules, so that they append nothing')
       .option('--dry-run', 'show what would be restored, and change nothing'),
   )
-    .addOption(retrySecondsOption())
+    .addOption(retryForOption())
     .addHelpText('after', RESTORE_HELP)
     .action((target: string, options: RestoreOptions) => restoreBackup(target, options, output))
 }
@@ -198,11 +198,7 @@ function renaming(text: string, before: ReadonlyMap<string, string> = new Map())
 
 /** Parses an age such as 2h, or a time. The time must have a zone, or it would mean different things on different machines. */
 function pastTime(text: string): string {
-  const agoMs = /[a-z]$/.test(text) ? parseDuration(text) : undefined
-  const isTime = /^\d{4}-\d\d-\d\dT.*(?:Z|[+-]\d\d:\d\d)$/.test(text)
-  const timeMs = isTime ? Date.parse(text) : Date.now() - (agoMs ?? NaN)
-  if (timeMs >= 0) return new Date(timeMs).toISOString()
-  throw new InvalidArgumentError(
-    'Expected a time with its zone, such as 2026-01-31T12:00:00Z, or an age, such as 2h.',
-  )
+  const timeMs = parsePastTime(text)
+  if (timeMs === undefined) throw new InvalidArgumentError(`Expected ${A_PAST_TIME}.`)
+  return timeText(timeMs)
 }

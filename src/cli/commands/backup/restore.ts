@@ -29,8 +29,8 @@ import { BackupRun, type ClusterRunOptions } from './run.ts'
 import { accessText, backupTitle, restoredText } from './text.ts'
 
 export interface RestoreOptions extends ClusterRunOptions, BackupQuery, RestoreSpec {
-  readonly keys?: readonly string[]
-  readonly onlyKeys?: boolean
+  readonly apiKeys?: readonly string[]
+  readonly onlyApiKeys?: boolean
   readonly dryRun?: boolean
 }
 
@@ -40,7 +40,7 @@ export async function restoreBackup(target: string, options: RestoreOptions, out
   const catalog = await readCatalog(run.store)
   const backup = await chooseBackup(run.store, catalog, options)
   run.note(backupTitle(backup))
-  const plan = await planRestore(job, backup, options.onlyKeys === true ? { topics: [] } : options)
+  const plan = await planRestore(job, backup, options.onlyApiKeys === true ? { topics: [] } : options)
   if (backup.omitted !== undefined) run.warn(omissionText(backup.omitted))
   const series = catalog.backups.filter((each) => isSameSeries(each, backup))
   const wanted = chosenAccess(run, backup, series.at(-1)!, options)
@@ -76,7 +76,7 @@ export async function restoreBackup(target: string, options: RestoreOptions, out
   // requires credentials, and would reject the rerun.
   if (outcome.failed.some(({ error }) => isWorthRetrying(error))) return print(outcome, NO_ACCESS)
   const access = await restoreAccess(restoring, wanted).catch((error: unknown) => {
-    const again = sh`synod backup restore ${target} --backup ${backup.id} --only-keys`
+    const again = sh`synod backup restore ${target} --backup ${backup.id} --only-api-keys`
     const failed = namesText(outcome.failed.map(({ name }) => name))
     throw withAdvice(
       error,
@@ -87,9 +87,9 @@ export async function restoreBackup(target: string, options: RestoreOptions, out
 }
 
 /** Fails with exit code `refused` if the user wants a topic that the backup could not save. */
-function checkOmitted({ omitted = [] }: Manifest, { topics, onlyKeys }: RestoreOptions): void {
+function checkOmitted({ omitted = [] }: Manifest, { topics, onlyApiKeys }: RestoreOptions): void {
   const names = omitted.map(({ name }) => name).filter((name) => isTopicChosen(name, topics))
-  if (names.length > 0 && onlyKeys !== true)
+  if (names.length > 0 && onlyApiKeys !== true)
     throw new CommandError(
       EXIT.refused,
       `The backup lacks ${namesText(names)}, so the restore is incomplete.`,
@@ -139,7 +139,7 @@ function accessNames({ keys, issuers }: SavedAccess): (readonly [id: string, nam
   ]
 }
 
-/** The keys and issuers that --keys selects. The user must choose, so that a key revoked since the backup cannot return unnoticed. */
+/** The keys and issuers that --api-keys selects. The user must choose, so that a key revoked since the backup cannot return unnoticed. */
 function chosenAccess(
   run: BackupRun,
   backup: Manifest,
@@ -148,7 +148,7 @@ function chosenAccess(
 ): SavedAccess {
   const all = accessNames(backup)
   const remaining = new Set([...newest.keys.map(({ id }) => id), ...newest.issuers])
-  const words = options.keys ?? (options.topics === undefined && all.length > 0 ? undefined : ['none'])
+  const words = options.apiKeys ?? (options.topics === undefined && all.length > 0 ? undefined : ['none'])
   const unknown = words?.find((word) => !all.some((names) => names.includes(word)))
   if (String(words) === 'none') return NO_ACCESS
   if (words === undefined || (unknown !== undefined && String(words) !== 'all')) {
@@ -158,7 +158,7 @@ function chosenAccess(
       unknown === undefined
         ? 'Choose which of these may work again. Some may have been revoked since the backup.'
         : `The backup has no key or issuer ${unknown}.`,
-      { hint: 'Nothing was restored. Add --keys all, --keys none, or --keys NAME,NAME.' },
+      { hint: 'Nothing was restored. Add --api-keys all, --api-keys none, or --api-keys NAME,NAME.' },
     )
   }
   const isChosen = (...names: string[]) =>
@@ -175,7 +175,7 @@ function chosenAccess(
 function checkAdministrator({ grants }: { readonly grants: readonly string[] }): void {
   if (!grants.includes('admin'))
     throw new CommandError(EXIT.refused, 'Restoring keys needs the grant admin, so nothing was restored.', {
-      hint: 'Use another key or --config, or add --keys none.',
+      hint: 'Use another key or --config, or add --api-keys none.',
     })
 }
 

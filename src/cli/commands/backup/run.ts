@@ -6,7 +6,7 @@ import { S3Store } from '../../backup/stores/s3-store.ts'
 import type { BackupStore } from '../../backup/stores/store.ts'
 import type { ClusterClient } from '../../client/cluster-client.ts'
 import type { RetryPolicy } from '../../client/retry.ts'
-import { RETRY_SECONDS } from '../../process/arguments.ts'
+import { RETRY_MS } from '../../process/arguments.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
 import type { Output } from '../../process/output.ts'
 import { recordProgressBar } from '../../process/progress-bar.ts'
@@ -15,7 +15,7 @@ import { warningText } from '../access/shared.ts'
 
 export interface RunOptions {
   readonly json?: boolean
-  readonly retrySeconds?: number
+  readonly retryFor?: number
 }
 
 export interface ClusterRunOptions extends RunOptions {
@@ -35,10 +35,10 @@ export class BackupRun implements BackupReporter {
   #bar: SingleBar | undefined
   #recordCount = 0
 
-  constructor(target: string, { json, retrySeconds = RETRY_SECONDS }: RunOptions, output: Output) {
+  constructor(target: string, { json, retryFor = RETRY_MS }: RunOptions, output: Output) {
     this.#output = output
     this.#isJson = json === true
-    this.#retry = { seconds: retrySeconds, note: (text) => this.note(text) }
+    this.#retry = { forMs: retryFor, note: (text) => this.note(text) }
     this.store = storeAt(target, this.#retry)
   }
 

@@ -1,5 +1,6 @@
 // Formats backups for display.
 import { plural, withCommas } from '../../../base/display/words.ts'
+import { bytesText } from '../../../base/sizes.ts'
 import { durationText } from '../../../base/time/duration.ts'
 import { omissionText, type BackupSummary, type TopicContents } from '../../backup/catalog.ts'
 import type { CreatedBackup } from '../../backup/create.ts'
@@ -8,7 +9,7 @@ import type { SkippedItem } from '../../backup/job.ts'
 import type { RestoredTopic } from '../../backup/restore.ts'
 import type { BackupVerdict } from '../../backup/verify.ts'
 import { outColors } from '../../process/output.ts'
-import { bytesText, namesText, printable, table } from '../../process/text.ts'
+import { namesText, printable, table } from '../../process/text.ts'
 import { fieldsText, momentText, relativeText } from '../access/shared.ts'
 
 type Counts = Omit<TopicContents, 'bytes'>

@@ -35,7 +35,7 @@ export function addGroup(program: Command, output: Output): void {
       ),
     )
     .option('--from <position>', `where to start: ${POSITIONS} (default: earliest)`)
-    .option('--config <name=value>', 'a group setting; can be repeated', setting)
+    .option('--set <name=value>', 'a group setting; can be repeated', setting)
     .addHelpText('after', settingsHelp)
   add('set', 'change the settings of a group', set)
     .argument('<settings...>', 'each as name=value, such as leaseMs=60000', setting)
@@ -121,8 +121,12 @@ async function show(run: GroupRun): Promise<void> {
   print(run, group, statusText(group, from === null ? '' : await deadLetterText(run, from)))
 }
 
-async function create(run: GroupRun<Schemas['GroupSpec'] & SelectionOptions>): Promise<void> {
-  const { mode, from, config } = run
+async function create(
+  run: GroupRun<
+    Pick<Schemas['GroupSpec'], 'mode' | 'from'> & { set?: Schemas['GroupConfigChange'] } & SelectionOptions
+  >,
+): Promise<void> {
+  const { mode, from, set: config } = run
   const selection = selectionBody(run)
   checkSettings(config ?? {})
   const params = { path: groupPath(run) }

@@ -43,9 +43,6 @@ export function addRecordCommands(add: AddSubcommand): void {
     .addOption(state('only records in this state'))
     .addOption(error())
   add('errors', 'count the waiting and parked records by their last error', errors)
-  add('parked', 'list the parked records', (run: GroupRun<Selection>) =>
-    list({ ...run, state: 'parked' }),
-  ).addOption(error())
   for (const action of Object.keys(ACTIONS) as RecordAction[]) {
     const command = add(action, ACTIONS[action].help, (run: GroupRun<Selection>, ids: string[]) =>
       act(run, action, ids),

@@ -16,7 +16,7 @@ import { GROUP_ROUTE, print, title, type GroupRun } from './subcommands.ts'
 /** The lease on fetched dead letters. If a redrive is killed, the next one must wait this long before it can fetch them again. */
 const LEASE_MS = 10_000
 const FETCH_QUERY = { limit: 50, wait: '1s', mode: 'ordered' } as const
-const RETRY_SECONDS = 30
+const RETRY_MS = 30_000
 
 export const REDRIVE_HELP = `
 Each dead letter is appended to the topic as a new record, with its key, value and headers.
@@ -58,7 +58,7 @@ async function copyAll(run: Redrive, progress: NamedGroup): Promise<void> {
   const target = await getTopic(run.cluster, topic)
   // Each request is safe to repeat: a lost lease expires, and the topic deduplicates a dead letter that it already has.
   const cluster = run.cluster.with({
-    retry: { seconds: RETRY_SECONDS, note: output.note },
+    retry: { forMs: RETRY_MS, note: output.note },
     isRepeatable: true,
   })
   const params = { path: groupPath(progress) }

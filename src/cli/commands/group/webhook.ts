@@ -2,14 +2,14 @@ import { InvalidArgumentError, type Command } from 'commander'
 import { sh } from '../../../base/codec/shell-word.ts'
 import type { Schemas } from 'synod-client/api'
 import { plural } from '../../../base/display/words.ts'
-import { durationText, parseDuration } from '../../../base/time/duration.ts'
+import { durationText } from '../../../base/time/duration.ts'
 import { webhookGroup } from '../../../services/groups/port/name.ts'
 import { WEBHOOK_NAME, WEBHOOK_NAME_HINT } from '../../../services/metadata/port/webhook.ts'
 import { checkedSegment, groupPath, groupStateText } from '../../client/calls.ts'
 import { allItems, dataOf, given } from '../../client/cluster-client.ts'
 import { variable } from '../../client/credentials.ts'
 import { selectionBody, withSelectionOptions, type SelectionOptions } from '../../client/selection.ts'
-import { POSITIONS, setting } from '../../process/arguments.ts'
+import { durationArgument, POSITIONS, setting } from '../../process/arguments.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
 import { outColors, type Output } from '../../process/output.ts'
 import { settingsText, table } from '../../process/text.ts'
@@ -21,7 +21,10 @@ import { numberText, reasonText, selectionLine, verdictText } from './text.ts'
 
 type Webhook = Schemas['Webhook']
 type PutOptions = SelectionOptions &
-  Pick<Schemas['WebhookSpec'], 'from' | 'config'> & { header?: Record<string, string> }
+  Pick<Schemas['WebhookSpec'], 'from'> & {
+    set?: Schemas['GroupConfigChange']
+    header?: Record<string, string>
+  }
 
 const ROUTE = '/v1/topics/{topic}/webhooks/{webhook}'
 /** The secret is passed in an environment variable, because other users of the machine can see a command's arguments. */
@@ -49,14 +52,14 @@ export function addWebhook(program: Command, output: Output): void {
     .argument('<url>', 'where to send the records')
     .option('--header <name:value>', 'a header for every request; can be repeated', header)
     .option('--from <position>', `where to start: ${POSITIONS} (default: latest)`)
-    .option('--config <name=value>', 'a setting of its group, such as timeoutMs=5s; can be repeated', setting)
+    .option('--set <name=value>', 'a setting of its group, such as timeoutMs=5s; can be repeated', setting)
     .addHelpText('after', SECRET_HELP)
   add('test', 'send a signed request without a record', sendTest)
   add('rotate', 'give a webhook a new secret', rotate)
     .option(
       '--grace <duration>',
       'how long the former secrets also sign; 0 after a leak (default: 24h)',
-      duration,
+      durationArgument,
     )
     .addHelpText('after', SECRET_HELP)
   add('pause', 'stop sending records', (run: GroupRun) => setPaused(run, true))
@@ -69,12 +72,6 @@ function header(text: string, before: Record<string, string> = {}): Record<strin
   const [, name, value = ''] = /^([^:\s]+):(.*)$/.exec(text) ?? []
   if (name === undefined) throw new InvalidArgumentError("Write it as 'Name: value'.")
   return { ...before, [name]: value.trim() }
-}
-
-function duration(text: string): number {
-  const ms = parseDuration(text)
-  if (ms === undefined) throw new InvalidArgumentError('Write a duration such as 30m, 24h or 0.')
-  return ms
 }
 
 function paramsOf({ topic, name }: GroupRun) {
@@ -141,7 +138,7 @@ async function show(run: GroupRun): Promise<void> {
 }
 
 async function put(run: GroupRun<PutOptions>, url: string): Promise<void> {
-  const { topic, name, from, config, header: headers } = run
+  const { topic, name, from, set: config, header: headers } = run
   checkSettings(config ?? {})
   const selection = selectionBody(run)
   const body = { url, ...given({ headers, from, selection, config, secret: variable(SECRET_VARIABLE) }) }

@@ -15,7 +15,7 @@ import {
   wholeSeconds,
   type DueOptions,
 } from '../../client/schedules.ts'
-import { parseWhole, retrySecondsOption } from '../../process/arguments.ts'
+import { parseWhole, retryForOption } from '../../process/arguments.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
 import type { Output } from '../../process/output.ts'
 import { printable, table } from '../../process/text.ts'
@@ -56,7 +56,7 @@ export function addSchedule(program: Command, output: Output): void {
     .option('--key <key>', 'the key of the record')
     .option('--partition <number>', 'the partition of the record', parseWhole)
     .option('--text', 'store the value as text, even if it is valid JSON')
-    .addOption(retrySecondsOption())
+    .addOption(retryForOption())
   withClientOptions(
     schedule.command('list').description('list the schedules of a topic by due time').argument('<topic>'),
   )
@@ -80,7 +80,7 @@ async function put(path: Path, options: ProduceOptions, output: Output, value?: 
       hint: sh`Add one. To change only the time: synod schedule move ${path.topic} ${path.schedule} --delay 2h`,
     })
   const record = inputRecordJson(text, 1, options)
-  const cluster = options.cluster.with({ retry: { seconds: options.retrySeconds, note: output.note } })
+  const cluster = options.cluster.with({ retry: { forMs: options.retryFor, note: output.note } })
   const { receipt, line } = await storeSchedule(cluster, path, record, options)
   output.line(options.json === true ? JSON.stringify(receipt) : line)
 }

@@ -97,11 +97,11 @@ export function shareQueueConfig(settings: KafkaGroupSettings) {
   }
 }
 
-/** Where a share group's new queue begins, as a value of the API's `from` parameter: `earliest`, `latest` or `time:…`. */
+/** Where a share group's new queue begins, as a value of the API's `from` parameter: `earliest`, `latest` or a time. */
 export function shareQueueStart(settings: KafkaGroupSettings, wallMs: number): string {
   const reset = valueOf(settings, 'share.auto.offset.reset')
   const parts = BY_DURATION.exec(reset)
   if (parts === null) return reset
   const ageMs = UNITS_MS.reduce((sum, unitMs, index) => sum + unitMs * Number(parts[index + 1] ?? 0), 0)
-  return `time:${new Date(Math.max(0, wallMs - ageMs)).toISOString()}`
+  return new Date(Math.max(0, wallMs - ageMs)).toISOString()
 }

@@ -128,11 +128,9 @@ test('the offsets endpoint returns both ends and resolves a position @long', asy
   const ends = { topic: 't', partition: 0, earliest: 2, latest: 5 }
   await api.get('/v1/topics/t/partitions/0/offsets').expect(ends)
   await api.get('/v1/topics/t/partitions/0/offsets?at=-2').expect({ ...ends, offset: 3 })
-  await api.get('/v1/topics/t/partitions/0/offsets?linearizable=true').expect(ends)
-  await api.get('/v1/topics/t/partitions/0/offsets?linearizable=perhaps').expect(problem('invalid-parameter'))
-  await api
-    .get('/v1/topics/t/partitions/0/offsets?at=time:2020-01-01T00:00:00Z')
-    .expect({ ...ends, offset: 2 })
+  await api.get('/v1/topics/t/partitions/0/offsets?consistency=linearizable').expect(ends)
+  await api.get('/v1/topics/t/partitions/0/offsets?consistency=perhaps').expect(problem('invalid-parameter'))
+  await api.get('/v1/topics/t/partitions/0/offsets?at=2020-01-01T00:00:00Z').expect({ ...ends, offset: 2 })
   await api.get('/v1/topics/t/partitions/0/offsets?at=soon').expect(problem('invalid-offset'))
   await api.get('/v1/topics/t/partitions/5/offsets').expect(problem('partition-not-found'))
 })

@@ -44,7 +44,7 @@ test('statistics over HTTP @long', async (t) => {
     assert.equal(rates.completeFrom, rates.from)
     assert.ok(rates.series[0].current + sum(rates.series[0].values) > 0)
     assert.deepEqual(namesOf((await get('/v1/rates?by=topic')).series), ['t2', 't1', 't3', 't4'])
-    const { series } = await get('/v1/rates?by=topic&topics=t3,t,t3&minutes=1')
+    const { series } = await get('/v1/rates?by=topic&topics=t3,t,t3&window=1m')
     assert.deepEqual(series, [{ name: 't3', current: 0, values: Array.from({ length: 12 }, () => 0) }])
     await api.get('/v1/rates?topics=a,,b').expect(problem('invalid-parameter'))
   })

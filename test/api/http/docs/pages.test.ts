@@ -113,7 +113,7 @@ describe('documentation pages', () => {
       .post('/v1/api-keys')
       .send({ name: 'ada', grants: ['admin'] })
       .expect(201)
-    assert.deepEqual([await sendsKey('getTopic'), await sendsKey('getOpenapiJson')], [true, false])
+    assert.deepEqual([await sendsKey('getTopic'), await sendsKey('logout')], [true, false])
   })
 
   test('and hints repeat the Host header only if it is a host with an optional port @long', async (t) => {

@@ -101,7 +101,7 @@ test('a parked record that was trimmed is listed without content @long', async (
     Promise.reject(new SynodError('offset-trimmed', 'Trimmed.', { facts: { logStart: 1 } })),
   )
   await api
-    .get(`${GROUP}/parked`)
+    .get(`${GROUP}/records?state=parked`)
     .expect(
       fields({ items: [{ topic: 't', ...parked, trimmed: true, parkedAt: new Date(0).toISOString() }] }),
     )
@@ -111,5 +111,5 @@ test('a parked record that cannot be read yet is not reported as trimmed @long',
   const parked = { partition: 0, offset: 0, attempts: 5, reason: 'bad', parkedAtMs: 0 }
   const { api, ports } = await open(t, listing(parked))
   t.mock.method(ports.log, 'read', () => Promise.resolve({ batches: [], logStart: 0, highWatermark: 1 }))
-  await api.get(`${GROUP}/parked`).expect(problem('replica-behind'))
+  await api.get(`${GROUP}/records?state=parked`).expect(problem('replica-behind'))
 })

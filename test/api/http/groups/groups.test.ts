@@ -17,7 +17,7 @@ test('administering groups @long', async (t) => {
         .expect(problem('group-not-found', { hint: /curl -X PUT .*"queue"/ }))
       await api.get('/v1/groups').expect({ items: [] })
       await api.get(group).expect(problem('group-not-found'))
-      await api.get(`${group}/parked`).expect(problem('group-not-found'))
+      await api.get(`${group}/records?state=parked`).expect(problem('group-not-found'))
       await api.delete(group).expect(problem('group-not-found'))
     },
   )
@@ -143,7 +143,8 @@ test('administering groups @long', async (t) => {
     let last = await fetch()
     while (last.delivery !== undefined)
       last = await fetch(`wait=0&failed=${last.delivery}&reason=${'r'.repeat(300)}`)
-    const page = async (query: string) => (await api.get(`${group}/parked?${query}`).expect(200)).body
+    const page = async (query: string) =>
+      (await api.get(`${group}/records?state=parked&${query}`).expect(200)).body
     const first = await page('limit=1')
     const second = await page(`pageToken=${first.nextPageToken}`)
     const third = await page(`pageToken=${second.nextPageToken}`)

@@ -156,7 +156,7 @@ test('latest values over HTTP @long', async (t) => {
         if (token === '') for (const key of keys) await put(key, 'later')
       } while (page.nextPageToken !== undefined)
       assert.deepEqual(rows.toSorted(), keys.map((key) => `${key}=new`).toSorted())
-      const changes = (await call('GET', `${path}/records?cursor=${page.cursor}`)).json() as Table
+      const changes = (await call('GET', `${path}/records?from=cursor:${page.cursor}`)).json() as Table
       assert.deepEqual(changes.records.map(({ key }) => key).toSorted(), keys.toSorted())
       await refused('invalid-cursor', 'GET', `${path}/values?pageToken=nonsense`)
     },

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
-import { crc32 } from 'node:zlib'
 
 import { brokerId } from '../../../../src/base/ids.ts'
+import { hashPartition } from '../../../../src/services/log/port/partitioner.ts'
 import { pluck } from '../../../support/lists.ts'
 import { failWith } from '../support/test-ports.ts'
 import { fields, openGateway, openWithTopic } from '../support/open-gateway.ts'
@@ -73,7 +73,7 @@ test('a record without a key goes to the partition of its Idempotency-Key @long'
     .post(RECORDS)
     .set('Idempotency-Key', 'order-17')
     .send('x')
-    .expect(fields({ partition: crc32('order-17') % 6 }))
+    .expect(fields({ partition: hashPartition('murmur2', 'order-17', 6) }))
 })
 
 test('concurrent requests auto-create a topic once @long', async (t) => {

@@ -97,7 +97,7 @@ test('until ends a page before its record, in every form @long', async (t) => {
   const page = async (query: string) => (await api.get(`${RECORDS}?${query}`)).body as Page
   const next = async (query: string) => (await page(query)).nextOffset
   assert.equal(await next('from=2&until=5'), 5)
-  assert.equal(await next(`until=time:${times[3]}`), 3)
+  assert.equal(await next(`until=${times[3]}`), 3)
   assert.equal(await next('from=3&until=latest'), 10)
   assert.equal(await next('until=-4'), 6)
   assert.equal(await next('from=7&until=3&wait=60s'), 7)
@@ -171,7 +171,7 @@ test('maxBytes ends a page, but one record always fits', async (t) => {
 test('a long poll returns the first record, or an empty page on timeout @long', async (t) => {
   const { api, call, ports, topic } = await openWithTopic(t)
   assert.deepEqual((await api.get(`${RECORDS}?wait=20ms`)).body.records, [])
-  const waiting = call('GET', `${RECORDS}?wait=60`)
+  const waiting = call('GET', `${RECORDS}?wait=1m`)
   await eventually(() => assert.equal(ports.log.waitingCount, 1))
   await ports.log.put(topic, 0, [{ value: 'news' }])
   assert.equal(((await waiting).json() as Page).records[0]?.text, 'news')
@@ -193,7 +193,8 @@ test('invalid parameters are rejected @long', async (t) => {
     'limit=1001',
     'limit=x',
     'maxBytes=4194305',
-    'wait=61',
+    'wait=61s',
+    'wait=5',
     'wait=60001ms',
     'wait=-1',
     'wait=1m',

@@ -28,7 +28,7 @@ test('pages over all partitions show each record once, in order within its parti
       await gateway.ports.log.put(topic, partition, [{ value: `${partition}` }])
   const seen: string[] = []
   let page = await pageOf(gateway, '?limit=7')
-  for (; !page.upToDate; page = await pageOf(gateway, `?limit=7&cursor=${page.cursor}`)) {
+  for (; !page.upToDate; page = await pageOf(gateway, `?limit=7&from=cursor:${page.cursor}`)) {
     assert.ok(page.records.length > 0 && page.records.length <= 7)
     seen.push(...places(page))
   }
@@ -51,7 +51,7 @@ test('a busy partition does not starve the others @long', async (t) => {
   await gateway.ports.log.put(topic, 2, [{ value: 'y' }])
   const first = await pageOf(gateway, '?limit=5')
   assert.deepEqual(new Set(first.records.map(({ partition }) => partition)), new Set([0]))
-  const second = await pageOf(gateway, `?limit=5&cursor=${first.cursor}`)
+  const second = await pageOf(gateway, `?limit=5&from=cursor:${first.cursor}`)
   assert.equal(places(second)[0], '2@0')
   assert.equal(places(second)[1], '0@5')
 })
@@ -66,7 +66,7 @@ test('a partition whose record does not fit goes first on the next page', async 
   const first = await pageOf(gateway, '?maxBytes=1000')
   assert.deepEqual(places(first), ['0@0'])
   await grow()
-  assert.deepEqual(places(await pageOf(gateway, `?maxBytes=1000&cursor=${first.cursor}`)), ['1@0'])
+  assert.deepEqual(places(await pageOf(gateway, `?maxBytes=1000&from=cursor:${first.cursor}`)), ['1@0'])
 })
 
 test('a long poll returns the first record of any partition, or an empty page on timeout @long', async (t) => {
@@ -74,7 +74,7 @@ test('a long poll returns the first record of any partition, or an empty page on
   const topic = await gateway.ports.topics.add('t', 4)
   assert.deepEqual((await pageOf(gateway, '?wait=20ms')).records, [])
   const { cursor } = await pageOf(gateway, '?from=latest')
-  const waiting = pageOf(gateway, `?wait=60s&cursor=${cursor}`)
+  const waiting = pageOf(gateway, `?wait=60s&from=cursor:${cursor}`)
   await eventually(() => assert.equal(gateway.ports.log.waitingCount, 4))
   await gateway.ports.log.put(topic, 3, [{ value: 'news' }])
   assert.deepEqual(places(await waiting), ['3@0'])
@@ -115,6 +115,5 @@ test('every form of from is resolved in each partition @long', async (t) => {
   assert.deepEqual(places(await pageOf(gateway, '?from=1@2')), ['0@0', '0@1', '0@2', '1@2'])
   assert.deepEqual(places(await pageOf(gateway, '?from=latest')), [])
   await gateway.refused('invalid-offset', 'GET', `${RECORDS}?from=1`)
-  await gateway.refused('invalid-parameter', 'GET', `${RECORDS}?from=latest&cursor=abc`)
-  await gateway.refused('invalid-cursor', 'GET', `${RECORDS}?cursor=abc`)
+  await gateway.refused('invalid-cursor', 'GET', `${RECORDS}?from=cursor:abc`)
 })

@@ -6,12 +6,11 @@ import { openPorts } from '../support/test-ports.ts'
 import { findPartition } from '../../../../src/api/service/topics.ts'
 import { test } from '../../../support/runner/tiers.ts'
 
-test('the default partitioner is zlib’s crc32 of the key’s UTF-8 @long', async (t) => {
+test('the default partitioner is Kafka’s murmur2 of the key’s UTF-8 @long', async (t) => {
   const topic = await (await openPorts(t)).topics.add('t', 7)
-  // Known answers: crc32("123456789") is 0xcbf43926.
-  assert.equal(partitionOfKey(topic, '123456789'), 0xcbf43926 % 7)
-  assert.equal(partitionOfKey(topic, ''), 0)
-  assert.equal(partitionOfKey(topic, 'é'), 0xe048d3e % 7)
+  // A known answer from Kafka's own tests.
+  assert.equal(partitionOfKey(topic, 'abc'), 479_470_107 % 7)
+  assert.equal(partitionOfKey(topic, 'é'), partitionOfKey(topic, Buffer.of(0xc3, 0xa9)))
 })
 
 test('concurrent requests share a partition, and sequential ones rotate @long', async (t) => {

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-
-import { parseTimestamp } from '../../../../src/api/http/records/timestamp.ts'
+import { parseTimestamp } from '../../../../src/base/time/timestamp.ts'
 
 test('any time since 1970 round-trips', () => {
   fc.assert(

@@ -40,8 +40,8 @@ test('integers and durations are validated', () => {
     assert.ok(!integer.safeParse(text).success, text)
   const duration = durationParameter('', '', 20_000)
   assert.deepEqual(
-    ['20', '20s', '500ms', undefined].map((text) => duration.parse(text)),
-    [20_000, 20_000, 500, undefined],
+    ['0', '20s', '500ms', undefined].map((text) => duration.parse(text)),
+    [0, 20_000, 500, undefined],
   )
-  for (const text of ['21', '20001ms', '1m', '-1']) assert.ok(!duration.safeParse(text).success, text)
+  for (const text of ['20', '20001ms', '1m', '-1']) assert.ok(!duration.safeParse(text).success, text)
 })

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 
-import type { Route } from '../../../../src/api/http/api/endpoint.ts'
+import { TOOL_TAGS, USER_TAGS, type Route } from '../../../../src/api/http/api/endpoint.ts'
+import { openapiDocument } from '../../../../src/api/http/docs/document.ts'
 import { HTTP_STATUS } from '../../../../src/api/http/problem.ts'
 import { ENDPOINTS } from '../../../../src/api/http/routes/index.ts'
 import { COMMON_CODES } from '../../../../src/api/http/api/responses.ts'
@@ -72,4 +73,9 @@ function checkBody(where: string, response: SeenResponse, documented: Documented
   const body: unknown = JSON.parse(response.text)
   // zod drops what a schema does not name: a difference is an undocumented field.
   assert.deepEqual(media.schema.parse(body), body, where)
+}
+
+/** The OpenAPI document of all operations, including those for Synod's own tools, as a client would parse it. */
+export function wholeDocument(): object {
+  return JSON.parse(JSON.stringify(openapiDocument(ENDPOINTS, { ...USER_TAGS, ...TOOL_TAGS }))) as object
 }

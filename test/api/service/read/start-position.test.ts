@@ -49,13 +49,13 @@ test('partition@offset leaves the other partitions at their earliest record', ()
 
 test('reads RFC 3339 times with zones and fractions, rounded up to the millisecond', () => {
   const cases: readonly (readonly [string, number])[] = [
-    ['time:2026-01-31T12:00:00Z', Date.UTC(2026, 0, 31, 12)],
-    ['time:2026-01-31T12:00:00.5z', Date.UTC(2026, 0, 31, 12, 0, 0, 500)],
-    ['time:2026-01-31t14:30:00+02:30', Date.UTC(2026, 0, 31, 12)],
-    ['time:2026-01-31T14:30:00 02:30', Date.UTC(2026, 0, 31, 12)],
-    ['time:2026-01-31T09:30:00.069-02:30', Date.UTC(2026, 0, 31, 12, 0, 0, 69)],
-    ['time:2026-01-31T12:00:00.001000001Z', Date.UTC(2026, 0, 31, 12, 0, 0, 2)],
-    ['time:2024-02-29T00:00:00Z', Date.UTC(2024, 1, 29)],
+    ['2026-01-31T12:00:00Z', Date.UTC(2026, 0, 31, 12)],
+    ['2026-01-31T12:00:00.5z', Date.UTC(2026, 0, 31, 12, 0, 0, 500)],
+    ['2026-01-31t14:30:00+02:30', Date.UTC(2026, 0, 31, 12)],
+    ['2026-01-31T14:30:00 02:30', Date.UTC(2026, 0, 31, 12)],
+    ['2026-01-31T09:30:00.069-02:30', Date.UTC(2026, 0, 31, 12, 0, 0, 69)],
+    ['2026-01-31T12:00:00.001000001Z', Date.UTC(2026, 0, 31, 12, 0, 0, 2)],
+    ['2024-02-29T00:00:00Z', Date.UTC(2024, 1, 29)],
   ]
   for (const [text, timeMs] of cases) assert.deepEqual(plan(text, one)[0], { kind: 'time', timeMs }, text)
 })
@@ -65,7 +65,7 @@ test('reads every time that a Date can write', () => {
     fc.property(
       fc.date({ min: new Date(0), max: new Date('9999-12-31T23:59:59.999Z'), noInvalidDate: true }),
       (date) => {
-        assert.deepEqual(plan(`time:${date.toISOString()}`, one)[0], { kind: 'time', timeMs: date.getTime() })
+        assert.deepEqual(plan(`${date.toISOString()}`, one)[0], { kind: 'time', timeMs: date.getTime() })
       },
     ),
   )
@@ -92,17 +92,16 @@ test('rejects everything else and lists the forms', () => {
     '0@-1',
     '3@1',
     '0@1,0@2',
-    'time:',
-    'time:yesterday',
-    'time:2026-01-31',
-    'time:2026-02-30T00:00:00Z',
-    'time:2026-13-01T00:00:00Z',
-    'time:2026-00-10T00:00:00Z',
-    'time:2026-01-01T24:00:00Z',
-    'time:2026-01-01T00:60:00Z',
-    'time:2026-01-01T00:00:60Z',
-    'time:2026-01-01T00:00:00',
-    'time:2026-01-01T00:00:00+24:00',
+    'yesterday',
+    '2026-01-31',
+    '2026-02-30T00:00:00Z',
+    '2026-13-01T00:00:00Z',
+    '2026-00-10T00:00:00Z',
+    '2026-01-01T24:00:00Z',
+    '2026-01-01T00:60:00Z',
+    '2026-01-01T00:00:60Z',
+    '2026-01-01T00:00:00',
+    '2026-01-01T00:00:00+24:00',
     '__proto__',
     'constructor@1',
     '5 ',
@@ -115,7 +114,7 @@ test('rejects everything else and lists the forms', () => {
         (error) =>
           error instanceof SynodError &&
           error.code === 'invalid-offset' &&
-          ['earliest', 'latest', '0@17,1@12', '-10', 'time:'].every(
+          ['earliest', 'latest', '0@17,1@12', '-10', '2h'].every(
             (form) => error.hint?.includes(form) === true,
           ),
         `'${text}' is refused`,

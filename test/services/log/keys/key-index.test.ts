@@ -176,7 +176,7 @@ test('a leader refuses a misplaced key from a broker that does not know of the i
   const cluster = await TestCluster.start(t, ALONE)
   const stale = await cluster.topic('orders', {}, 2)
   await configure(cluster, stale, INDEXED)
-  const partition = 1 - hashPartition('crc32', 'ada', 2)
+  const partition = 1 - hashPartition('murmur2', 'ada', 2)
   await assert.rejects(cluster.finish(keysAt(cluster, stale).append(['ada'], 'x', { partition })), {
     code: 'key-misplaced',
   })

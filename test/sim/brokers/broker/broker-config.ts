@@ -16,7 +16,7 @@ export function brokerConfig(
     heartbeatMs: swarm.heartbeatMs,
     suspectMs: swarm.suspectMs,
     // The simulator starts scrubs itself.
-    scrubIntervalHours: 0,
+    scrubIntervalMs: 0,
     leaderBalance: 'on',
     webhooks: { allow: ['loopback'] },
     upgrade: { hold: false, delayMs: 600_000 },

@@ -74,11 +74,11 @@ export class GroupAdmin {
     const records: RecordId[] = []
     for (let query: string | undefined = ''; query !== undefined;) {
       const page: Reply<ParkedPage> | undefined = await this.#caller.once(
-        `${groupPath(this.#plan)}/parked${query}`,
+        `${groupPath(this.#plan)}/records?state=parked${query}`,
       )
       if (page === undefined) return undefined
       records.push(...page.body.items.map(({ partition, offset }) => ({ partition, offset })))
-      query = page.body.nextPageToken && `?pageToken=${page.body.nextPageToken}`
+      query = page.body.nextPageToken && `&pageToken=${page.body.nextPageToken}`
     }
     this.#record({ type: 'parked', records })
     return records

@@ -52,7 +52,9 @@ export class KafkaReader extends Reader {
   async #skip(partition: number, from: number): Promise<void> {
     const { url, topic } = this.options
     // A broker that is behind gets the error from the leader, before its own replica knows of the trim.
-    const logStart = await firstOffset(url, topic, partition, '?linearizable=true').catch(() => undefined)
+    const logStart = await firstOffset(url, topic, partition, '?consistency=linearizable').catch(
+      () => undefined,
+    )
     if (logStart === undefined) return
     if (logStart <= from)
       return this.options.unexpected(

@@ -146,7 +146,7 @@ export class Trimmer {
   async #look(path: string, partition: number): Promise<void> {
     const shownFrom = this.#truth.shownFrom(this.#topic, partition)
     const askedMs = Date.now()
-    const answer = await this.#ask(`${path}/offsets?linearizable=true`, {})
+    const answer = await this.#ask(`${path}/offsets?consistency=linearizable`, {})
     if (answer === undefined) return
     const earliest = Number(answer['earliest'])
     this.observed(partition, earliest)

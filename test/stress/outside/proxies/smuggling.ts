@@ -44,7 +44,7 @@ export async function checkSmuggling(url: string, topic: string): Promise<void> 
         .setTimeout(QUIET_MS, () => socket.destroy())
       socket.resume().write(bytes)
     })
-  const status = async () => (await call(url, `/v1/topics/${topic}?linearizable=true`)).status
+  const status = async () => (await call(url, `/v1/topics/${topic}?consistency=linearizable`)).status
   await Promise.all(ambiguousRequests(hidden).map(send))
   assert.equal(await status(), 404, `A smuggled request has run behind ${url}.`)
   await send(hidden)

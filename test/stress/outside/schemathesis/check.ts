@@ -1,14 +1,13 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { parse } from 'yaml'
 
+import { wholeDocument } from '../../../api/http/support/document-check.ts'
 import { launchDev } from '../../../support/dev-cluster.ts'
 import { call, json } from '../../../system/api.ts'
 import { OUTSIDE, pythonEnvironment, run, type CheckOutcome } from '../prepare.ts'
 
 const FOLDER = join(OUTSIDE, 'schemathesis')
-const DOCUMENT = join(OUTSIDE, '../../../openapi/openapi.yaml')
 /** The same cases each time. */
 const SEED = 20261123
 
@@ -60,9 +59,6 @@ export async function checkWithSchemathesis(): Promise<CheckOutcome> {
 /** In the published document credentials are optional, and schemathesis would then not check that they are enforced. */
 function closedDocument(folder: string): string {
   const file = join(folder, 'openapi.json')
-  writeFileSync(
-    file,
-    JSON.stringify({ ...parse(readFileSync(DOCUMENT, 'utf8')), security: [{ bearer: [] }] }),
-  )
+  writeFileSync(file, JSON.stringify({ ...wholeDocument(), security: [{ bearer: [] }] }))
   return file
 }

@@ -102,7 +102,11 @@ export async function testReading(t: TestContext, shop: Shop): Promise<void> {
       return all
     }
     const { cursor } = (await as(key.key, `GET ${PAGE}`)).body
-    const poll = openHttp(t, `GET ${url}${TOPIC}/records?cursor=${String(cursor)}&wait=60s`, bearer(key.key))
+    const poll = openHttp(
+      t,
+      `GET ${url}${TOPIC}/records?from=cursor:${String(cursor)}&wait=60s`,
+      bearer(key.key),
+    )
     const losers = [poll, ...(await open(key.key, '', {})), ...(await open(whole.key, '', {}))]
     const keepers = await open(whole.key, '&key=ada', { selection: { keys: ['ada'] } })
     for (const { id } of [key, whole])

@@ -1,12 +1,12 @@
 import { z } from '@hono/zod-openapi'
 
+import { timeText } from '../../../../base/time/timestamp.ts'
 import { explainRules, RULE_OUTCOMES } from '../../../../services/access/rule-outcomes.ts'
 import { TICKET_LIFETIME_MS } from '../../../../services/access/tickets.ts'
 import { TOKEN_LIFETIME_MS } from '../../../../services/access/tokens.ts'
 import { endpoint, type Endpoint } from '../../api/endpoint.ts'
 import { INVALID_BODY, json, jsonResponse } from '../../api/responses.ts'
 import { count, time } from '../../api/schemas.ts'
-import { timeText } from '../../records/timestamp.ts'
 import { loginCookie } from '../../server/browser-credentials.ts'
 import type { RequestContext } from '../../server/context.ts'
 import { grantsSchema, limitsSchema } from './keys.ts'

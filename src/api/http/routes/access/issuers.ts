@@ -1,6 +1,7 @@
 import { z } from '@hono/zod-openapi'
 
 import { invalidField, SynodError } from '../../../../base/errors.ts'
+import { parseTimestamp, timeText } from '../../../../base/time/timestamp.ts'
 import { GRANTS_MAX } from '../../../../services/access/grants.ts'
 import {
   ALGORITHMS,
@@ -22,7 +23,6 @@ import { endpoint, type Endpoint } from '../../api/endpoint.ts'
 import { conditionalHeaders, requiredTag } from '../../api/etag.ts'
 import { INVALID_BODY, json, jsonResponse, UNREACHABLE } from '../../api/responses.ts'
 import { bounded, count, givenTime, time } from '../../api/schemas.ts'
-import { parseTimestamp, timeText } from '../../records/timestamp.ts'
 import { RESOURCE_METADATA_PATH, resourceUrl } from '../../server/credentials.ts'
 import { brokersBehind, limitsSchema } from './keys.ts'
 import { ownedWorkJson, ownedWorkSchema } from './owners.ts'
@@ -256,7 +256,7 @@ export const ISSUER_ENDPOINTS: readonly Endpoint[] = [
       method: 'get',
       path: RESOURCE_METADATA_PATH,
       operationId: 'getProtectedResource',
-      tags: ['access'],
+      tags: ['management'],
       access: 'public',
       summary: 'Show where OAuth clients can get a token',
       description: 'Protected resource metadata (RFC 9728). It exists only while the cluster accepts JWTs.',

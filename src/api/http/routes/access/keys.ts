@@ -1,6 +1,7 @@
 import { z } from '@hono/zod-openapi'
 
 import { SynodError } from '../../../../base/errors.ts'
+import { parseTimestamp, timeText } from '../../../../base/time/timestamp.ts'
 import { GRANT, GRANT_HINT, GRANTS_MAX } from '../../../../services/access/grants.ts'
 import { KEY_ID, type Key } from '../../../../services/access/keys.ts'
 import type { Propagated } from '../../../../services/access/port.ts'
@@ -11,7 +12,6 @@ import { conditionalHeaders, etagOf, requiredRevision } from '../../api/etag.ts'
 import { decodePageToken, LIST_LIMIT, pageQuery, pageTokenAfter } from '../../api/paging.ts'
 import { INVALID_BODY, json, jsonResponse, UNREACHABLE } from '../../api/responses.ts'
 import { bounded, brokerIdSchema, count, givenTime, listSchema, time } from '../../api/schemas.ts'
-import { parseTimestamp, timeText } from '../../records/timestamp.ts'
 import { ownedWorkJson, ownedWorkSchema } from './owners.ts'
 
 export function grantsSchema(description: string) {

@@ -67,7 +67,7 @@ export const GROUP_COPY_ENDPOINTS: readonly Endpoint[] = [
       method: 'get',
       path: '/v1/topics/{topic}/copy/groups',
       operationId: 'listGroupCopies',
-      tags: ['groups'],
+      tags: ['tools'],
       access: 'copy-groups',
       summary: 'Read the consumer groups of a topic, for a backup',
       description:
@@ -95,7 +95,7 @@ export const GROUP_COPY_ENDPOINTS: readonly Endpoint[] = [
       method: 'put',
       path: '/v1/topics/{topic}/copy/groups/{group}',
       operationId: 'restoreGroup',
-      tags: ['groups'],
+      tags: ['tools'],
       access: 'manage',
       summary: 'Restore a consumer group',
       description:

@@ -1,5 +1,6 @@
 import { z } from '@hono/zod-openapi'
 
+import { parseTimestamp } from '../../../../base/time/timestamp.ts'
 import { KEY_ID, type Key } from '../../../../services/access/keys.ts'
 import { authorOf } from '../../../../services/access/principal.ts'
 import { auditSuccess, checkRecordable } from '../../../service/audit.ts'
@@ -8,7 +9,6 @@ import { endpoint, type Endpoint } from '../../api/endpoint.ts'
 import { decodePageToken, pageQuery, pageTokenAfter } from '../../api/paging.ts'
 import { INVALID_BODY, json, jsonResponse, UNREACHABLE } from '../../api/responses.ts'
 import { bounded, givenTime, listSchema } from '../../api/schemas.ts'
-import { parseTimestamp } from '../../records/timestamp.ts'
 import { brokersBehind, keyJson, keySchema } from '../access/keys.ts'
 import { ownedWorkJson, ownedWorkSchema } from '../access/owners.ts'
 
@@ -70,7 +70,7 @@ export const KEY_COPY_ENDPOINTS: readonly Endpoint[] = [
       method: 'get',
       path: '/v1/copy/api-keys',
       operationId: 'listApiKeyCopies',
-      tags: ['access'],
+      tags: ['tools'],
       access: 'admin',
       summary: 'Read the keys with their hashes, for a backup',
       description:
@@ -111,7 +111,7 @@ export const KEY_COPY_ENDPOINTS: readonly Endpoint[] = [
       method: 'post',
       path: '/v1/copy/api-keys',
       operationId: 'restoreApiKeys',
-      tags: ['access'],
+      tags: ['tools'],
       access: 'admin',
       summary: 'Restore keys, so that their secrets work again',
       description:

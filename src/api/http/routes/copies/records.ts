@@ -1,5 +1,6 @@
 import { z } from '@hono/zod-openapi'
 
+import { parseTimestamp } from '../../../../base/time/timestamp.ts'
 import {
   COPY_BYTES_MAX,
   COPY_HISTORY,
@@ -12,7 +13,6 @@ import { ALREADY_SENT, endpoint, type Endpoint } from '../../api/endpoint.ts'
 import { flagParameter, integerParameter, partitionParams } from '../../api/parameters.ts'
 import { jsonResponse, PARTITION_MISSING, UNREACHABLE } from '../../api/responses.ts'
 import { count, givenTime } from '../../api/schemas.ts'
-import { parseTimestamp } from '../../records/timestamp.ts'
 import type { RequestContext } from '../../server/context.ts'
 import { reserveUntilSent, sendResponse } from '../../server/response.ts'
 import { findTopicPartition } from '../partitions.ts'
@@ -68,7 +68,7 @@ export const RECORD_COPY_ENDPOINTS: readonly Endpoint[] = [
       method: 'get',
       path: `${COPY_PATH}/bounds`,
       operationId: 'getCopyBounds',
-      tags: ['records'],
+      tags: ['tools'],
       access: 'read',
       summary: 'Show which offsets a backup of a partition must cover',
       description: 'Linearizable. During a restore, `end` is the offset at which it continues.',
@@ -91,7 +91,7 @@ export const RECORD_COPY_ENDPOINTS: readonly Endpoint[] = [
       method: 'get',
       path: COPY_PATH,
       operationId: 'readCopy',
-      tags: ['records'],
+      tags: ['tools'],
       access: 'read',
       summary: 'Read records in their stored form, for a backup',
       description:
@@ -150,7 +150,7 @@ export const RECORD_COPY_ENDPOINTS: readonly Endpoint[] = [
       method: 'post',
       path: COPY_PATH,
       operationId: 'appendCopy',
-      tags: ['records'],
+      tags: ['tools'],
       access: 'manage',
       summary: 'Restore records with their offsets and times',
       description:

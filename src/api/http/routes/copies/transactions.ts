@@ -29,7 +29,7 @@ export const TRANSACTION_CUT_ENDPOINT = endpoint({
     method: 'get',
     path: '/v1/copy/transactions',
     operationId: 'getCopyCut',
-    tags: ['records'],
+    tags: ['tools'],
     access: 'credentials',
     summary: 'Show which transactions a backup must hold',
     description:

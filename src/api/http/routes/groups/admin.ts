@@ -71,7 +71,7 @@ const seekSchema = z
     to: z
       .string()
       .describe(
-        '`earliest`, `latest`, `-N`, `time:RFC3339`, `cursor:…`, an offset (single partition only), or `0@17,1@12`, ' +
+        '`earliest`, `latest`, `-N`, a time, an age such as `2h`, `cursor:…`, an offset (single partition only), or `0@17,1@12`, ' +
           'which moves only the partitions that it names.',
       ),
     partitions: bounded(z.array(partitionNumber).min(1).max(1_000))

@@ -1,6 +1,7 @@
 import { z } from '@hono/zod-openapi'
 
 import { invalidField } from '../../../../base/errors.ts'
+import { timeText } from '../../../../base/time/timestamp.ts'
 import type { RecordSelection } from '../../../../services/groups/port/groups.ts'
 import {
   RECORD_ACTIONS,
@@ -29,7 +30,6 @@ import { decodePageToken, LIST_LIMIT, pageQuery, pageTokenAfter } from '../../ap
 import { INVALID_BODY, json, jsonResponse } from '../../api/responses.ts'
 import { count, listSchema, recordSchema, time } from '../../api/schemas.ts'
 import { recordJson, withMembers } from '../../records/record-json.ts'
-import { timeText } from '../../records/timestamp.ts'
 import type { Exchange } from '../../server/context.ts'
 import { reserveUntilSent, sendJson } from '../../server/response.ts'
 import { failuresShape } from './status.ts'
@@ -136,21 +136,6 @@ export const GROUP_RECORD_ENDPOINTS: readonly Endpoint[] = [
       problems: LIST_CODES,
     },
     handle: (c) => list(c.env, c.req.valid('param'), c.req.valid('query')),
-  }),
-  endpoint({
-    route: {
-      method: 'get',
-      path: `${GROUP_PATH}/parked`,
-      operationId: 'listParkedRecords',
-      tags: ['groups'],
-      access: 'read-parked',
-      summary: 'List the parked records',
-      description: 'Short for `records?state=parked`.',
-      request: { params: groupParams, query: pageQuery },
-      responses: listResponses,
-      problems: LIST_CODES,
-    },
-    handle: (c) => list(c.env, c.req.valid('param'), { ...c.req.valid('query'), state: 'parked' }),
   }),
   endpoint({
     route: {

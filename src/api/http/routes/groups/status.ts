@@ -1,5 +1,6 @@
 import { z } from '@hono/zod-openapi'
 
+import { timeText } from '../../../../base/time/timestamp.ts'
 import type { Topic } from '../../../../base/topic.ts'
 import {
   GROUP_STATE_NAMES,
@@ -25,7 +26,6 @@ import { decodePageToken, LIST_LIMIT, listQuery, pageTokenAfter } from '../../ap
 import { topicParams } from '../../api/parameters.ts'
 import { jsonResponse, TOPIC_MISSING, UNREACHABLE } from '../../api/responses.ts'
 import { brokerIdSchema, count, listSchema, partitionNumber, time } from '../../api/schemas.ts'
-import { timeText } from '../../records/timestamp.ts'
 import type { RequestContext } from '../../server/context.ts'
 import { definitionJson, definitionShape, etagHeaders, groupEtag, headShape } from './admin.ts'
 
@@ -245,7 +245,7 @@ export const GROUP_STATUS_ENDPOINTS: readonly Endpoint[] = [
       method: 'get',
       path: `${GROUP_PATH}/lag`,
       operationId: 'getGroupLag',
-      tags: ['groups'],
+      tags: ['tools'],
       access: 'see-group',
       summary: 'Show the lag of a consumer group over the last 15 minutes',
       description:

@@ -1,5 +1,6 @@
 import { z } from '@hono/zod-openapi'
 
+import { timeText } from '../../../../base/time/timestamp.ts'
 import { webhookGroup } from '../../../../services/groups/port/name.ts'
 import { parseSelection } from '../../../../services/log/port/selection.ts'
 import {
@@ -35,7 +36,6 @@ import {
   time,
   topicNameSchema,
 } from '../../api/schemas.ts'
-import { timeText } from '../../records/timestamp.ts'
 import type { RequestContext } from '../../server/context.ts'
 import { groupConfigChangeSchema, definitionJson, definitionShape } from './admin.ts'
 import { progressShape } from './status.ts'
@@ -164,7 +164,7 @@ export const WEBHOOK_ENDPOINTS: readonly Endpoint[] = [
       method: 'put',
       path: PATH,
       operationId: 'putWebhook',
-      tags: ['groups'],
+      tags: ['webhooks'],
       access: 'send-out',
       summary: 'Create or replace a webhook',
       description:
@@ -201,7 +201,7 @@ export const WEBHOOK_ENDPOINTS: readonly Endpoint[] = [
       method: 'get',
       path: PATH,
       operationId: 'getWebhook',
-      tags: ['groups'],
+      tags: ['webhooks'],
       access: 'manage',
       summary: 'Show a webhook and its state',
       description:
@@ -220,7 +220,7 @@ export const WEBHOOK_ENDPOINTS: readonly Endpoint[] = [
       method: 'get',
       path: '/v1/webhooks',
       operationId: 'listWebhooks',
-      tags: ['groups'],
+      tags: ['webhooks'],
       access: 'credentials',
       summary: 'List the webhooks of all topics',
       description: 'Lists those of the topics that the caller may manage, sorted by topic, then by name.',
@@ -238,7 +238,7 @@ export const WEBHOOK_ENDPOINTS: readonly Endpoint[] = [
       method: 'get',
       path: '/v1/topics/{topic}/webhooks',
       operationId: 'listTopicWebhooks',
-      tags: ['groups'],
+      tags: ['webhooks'],
       access: 'manage',
       summary: 'List the webhooks of a topic',
       description: 'Sorted by name.',
@@ -256,7 +256,7 @@ export const WEBHOOK_ENDPOINTS: readonly Endpoint[] = [
       method: 'post',
       path: `${PATH}/test`,
       operationId: 'testWebhook',
-      tags: ['groups'],
+      tags: ['webhooks'],
       access: 'send-out',
       summary: 'Send a test request to the receiver of a webhook',
       description:
@@ -276,7 +276,7 @@ export const WEBHOOK_ENDPOINTS: readonly Endpoint[] = [
       method: 'post',
       path: `${PATH}/rotate`,
       operationId: 'rotateWebhookSecret',
-      tags: ['groups'],
+      tags: ['webhooks'],
       access: 'send-out',
       summary: 'Give a webhook a new secret',
       description:
@@ -299,7 +299,7 @@ export const WEBHOOK_ENDPOINTS: readonly Endpoint[] = [
       method: 'delete',
       path: PATH,
       operationId: 'deleteWebhook',
-      tags: ['groups'],
+      tags: ['webhooks'],
       access: 'manage',
       summary: 'Delete a webhook and its consumer group',
       description: 'Running requests are cancelled. The topic keeps its records.',

@@ -336,7 +336,7 @@ const binarySize = count('Bytes of the value, which follows the header; a tombst
 const appendedAt = z.string().optional().openapi({
   format: 'date-time',
   description:
-    'The time of the append, which `from=time:` uses, if `timestamp` is another. Not sent to groups.',
+    'The time of the append, which a time in `from` uses, if `timestamp` is another. Not sent to groups.',
 })
 const headerList = z
   .array(z.object({ name: z.string(), base64: z.string().nullable() }).openapi('ListedHeader'))

@@ -214,7 +214,10 @@ describe('an ordered group in a session', { concurrency: 4 }, () => {
     }
     await scene.untilPositions([3, 3])
     assert.deepEqual(
-      pluck((await scene.call('GET', '/groups/g/parked'))['items'] as { offset: number }[], 'offset'),
+      pluck(
+        (await scene.call('GET', '/groups/g/records?state=parked'))['items'] as { offset: number }[],
+        'offset',
+      ),
       [1],
     )
   })

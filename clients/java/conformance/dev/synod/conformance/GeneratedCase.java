@@ -4,11 +4,10 @@ import static dev.synod.conformance.Talk.check;
 import static dev.synod.conformance.Talk.same;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.google.gson.JsonParser;
 import dev.synod.client.SynodClient;
 import dev.synod.client.generated.ApiException;
-import dev.synod.client.generated.api.GroupsApi;
 import dev.synod.client.generated.api.RecordsApi;
+import dev.synod.client.generated.api.WebhooksApi;
 import dev.synod.client.generated.model.Receipt;
 import dev.synod.client.generated.model.ScheduleReceipt;
 import dev.synod.client.generated.model.WebhookSpec;
@@ -22,7 +21,6 @@ final class GeneratedCase {
 
   static void run(SynodClient client, String stubUrl) throws ApiException {
     client.createTopic("logs", 1);
-    client.createTopic("logs-copy", JsonParser.parseString("{'partitions':1,'config':{'origin':'a test'}}").getAsJsonObject());
     RecordsApi records = new RecordsApi(client.api());
 
     same(records.produceLines("logs", LINES, "/host", null, null, null).getStored().intValue(), 2);
@@ -31,14 +29,11 @@ final class GeneratedCase {
     // The generated method knows only one of the two kinds of receipt.
     same(client.api().<ScheduleReceipt>execute(produce(records, value, "1h"), ScheduleReceipt.class).getData().getTopic(), "logs");
 
-    byte[] segments = records.readCopy("logs", 0, null, null, null);
-    same(records.appendCopy("logs-copy", 0, null, null, segments).getNextOffset(), 3L);
-
-    GroupsApi groups = new GroupsApi(client.api());
-    String secret = groups.putWebhook("logs", "shop", new WebhookSpec().url(stubUrl + "/hook")).getSecret();
+    WebhooksApi webhooks = new WebhooksApi(client.api());
+    String secret = webhooks.putWebhook("logs", "shop", new WebhookSpec().url(stubUrl + "/hook")).getSecret();
     check(secret.startsWith("whsec_"), "The secret is " + secret + ".");
-    same(groups.testWebhook("logs", "shop").getDelivered(), true);
-    groups.deleteWebhook("logs", "shop");
+    same(webhooks.testWebhook("logs", "shop").getDelivered(), true);
+    webhooks.deleteWebhook("logs", "shop");
   }
 
   private static Call produce(RecordsApi records, byte[] value, String delay) throws ApiException {

@@ -35,7 +35,7 @@ final class PipelineCases {
     Receipt receipt =
         client.produceBytes("odd", text.getBytes(StandardCharsets.UTF_8), "text/plain", key, Map.of(), ProduceOptions.DEFAULT);
     List<String> seen = new ArrayList<>();
-    for (SynodRecord record : client.stream("odd", "time:2001-01-01T00:00:00+02:00", List.of(receipt))) {
+    for (SynodRecord record : client.stream("odd", "2001-01-01T00:00:00+02:00", List.of(receipt))) {
       seen.addAll(List.of(record.key(), record.text()));
     }
     same(seen, List.of(key, text));

@@ -7,7 +7,7 @@ import java.util.Objects;
  * A consumer group, and how this process takes part in it. The group is created on first use.
  *
  * @param mode if null, the group's mode, or ORDERED for a new group. If the group has the other mode: {@code group-config-differs}
- * @param from where a new group begins: "earliest", "latest", "-10" or "time:2026-01-31T12:00:00Z"
+ * @param from where a new group begins: "earliest", "latest", "-10" or "2026-01-31T12:00:00Z"
  * @param member in ordered mode, a process that restarts under this name after a crash keeps its partitions. In a queue, it is only
  *     a label. May be null
  * @param concurrency for a worker: the number of handler threads, up to 1,000. In ordered mode, one runs per partition at most

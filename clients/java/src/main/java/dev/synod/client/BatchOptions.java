@@ -5,7 +5,7 @@ import java.time.Duration;
 /**
  * Where a subscription starts and how large its batches get.
  *
- * @param from "earliest", "latest", "-10", "time:2026-01-31T12:00:00Z", "0@17,1@12"
+ * @param from "earliest", "latest", "-10", "2026-01-31T12:00:00Z", "0@17,1@12"
  * @param cursor that of a batch or page to resume after; unless null, it takes precedence over {@code from}
  * @param limit the most records in a batch; a batch also ends once its keys and values reach 2 MiB
  * @param maxWait how long a batch waits for more records after its first

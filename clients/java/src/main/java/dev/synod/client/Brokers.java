@@ -3,6 +3,7 @@ package dev.synod.client;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.SynchronousQueue;
@@ -38,7 +39,7 @@ final class Brokers implements Interceptor {
   /** OkHttp's default. */
   private static final int IDLE_CONNECTIONS_MAX = 5;
 
-  private static final Pattern WAIT = Pattern.compile("(\\d{1,9})(ms|s)?");
+  private static final Pattern WAIT = Pattern.compile("(\\d{1,12})(ms|s|m)");
   private static final long BACKOFF_FIRST_MS = 100;
   private static final long BACKOFF_MAX_MS = 5_000;
   private static final long PROBLEM_BYTES_MAX = 1 << 20;
@@ -183,14 +184,12 @@ final class Brokers implements Interceptor {
     }
   }
 
-  /** Parses the long poll time of a request: wait=20s, wait=500ms, or a number of seconds. */
+  /** Parses the long poll time of a request: a duration such as wait=20s or wait=1m. */
   static long waitMs(HttpUrl asked) {
     String text = asked.queryParameter("wait");
     Matcher wait = WAIT.matcher(text == null ? "" : text);
-    if (!wait.matches()) {
-      return 0;
-    }
-    return Math.min(WAIT_MAX_MS, Long.parseLong(wait.group(1)) * ("ms".equals(wait.group(2)) ? 1 : 1000));
+    Map<String, Long> unitMs = Map.of("ms", 1L, "s", 1_000L, "m", 60_000L);
+    return Math.min(WAIT_MAX_MS, wait.results().mapToLong(part -> Long.parseLong(part.group(1)) * unitMs.get(part.group(2))).sum());
   }
 
   private static boolean isStream(Response response) {

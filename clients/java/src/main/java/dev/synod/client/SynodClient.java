@@ -171,7 +171,7 @@ public final class SynodClient implements AutoCloseable {
     HttpUrl url = path(topic, "batches").build();
     Ingest ingest = new Ingest(loadId, (headers, batch) ->
         receiptsOf(calls.send(new Request.Builder().url(url).headers(headers).post(bodyOf(batch))), batch.size()));
-    JsonObject found = calls.json(reading(path(topic).addQueryParameter("linearizable", "true"), List.of()));
+    JsonObject found = calls.json(reading(path(topic).addQueryParameter("consistency", "linearizable"), List.of()));
     String partitioner = found.getAsJsonObject("config").get("partitioner").getAsString();
     return ingest.run(records, partitioner, found.getAsJsonArray("partitions").size());
   }
@@ -229,7 +229,7 @@ public final class SynodClient implements AutoCloseable {
   /**
    * Streams the existing records over one connection. Unlike a subscription, it does not reconnect (NoResponse). Close
    * it, or read it to its end.
-   * @param from "earliest", "-10", "time:2026-01-31T12:00:00Z", "0@17,1@12"
+   * @param from "earliest", "-10", "2026-01-31T12:00:00Z", "0@17,1@12"
    */
   public RecordStream stream(String topic, String from, List<Receipt> readAfter) {
     HttpUrl.Builder url = path(topic, "stream").addQueryParameter("from", from).addQueryParameter("follow", "false");
@@ -243,7 +243,7 @@ public final class SynodClient implements AutoCloseable {
 
   /**
    * Follows the topic.
-   * @param from "earliest", "latest", "-10", "time:2026-01-31T12:00:00Z", or "cursor:" and the cursor of a batch or
+   * @param from "earliest", "latest", "-10", "2026-01-31T12:00:00Z", or "cursor:" and the cursor of a batch or
    * page
    */
   public Subscription subscribe(String topic, String from, Credit credit) {
@@ -361,7 +361,7 @@ public final class SynodClient implements AutoCloseable {
 
   private HttpUrl.Builder page(String topic, String cursor, int limit) {
     HttpUrl.Builder url = selection.addTo(path(topic, "records")).addQueryParameter("limit", Integer.toString(limit));
-    return cursor == null ? url : url.addQueryParameter("cursor", cursor);
+    return cursor == null ? url : url.addQueryParameter("from", "cursor:" + cursor);
   }
 
   private GroupConsumer join(String topic, Group group, Intake intake) {

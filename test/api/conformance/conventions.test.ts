@@ -1,0 +1,89 @@
+// Checks docs/conventions.md against the API's document, the commands and the settings.
+import assert from 'node:assert/strict'
+import type { Command } from 'commander'
+
+import { openapiDocument } from '../../../src/api/http/docs/document.ts'
+import { ENDPOINTS } from '../../../src/api/http/routes/index.ts'
+import { DURATION } from '../../../src/base/time/duration.ts'
+import { parsePastTime } from '../../../src/base/time/timestamp.ts'
+import { configFields, valueOfText } from '../../../src/broker/config/schema.ts'
+import { buildProgram } from '../../../src/cli/commands/program.ts'
+import { setting } from '../../../src/cli/process/arguments.ts'
+import { test } from '../../support/runner/tiers.ts'
+import { wholeDocument } from '../http/support/document-check.ts'
+
+const OPERATIONS_MAX = 90
+const FORBIDDEN_NAME = /.max(?:ms)?$|(?:seconds|minutes|hours|days|[kmg]ib)$|^linearizable$/i
+
+interface Schema {
+  readonly type?: string | string[]
+  readonly format?: string
+  readonly pattern?: string
+}
+
+/** All fields and parameters below this part of a document. */
+function* fieldsIn(part: unknown): Generator<[name: string, schema: Schema]> {
+  if (typeof part !== 'object' || part === null) return
+  if ('properties' in part) yield* Object.entries(part.properties as Record<string, Schema>)
+  if ('in' in part && 'name' in part && 'schema' in part) yield [String(part.name), part.schema as Schema]
+  for (const child of Object.values(part)) yield* fieldsIn(child)
+}
+
+const commandsIn = (parent: Command): Command[] =>
+  parent.commands.flatMap((each) => [each, ...commandsIn(each)])
+
+test('the name of a field or parameter says its unit @long', () => {
+  const fields = [...fieldsIn(wholeDocument())]
+  assert.ok(fields.length > 1_000)
+  for (const [name, { type, format, pattern }] of fields) {
+    assert.doesNotMatch(name, FORBIDDEN_NAME)
+    if (/(?:Ms|Bytes|Count)$/.test(name)) assert.match(String(type), /^(?:integer|number)/, name)
+    if (name.endsWith('At')) assert.equal(format, 'date-time', name)
+    if (['wait', 'delay', 'window'].includes(name)) assert.equal(pattern, DURATION.source, name)
+  }
+})
+
+test('the document for users is small, and has nothing that only tools need @long', () => {
+  const { paths } = openapiDocument(ENDPOINTS) as { paths: Record<string, object> }
+  assert.ok(Object.values(paths).flatMap(Object.keys).length <= OPERATIONS_MAX)
+  for (const path of Object.keys(paths)) assert.doesNotMatch(path, /\/(?:keys|copy|paxos|kill)\b/)
+})
+
+test('commands use the same verbs, and their options the same units @long', async () => {
+  const silence = { line: () => {}, note: () => {} } as unknown as Parameters<typeof buildProgram>[1]
+  for (const command of commandsIn(await buildProgram(['completion'], silence))) {
+    assert.doesNotMatch(command.name(), /^(?:alter|put|update|key)$/)
+    for (const option of command.options) {
+      const where = `${command.name()} ${option.flags}`
+      assert.doesNotMatch(option.attributeName(), FORBIDDEN_NAME, where)
+      if (option.long === '--config') assert.match(option.flags, /<file>$/, where)
+      // An option without a parser leaves its value to the broker.
+      if (!option.flags.endsWith('<duration>') || option.parseArg === undefined) continue
+      assert.equal(option.parseArg('1s500ms', undefined), 1_500, where)
+      assert.throws(() => option.parseArg!('20', undefined), where)
+    }
+  }
+})
+
+test('settings take the units that their names promise', () => {
+  for (const { path } of configFields()) {
+    assert.doesNotMatch(path, FORBIDDEN_NAME)
+    if (path.endsWith('Ms')) assert.equal(valueOfText(path, '1h30m'), 5_400_000, path)
+  }
+  const texts = ['aMs=1h30m', 'aMs=20', 'aBytes=10GB', 'aBytes=2KiB', 'aBytes=1gb', 'aCount=1KiB']
+  assert.deepEqual(
+    texts.flatMap((text) => Object.values(setting(text))),
+    [5_400_000, 20, 1e10, 2_048, '1gb', '1KiB'],
+  )
+})
+
+test('an age counts back from now, and a bare number is no time', (t) => {
+  t.mock.method(Date, 'now', () => 10_000_000)
+  assert.deepEqual(['2h', '0s', '9d', '0', '17'].map(parsePastTime), [
+    2_800_000,
+    10_000_000,
+    0,
+    undefined,
+    undefined,
+  ])
+})
