@@ -33,11 +33,10 @@ const CLASSIC_JSX = {
 /** Writes everything into one JSON `file`, which src/api/http/docs/built-files.ts describes. Returns the paths of its sources. */
 export async function bundleConsole(file) {
   const scripts = bundleScripts()
-  const [{ files, inputs }, { pages, files: siteFiles }] = await Promise.all([
+  const [{ files, inputs }, pages] = await Promise.all([
     scripts,
     renderDocs(scripts.then(({ frame }) => frame)),
   ])
-  for (const [name, text] of siteFiles) files.set(name, gzipSync(text, { level: 9 }))
   const encoded = [...files].map(([name, bytes]) => [name, bytes.toString('base64')])
   mkdirSync(dirname(file), { recursive: true })
   writeFileSync(file, JSON.stringify({ files: Object.fromEntries(encoded), blocks: blocksOf(pages) }))

@@ -16,16 +16,14 @@ import { homePage, startPage } from './start-page.ts'
 type Entry = readonly [path: string, page: Page, variant?: Variant]
 
 /**
- * Returns the text of each page and of each other file, by name. The `template` is template.html with the names of the styles and
+ * Returns the text of each page and of the search index, by name. The `template` is template.html with the names of the styles and
  * scripts, which esbuild builds in the meantime.
  */
-export async function renderSite(
-  template: Promise<string>,
-): Promise<Record<'pages' | 'files', Map<string, string>>> {
+export async function renderSite(template: Promise<string>): Promise<Map<string, string>> {
   const [manual, api, session] = [manualPages(), readApi(), readSessionApi()]
   const areas = [manualArea(manual), referenceArea(api, session), problemArea()]
-  const files = new Map([[SEARCH_FILE, JSON.stringify(searchIndex(manual, api, session))]])
-  const pages = new Map<string, string>()
+  // The index comes directly before the manual, whose text it repeats, so that both are compressed together.
+  const pages = new Map([[SEARCH_FILE, JSON.stringify(searchIndex(manual, api, session))]])
   const frame = await template
   for (const { sidebar, entries } of areas)
     for (const [path, page, variant] of entries) {
@@ -35,7 +33,7 @@ export async function renderSite(
       pages.set(pageFile('text/markdown', path, variant), page.markdown)
       pages.set(pageFile('application/json', path, variant), JSON.stringify(page.json))
     }
-  return { pages, files }
+  return pages
 }
 
 interface Area {

@@ -1,12 +1,14 @@
 /** Reads the archive of console and documentation files that console/bundle.mjs builds. It is loaded on first use. */
 import { existsSync, readFileSync } from 'node:fs'
-import { brotliDecompressSync, gunzipSync } from 'node:zlib'
+import { brotliDecompressSync, gunzipSync, gzipSync } from 'node:zlib'
+
+import { SEARCH_FILE } from './served.ts'
 
 /** The archive as stored on disk, with all binary data in base64. */
 interface StoredArchive {
   /** The static files by name. Each is gzipped separately, because that is how it is sent to browsers. */
   readonly files: Readonly<Record<string, string>>
-  /** The pages of the manual, in compressed blocks of many pages each. Similar pages compress better together. */
+  /** The pages of the manual and its search index, in compressed blocks of many pages each. Similar pages compress better together. */
   readonly blocks: readonly {
     readonly brotli: string
     readonly pages: readonly (readonly [name: string, start: number, end: number])[]
@@ -34,7 +36,7 @@ let archive: Archive | undefined
 /** Caches decompressed files and pages. Anyone may request them, so each is decompressed once and shared by all responses. */
 const contents = new WeakMap<Buffer | Page, Buffer>()
 
-/** The gzipped content of a script, a style, the console's page or the search index. */
+/** The gzipped content of a script, a style or the console's page. */
 export function builtFile(name: string): Buffer | undefined {
   return (archive ??= readArchive()).files.get(name)
 }
@@ -49,9 +51,20 @@ export function builtPage(name: string): string | undefined {
   const page = (archive ??= readArchive()).pages.get(name)
   if (page === undefined) return undefined
   // A view would keep the whole block in memory, so the page is copied.
-  if (!contents.has(page))
-    contents.set(page, Buffer.from(brotliDecompressSync(page.block).subarray(page.start, page.end)))
+  if (!contents.has(page)) contents.set(page, Buffer.from(bytesOf(page)))
   return contents.get(page)!.toString()
+}
+
+let searchIndex: Buffer | undefined
+
+/** The gzipped search index of the documentation. */
+export function builtSearchIndex(): Buffer | undefined {
+  const page = (archive ??= readArchive()).pages.get(SEARCH_FILE)
+  return page === undefined ? undefined : (searchIndex ??= gzipSync(bytesOf(page)))
+}
+
+function bytesOf({ block, start, end }: Page): Buffer {
+  return brotliDecompressSync(block).subarray(start, end)
 }
 
 export function hasBuiltPage(name: string): boolean {

@@ -6,7 +6,7 @@ import { suggestName } from '../../../base/did-you-mean.ts'
 import { SynodError } from '../../../base/errors.ts'
 import { hintUrl } from '../../service/caller.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
-import { builtFile, builtPage, builtPageNames, hasBuiltPage } from '../docs/built-files.ts'
+import { builtPage, builtPageNames, builtSearchIndex, hasBuiltPage } from '../docs/built-files.ts'
 import { PAGE_TYPES, pageFile, SEARCH_FILE } from '../docs/served.ts'
 import { clusterName, type RequestContext } from '../server/context.ts'
 import {
@@ -43,7 +43,7 @@ const NOUNS: ReadonlyMap<string, string> = new Map([
 export const PAGE_ENDPOINTS: readonly Endpoint[] = [
   endpoint({
     route: pageRoute(SEARCH_FILE),
-    handle: ({ env }) => sendBuiltFile(env, SEARCH_FILE, required(builtFile(SEARCH_FILE))),
+    handle: ({ env }) => sendBuiltFile(env, SEARCH_FILE, required(builtSearchIndex())),
   }),
   ...['/', '/docs/*', '/problems/*'].map(page),
 ]
