@@ -54,5 +54,5 @@ export function monitorPools(
 /** Describes a caller for the log. Its name is quoted, because a token's subject can be any text. */
 function nameOf({ group, caller }: Holder): string {
   if (group === ANONYMOUS_GROUP) return `An anonymous caller (${caller})`
-  return `The caller ${JSON.stringify(caller.slice(0, 100))} of ${group.replace(':', ' ')}`
+  return `The caller ${JSON.stringify(caller.slice(0, 100))} of ${group.replace(':', ' ').replace('api-key', 'API key')}`
 }

@@ -37,7 +37,7 @@ export async function closeCluster(urls: readonly string[]): Promise<void> {
   assert.equal(status, 201, JSON.stringify(body))
   for (const url of urls)
     await eventually(async () => assert.equal((await call(url, '/v1/topics')).status, 401))
-  authorization = `Bearer ${String(body['key'])}`
+  authorization = `Bearer ${String(body['secret'])}`
   subscribe('undici:request:create', (message) => {
     const { request } = message as {
       request: { headers: unknown; addHeader(name: string, value: string | undefined): void }

@@ -39,7 +39,7 @@ test('while attackers fill a pool, a modest key, a probe and an administrator ar
   await t.test('the log names a caller that lost, and the manual lists every pool', async () => {
     assert.match(
       readFileSync(join(cluster.folder, 'broker-1.log'), 'utf8'),
-      /of key \w+ has used up its share of the pool 'bodies'/,
+      /of API key \w+ has used up its share of the pool 'bodies'/,
     )
     const manual = readFileSync('docs/threats.md', 'utf8')
     const pools = [...(await siege.pools('capacity')).keys()].map((pool) => pool.replace(/\d+$/, 'N'))

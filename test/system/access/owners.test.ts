@@ -287,7 +287,7 @@ test('whatever waits for an open transaction names it, until an operator aborts 
   assert.ok((await admin.synod('topic', 'show', 'orders')).out.includes(name))
   assert.match(
     (await admin.synod('transaction', 'list', 'orders')).out,
-    new RegExp(`^${name} +checkout +key:`, 'm'),
+    new RegExp(`^${name} +checkout +api-key:`, 'm'),
   )
 
   assert.equal((await manager.synod('transaction', 'abort', name)).code, 64)

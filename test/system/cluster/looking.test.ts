@@ -24,6 +24,7 @@ const VALUES: Record<string, readonly string[]> = {
   webhook: ['missing'],
   broker: ['1'],
   operation: ['op1'],
+  apiKey: ['missing'],
   issuer: ['missing'],
   owner: ['missing'],
 }

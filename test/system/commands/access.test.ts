@@ -76,7 +76,7 @@ test('the commands work at a broker with TLS, from the first key to a revocation
     await fails('tail t', anonymous, 1, /needs credentials.*\nSet SYNOD_API_KEY/)
     await fails('topic create t', app, 1, /--add-grant manage:t/)
     await fails('tail t', { SYNOD_URL: url }, 69, /not signed by a public CA.*\nSet SYNOD_CA_FILE/)
-    await fails('whoami', { ...app, SYNOD_API_KEY: `${first.out}more` }, 64, /does not hold a key/)
+    await fails('whoami', { ...app, SYNOD_API_KEY: `${first.out}more` }, 64, /does not hold an API key/)
     await fails(
       'doctor',
       { ...app, SYNOD_FAILURE_DOMAIN: first.out },

@@ -39,7 +39,7 @@ export function checkWithFranzGo(): Promise<CheckOutcome> {
       for (const url of scene.cluster.urls)
         await within(WAIT_MS, async () => assert.equal((await call(url, '/v1/topics')).status, 401))
       const sasl = await run('-test.run=SCRAMAuth|OAuthAuth', {
-        KGO_TEST_SCRAM: `${String(body['id'])}:${String(body['key'])}`,
+        KGO_TEST_SCRAM: `${String(body['id'])}:${String(body['secret'])}`,
         KGO_TEST_SCRAM_SEEDS: scene.bootstrap,
         KGO_TEST_OAUTH_SEEDS: scene.bootstrap,
       })

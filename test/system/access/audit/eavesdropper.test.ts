@@ -100,14 +100,15 @@ test('brokers send no credentials to each other', async (t) => {
       assert.ok(answer.status < 300, `${line}: ${JSON.stringify(answer.body)}`)
       return answer
     }
-    const create = async (kind: string, credential: string, body?: object) =>
-      String((await send(`POST /v1/${kind}s`, bearer(credential), body)).body[kind])
+    const create = async (kind: string, credential: string) =>
+      String((await send(`POST /v1/${kind}s`, bearer(credential))).body[kind])
     const plant = () => {
       planted.push(randomBytes(12).toString('hex'))
       return planted.at(-1)!
     }
 
-    const key = await create('key', root, { name: 'ops', grants: ['admin'] })
+    const created = await send('POST /v1/api-keys', bearer(root), { name: 'ops', grants: ['admin'] })
+    const key = String(created.body['secret'])
     const rules = [{ claim: 'sub', grants: ['read:news', 'produce:news'] }]
     await send('PUT /v1/issuers/corp', bearer(key), issuer.spec({ rules }))
     await send('PUT /v1/topics/news', bearer(key), { partitions: 1 })

@@ -232,7 +232,7 @@ test('JWTs at real brokers', async (t) => {
     const etag = async () => (await as(admin.key, 'GET /v1/issuers/inner')).headers.get('etag')
     const [file, before] = [join(cluster.folder, 'inner.yaml'), await etag()]
     writeFileSync(file, (await synod('show', 'inner')).out)
-    assert.equal((await synod('remove', 'inner')).out, 'Removed the issuer inner.\n')
+    assert.equal((await synod('delete', 'inner')).out, 'Removed the issuer inner.\n')
     assert.match((await synod('set', 'inner', file)).out, /^Created the issuer inner/)
     assert.equal(await etag(), before)
     assert.match((await synod('list')).out, /^inner +jwt +https:\S+ +synod +1 +1, fetched /m)

@@ -50,7 +50,7 @@ export async function testReading(t: TestContext, shop: Shop): Promise<void> {
     assert.deepEqual(await keysAt(ada, `${TOPIC}/values`), ['ada', 'eu.1', 'eu.2'])
     assert.deepEqual(await keysAt(ada, `${TOPIC}/values?keyPrefix=eu.1`), ['eu.1'])
     const put = (key: string) => as(ada, `PUT ${TOPIC}/values/${key}`, { headers: { 'if-none-match': '*' } })
-    for (const path of ['keys?prefix=a', 'keys/bob', 'keys/unused'])
+    for (const path of ['values?keyPrefix=a', 'values/bob', 'values/unused'])
       assert.equal((await as(ada, `GET ${TOPIC}/${path}`)).status, 403)
     for (const key of ['ada', 'unused']) assert.equal((await put(key)).status, 403)
     const { status, body } = await put('bob')
